@@ -10,28 +10,36 @@ use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
-    bridge,
-    console::DockBar,
-    context::{Handles, Marked, use_choose, use_lab},
-    frame::Frame,
-    home::Home,
-    hooks::{use_animation_frame, use_is_phone, use_keys},
-    inspector::{Inspector, WireRoom},
-    keys,
-    lab::{Lab, Notification, Snapshot},
-    lesson::{Lesson, use_guide},
-    library,
-    memory::Memory,
-    model,
-    phone::Phone,
-    quiz::InterviewPage,
-    route::{Document, SANDBOX, Section},
-    settings::Settings,
-    shell::{Announcer, Dialogs, Message, OneTab, TopBar, WordCard},
-    site::{DocumentPage, DocumentProps},
-    stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
-    timeline::Timeline,
-    ui::{Layout, Selection, Ui, UiAction, UiHandle},
+    base::{
+        hooks::{use_animation_frame, use_is_phone, use_keys},
+        route::{Document, SANDBOX, Section},
+    },
+    pages::{
+        bridge,
+        frame::Frame,
+        home::Home,
+        interview::InterviewPage,
+        keys,
+        phone::Phone,
+        shell::{Announcer, Dialogs, Message, OneTab, TopBar, WordCard},
+        site::{DocumentPage, DocumentProps},
+    },
+    state::{
+        context::{Handles, Marked, use_choose, use_lab},
+        lab::{Lab, Notification, Snapshot},
+        library,
+        memory::Memory,
+        model,
+        settings::Settings,
+        ui::{Layout, Selection, Ui, UiAction, UiHandle},
+    },
+    views::{
+        console::DockBar,
+        inspector::{Inspector, WireRoom},
+        lesson::{Lesson, use_guide},
+        stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
+        timeline::Timeline,
+    },
 };
 
 /// How long a notification stays visible.

@@ -1,6 +1,6 @@
 // Runs before the page does, so that a test sees the same each time and on every machine.
 (seed) => {
-  // What the page draws (web/src/luck.rs) follows from the seed, by mulberry32, whichever addresses were opened before.
+  // What the page draws (web/src/base/luck.rs) follows from the seed, by mulberry32, whichever addresses were opened before.
   let state = seed;
   addEventListener("hashchange", () => (state = seed));
   Math.random = () => {

@@ -1,0 +1,10 @@
+//! The lowest layer: browser services and small helpers that know nothing of a cluster's state.
+
+pub(crate) mod hooks;
+pub(crate) mod icon;
+pub(crate) mod lenient;
+pub(crate) mod luck;
+pub(crate) mod pace;
+pub(crate) mod route;
+pub(crate) mod roving;
+pub(crate) mod storage;

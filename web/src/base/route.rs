@@ -1,0 +1,56 @@
+//! The page's routes: maps the URL fragment to the page that it opens.
+
+use lab_lessons::design::Listing;
+
+/// The URL fragment that opens the Sandbox, the page for experimenting with a cluster outside a lesson.
+pub(crate) const SANDBOX: &str = "sandbox";
+
+/// An entry of the main navigation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Section {
+    Home,
+    Course,
+    Interview,
+    Handbook,
+    Sandbox,
+}
+
+impl Section {
+    /// Returns the section of the site's navigation that the URL fragment `address` belongs to. An unknown fragment
+    /// counts as the Sandbox section, because it opens the Sandbox page with an error message.
+    pub(crate) fn of(address: &str) -> Self {
+        let address = address.trim_start_matches('#');
+        match address.split_once('=').map_or(address, |(name, _)| name) {
+            "" if address.is_empty() => Self::Home,
+            "course" | "lesson" | "live&lesson" => Self::Course,
+            "interview" | "question" | "design" => Self::Interview,
+            "handbook" => Self::Handbook,
+            _ => Self::Sandbox,
+        }
+    }
+}
+
+/// A page without a running cluster: the list of lessons, a system design exercise or the handbook. Each variant holds
+/// the text after `=` in the URL fragment, which selects the content to show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Document {
+    Course(String),
+    Design(String),
+    Handbook(String),
+}
+
+impl Document {
+    pub(crate) fn of(address: &str) -> Option<Self> {
+        let address = address.trim_start_matches('#');
+        match address.split_once('=').unwrap_or((address, "")) {
+            ("course", place) => Some(Self::Course(place.into())),
+            ("design", name) => Some(Self::Design(name.into())),
+            ("handbook", place) => Some(Self::Handbook(place.into())),
+            _ => None,
+        }
+    }
+}
+
+pub(crate) fn design_address(listing: &Listing) -> String {
+    format!("#design={}", listing.name)
+}

@@ -1,0 +1,40 @@
+//! Saves the options selected in a system-design exercise to session storage, so that they survive a reload.
+//!
+//! They are stored by title and label, not by index, so that an edited exercise never restores a different option.
+
+use std::collections::BTreeMap;
+
+use lab_lessons::design::{Choice, Exercise};
+
+use crate::base::{
+    lenient::{parse, to_json},
+    storage::Storage,
+};
+
+/// The index of the option that the learner selected for each decision of a system design exercise, by decision index.
+/// Decisions not made yet have no entry.
+pub(super) type Selection = BTreeMap<usize, usize>;
+
+/// Loads the selection for the exercise called `name`. Unreadable data, and unknown choices and options, are ignored.
+pub(super) fn load(name: &str, exercise: &Exercise) -> Selection {
+    let labels: BTreeMap<String, String> =
+        Storage::Session.get(&key(name)).and_then(|text| parse(&text)).unwrap_or_default();
+    let selected = |(index, choice): (usize, &Choice)| {
+        let label = labels.get(&choice.title)?;
+        Some((index, choice.options.iter().position(|option| option.label == *label)?))
+    };
+    exercise.choices.iter().enumerate().filter_map(selected).collect()
+}
+
+pub(super) fn save(name: &str, exercise: &Exercise, selection: &Selection) {
+    let mut labels = BTreeMap::new();
+    for (&index, &option) in selection {
+        let choice = &exercise.choices[index];
+        labels.insert(&choice.title, &choice.options[option].label);
+    }
+    Storage::Session.set(&key(name), to_json(&labels));
+}
+
+fn key(name: &str) -> String {
+    format!("kafka-lab.design {name}")
+}

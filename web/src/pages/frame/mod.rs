@@ -1,0 +1,84 @@
+//! The page layout of a scene lesson: the text pane with its primary button, the scene, and the inspection tools that
+//! open over the scene.
+
+mod action;
+mod alert;
+pub(crate) mod exercise;
+mod inspect;
+mod pane;
+mod picker;
+mod playback;
+mod prose;
+mod snippet;
+mod summary;
+mod what_if;
+
+use std::rc::Rc;
+
+use lab_lessons::Part;
+use wasm_bindgen::JsCast;
+use web_sys::Element;
+use yew::prelude::*;
+
+use self::{inspect::Inspect, pane::Pane, picker::Picker, playback::Playback};
+use crate::{
+    base::route::Section,
+    pages::site::SiteHeader,
+    state::{context::use_lab, lab::Snapshot, model::subject::Subject, ui::Ui},
+    views::scene::SceneView,
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct FrameProps {
+    pub snapshot: Rc<Snapshot>,
+    pub ui: Rc<Ui>,
+}
+
+#[component]
+pub(crate) fn Frame(props: &FrameProps) -> Html {
+    let (FrameProps { snapshot, ui }, lab) = (props, use_lab());
+    let (pointed, group) = (use_state_eq(|| None::<Part>), use_state_eq(|| None::<String>));
+    let Some(course) = &snapshot.course else { return Html::default() };
+    let (step, is_inspecting) = (&course.scene, ui.inspecting && !snapshot.shows_only_metrics());
+    let onpointerover = Callback::from({
+        let pointed = pointed.setter();
+        move |event: PointerEvent| pointed.set(part_at(&event))
+    });
+    let onfocusin = Callback::from({
+        let pointed = pointed.setter();
+        move |event: FocusEvent| pointed.set(part_at(&event))
+    });
+    let place = pane::place(course);
+    let title = html! { <><b class="ls-title">{ &course.title }</b><small>{ place }</small></> };
+    let subject = match course.about.clone() {
+        _ if step.is_free => Subject::new(ui.scene.unwrap_or(step.scene), ui.partition.clone()),
+        about => Subject::new(step.scene, about.unwrap_or_else(|| ui.partition.clone())),
+    };
+    let chosen = group.iter().map(|name| Part { kind: "group".into(), name: Some(name.clone()) });
+    let highlights: Vec<Part> = chosen.chain(step.highlights.clone()).filter(|_| snapshot.watching.is_none()).collect();
+    let code = lab.lesson().and_then(|lesson| lesson.steps.get(course.step)?.scene.as_ref()?.code.clone());
+    let ongroup = Callback::from({
+        let group = group.setter();
+        move |name| group.set(name)
+    });
+    html! {
+        <div class="ui-site ls-frame" {onpointerover} {onfocusin}>
+            <SiteHeader section={Section::Course} title={title} />
+            <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} pointed={(*pointed).clone()} />
+            <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
+                if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
+                <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
+                    verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
+                <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
+            </main>
+            if is_inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }
+        </div>
+    }
+}
+
+/// Returns the diagram part, such as a broker, named by the `data-part` attribute closest to the event's target. Both
+/// the diagram and linked terms in the lesson's text have this attribute.
+fn part_at(event: &Event) -> Option<Part> {
+    let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
+    Some(Part::parse(&element.get_attribute("data-part")?))
+}

@@ -1,0 +1,124 @@
+//! The text pane of a scene lesson: the learner's position, the step's text or the summary, and the action bar.
+
+use std::rc::Rc;
+
+use lab_lessons::{Lesson, Part, SceneStep, StepKind};
+use web_sys::Element;
+use yew::prelude::*;
+
+use super::{action::ActionBar, alert::AlertForm, prose::Prose, snippet::snippet, summary::Summary};
+use crate::{
+    base::icon::Glyph,
+    state::{
+        context::use_lab,
+        lab::{CourseView, Lab, StepPhase},
+    },
+    views::{quiz::QuestionForm, widgets::text::filled},
+};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct PaneProps {
+    pub course: Rc<CourseView>,
+    pub playing: bool,
+    /// Which simulation run the diagram shows. A lesson's summary compares two prepared runs, and this is the index (0
+    /// or 1) of the one that the learner is watching. `None` means the learner's own run.
+    pub watching: Option<usize>,
+    pub pointed: Option<Part>,
+}
+
+#[component]
+pub(super) fn Pane(props: &PaneProps) -> Html {
+    let (lab, course, body) = (use_lab(), &props.course, use_node_ref());
+    use_effect_with((course.step, body.clone()), |(_, body)| {
+        body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
+        // On a phone the whole page scrolls, and the scene is at its top.
+        gloo::utils::document_element().set_scroll_top(0);
+    });
+    let Some(lesson) = lab.lesson() else { return Html::default() };
+    let is_summary = course.step + 1 == course.steps && (!course.boss || course.passed);
+    let segment = |index: usize| match index.cmp(&course.step) {
+        std::cmp::Ordering::Less => "is-done",
+        std::cmp::Ordering::Equal if is_summary => "is-done",
+        std::cmp::Ordering::Equal => "is-current",
+        std::cmp::Ordering::Greater => "",
+    };
+    html! {
+        <aside class="ls-pane" aria-label="Lesson">
+            <div class="ls-place">
+                <nav aria-label="Lessons"><a class="ui-quiet" href="#course"><Glyph name="left" />{ &course.module }</a><span>{ place(course) }</span></nav>
+                <h1>{ &course.title }</h1>
+                <div class="ui-steps" aria-hidden="true">{ for (0..course.steps).map(|index| html! { <i class={segment(index)}></i> }) }</div>
+            </div>
+            <div class="ls-prose" ref={body} tabindex="0" role="group" aria-label="Step">
+                if is_summary {
+                    <Summary course={course.clone()} watching={props.watching} />
+                } else {
+                    { step(&lesson, course, props.pointed.as_ref()) }
+                    { offers(&lab, course) }
+                }
+                { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
+            </div>
+            <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
+        </aside>
+    }
+}
+
+/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". In a troubleshooting lesson, it
+/// is just "Incident".
+pub(super) fn place(course: &CourseView) -> String {
+    if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
+}
+
+fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
+    let Some(step) = lesson.steps.get(course.step) else { return Html::default() };
+    let (key, words, mut prose) =
+        (format!("step.{}", step.name), &lesson.words, Prose::new(&course.variables, pointed));
+    let is_done = course.scene.phase == StepPhase::Done;
+    let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    let text = prose.paragraphs(words.paragraphs(&key));
+    html! {
+        <>
+            <h2 aria-live="polite">{ filled(&course.variables.fill(words.heading(&key))) }</h2>
+            { text }
+            { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
+            if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
+            if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
+            else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
+            if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }
+        </>
+    }
+}
+
+/// Renders buttons for those actions of the current lesson step that have no button in the diagram. Pressing one runs
+/// its commands on the cluster.
+fn offers(lab: &Lab, course: &CourseView) -> Html {
+    let offers = &course.scene.offers;
+    let button = |(label, lines): &(String, String)| {
+        let (lab, lines) = (lab.clone(), lines.clone());
+        html! { <button key={label.as_str()} class="ui-button" onclick={move |_| lab.take_offer(&lines)}><span>{ filled(label) }</span></button> }
+    };
+    html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
+}
+
+/// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present
+/// only for screen readers.
+fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
+    let goal = |goal: &lab_lessons::GoalState| {
+        let key = format!("goal.{}", goal.name);
+        let label = filled(&course.variables.fill(lesson.words.heading(&key)));
+        // Only goals of lessons without scenes have hints.
+        let hints = lesson.words.items(&key).iter().filter(|_| is_shown && !goal.met);
+        let hints = hints.map(
+            |hint| html! { <details><summary>{ "Hint" }</summary>{ filled(&course.variables.fill_known_sentences(hint)) }</details> },
+        );
+        let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
+        let is_missed = goal.broken && !goal.met;
+        html! {
+            <li key={goal.name.clone()} data-met={goal.met.to_string()} class={is_missed.then_some("is-missed")}>
+                <Glyph name={if is_missed { "alert" } else { glyph }} />
+                <span>{ label }if is_missed { <b>{ " Missed in this run. Replay the step to try again." }</b> } else { <span class="hide">{ state }</span> }{ for hints }</span>
+            </li>
+        }
+    };
+    html! { <ul class={if is_shown { "ls-goals" } else { "hide" }} aria-label="Goals">{ for course.goals.iter().map(goal) }</ul> }
+}

@@ -1,0 +1,110 @@
+//! Renders a step's text. A term that links to a part of the scene is styled like that part, and hovering over either
+//! highlights both.
+
+use lab_lessons::{Inline, Part, Variables, glossary, inline};
+use yew::prelude::*;
+
+use crate::{
+    base::icon::Glyph,
+    state::model::key::KeyStyle,
+    views::widgets::text::{explained, split_suffix, unbroken},
+};
+
+/// A renderer for the text of one lesson step. It explains each glossary term where the term first appears.
+pub(super) struct Prose<'a> {
+    variables: &'a Variables,
+    pointed: Option<&'a Part>,
+    explained: Vec<&'static str>,
+}
+
+impl<'a> Prose<'a> {
+    pub(super) fn new(variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
+        Self { variables, pointed, explained: Vec::new() }
+    }
+
+    /// Renders lesson text as HTML, replacing each variable with its value. A sentence is omitted if one of its
+    /// variables has no value. Returns `None` if no text remains.
+    pub(super) fn render(&mut self, text: &str) -> Option<Html> {
+        let text = Some(self.variables.fill_known_sentences(text)).filter(|text| !text.is_empty())?;
+        let mut piece = |piece| match piece {
+            Inline::Plain(text) => explained(&text, &mut self.explained),
+            Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
+            Inline::Code(text) => html! { <code>{ text }</code> },
+            Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed, &mut self.explained),
+        };
+        let mut pieces = inline(&text).into_iter().peekable();
+        let mut html = Vec::new();
+        while let Some(next) = pieces.next() {
+            let mut suffix = String::new();
+            if let (Inline::Tie { .. }, Some(Inline::Plain(rest))) = (&next, pieces.peek_mut()) {
+                suffix = rest.drain(..split_suffix(rest).0.len()).collect();
+            }
+            html.push(unbroken(piece(next), &suffix));
+        }
+        Some(html.into_iter().collect())
+    }
+
+    pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {
+        texts.iter().filter_map(|text| self.render(text)).map(|text| html! { <p>{ text }</p> }).collect()
+    }
+}
+
+fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'static str>) -> Html {
+    let lit = pointed.is_some_and(|pointed| pointed.matches(part)).then_some("is-lit");
+    let word = glossary::word(text).or_else(|| glossary::word(&part.kind.replace('-', " ")));
+    explained.extend(word.map(|word| word.name));
+    let (class, mark) = if part.kind == "key" {
+        let key = KeyStyle::of(part.name.as_deref());
+        (classes!("is-key", key.class), html! { <i aria-hidden="true">{ key.letter }</i> })
+    } else {
+        let (glyph, tone) = icon_and_tone(&part.kind);
+        (classes!(tone), html! { <Glyph name={glyph} /> })
+    };
+    html! {
+        <button type="button" class={classes!("ls-tie", class, lit)} data-part={part.to_string()}
+            data-word={word.map(|word| word.name)} aria-description={word.map(|word| word.means)}>{ mark }{ text }</button>
+    }
+}
+
+/// Returns (icon name, optional CSS colour class) for a kind of diagram element, such as `producer` or `isr`. The
+/// lesson text uses them to style a term like the element that it refers to.
+fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
+    match kind {
+        "producer" | "buffer" => ("producer", None),
+        "partitioner" => ("split", Some("is-active")),
+        "consumer" => ("consumer", None),
+        "broker" => ("broker", None),
+        "controller" | "quorum" | "epoch" => ("hex", None),
+        "session-timer" | "election-timer" => ("timer", Some("is-warning")),
+        "lag-timer" => ("timer", Some("is-warning")),
+        "link" => ("alert", Some("is-warning")),
+        "coordinator" => ("broker", None),
+        "isr" | "elr" => ("isr", Some("is-good")),
+        "votes" => ("check", Some("is-good")),
+        "high-watermark" | "last-stable-offset" => ("hw", Some("is-mark")),
+        "committed-offset" => ("mark", Some("is-mark")),
+        "position" => ("play", Some("is-mark")),
+        "lag" => ("pulse", None),
+        "member-epoch" => ("hex", None),
+        "target" => ("arrow", Some("is-active")),
+        "start-offset" => ("hw", Some("is-mark")),
+        "lock" => ("timer", Some("is-active")),
+        "delivery-count" => ("replay", None),
+        "group" => ("group", None),
+        "phases" => ("dot", Some("is-active")),
+        "policy" => ("sliders", None),
+        "active-segment" => ("log", Some("is-active")),
+        "application" | "code" => ("app", None),
+        "external" | "table" => ("external", None),
+        "client" => ("app", None),
+        "listener" => ("broker", None),
+        "capture" => ("search", None),
+        "acls" => ("shield", None),
+        "quotas" => ("sliders", None),
+        "queue" => ("menu", None),
+        "registry" => ("book", None),
+        "store" => ("copy", None),
+        "record" | "headers" => ("tag", None),
+        _ => ("log", None),
+    }
+}

@@ -1,0 +1,125 @@
+//! The what-if comparison as a table with a column for each run. Both runs are simulated when the table is first shown.
+
+use std::rc::Rc;
+
+use gloo::timers::callback::Timeout;
+use lab_core::{seam::Time, trace::EventKind};
+use lab_lessons::{
+    Lesson, Scene, Variables,
+    what_if::{Measured, WhatIf},
+};
+use yew::prelude::*;
+
+use crate::{
+    base::icon::Glyph,
+    state::context::use_lab,
+    views::{scene::pauses, widgets::text::filled},
+};
+
+/// The delay before the page simulates each of the two runs that a lesson's summary compares. Simulating blocks the
+/// page, so the delay lets the progress bar update first.
+const BEFORE_RUN_MS: u32 = 30;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct WhatIfProps {
+    pub variables: Variables,
+    /// Which of the two simulation runs compared in the lesson's summary is shown in the diagram: 0 or 1. `None` if the
+    /// diagram shows the learner's own run.
+    pub watching: Option<usize>,
+}
+
+#[component]
+pub(super) fn WhatIfTable(props: &WhatIfProps) -> Html {
+    let lab = use_lab();
+    let runs = use_state(|| Ok::<Vec<Rc<Measured>>, String>(Vec::new()));
+    use_effect_with((runs.as_ref().map(Vec::len).ok(), lab.clone()), {
+        let runs = runs.clone();
+        move |(measured, lab)| {
+            let next = measured.filter(|run| *run < 2).zip(lab.lesson());
+            let timer = next.map(|(run, lesson)| {
+                Timeout::new(BEFORE_RUN_MS, move || runs.set(measure(&lesson, run, (*runs).clone())))
+            });
+            move || drop(timer)
+        }
+    });
+    let Some(lesson) = lab.lesson() else { return Html::default() };
+    let (words, Some(what_if)) = (&lesson.words, &lesson.what_if) else { return Html::default() };
+    let runs = match runs.as_deref() {
+        Ok([left, right]) => [left.clone(), right.clone()],
+        Ok(done) => {
+            return html! { <p role="status"><progress max="2" value={done.len().to_string()} aria-label="Comparison" />{ " Running the comparison…" }</p> };
+        }
+        Err(why) => return html! { <p role="alert">{ format!("The comparison could not be run: {why}") }</p> },
+    };
+    let label = |name: &str| props.variables.fill(words.label("what-if", name).unwrap_or_default());
+    let watch = |run: usize| {
+        let (lab, measured, is_shown) = (lab.clone(), runs[run].clone(), props.watching == Some(run));
+        let onclick = Callback::from(
+            move |_: MouseEvent| if is_shown { lab.back_to_my_run() } else { lab.watch(run, &measured.session) },
+        );
+        let name = format!("Watch {}", label(&what_if.runs[run].name).replace('`', ""));
+        html! { <td><button class="ls-watch" aria-label={name} aria-pressed={is_shown.to_string()} {onclick}><Glyph name="play" />{ "Watch" }</button></td> }
+    };
+    // The bars show only pauses after a revocation. Omit them if a member was killed, because its partitions pause
+    // without being revoked.
+    let has = |is_it: fn(&EventKind) -> bool| runs.iter().flat_map(|run| &run.events).any(|event| is_it(&event.kind));
+    let has_bars = has(|kind| matches!(kind, EventKind::PartitionsRevoked { .. }))
+        && !has(|kind| *kind == EventKind::Killed)
+        && lesson.steps.last().and_then(|step| step.scene.as_ref()).is_some_and(|step| step.scene == Scene::Group);
+    html! {
+        <>
+            <table class="ls-what-if">
+                <caption>{ filled(&props.variables.fill(words.heading("what-if"))) }</caption>
+                <thead><tr><td></td>{ for what_if.runs.iter().map(|run| html! { <th scope="col">{ filled(&label(&run.name)) }</th> }) }</tr></thead>
+                <tbody>
+                    if has_bars { { pause_bars(&runs, lesson.begins_at) } }
+                    { rows(what_if, &runs, label) }
+                    <tr><td></td>{ watch(0) }{ watch(1) }</tr>
+                </tbody>
+            </table>
+            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(&props.variables.fill_known_sentences(text)) }</p> }) }
+        </>
+    }
+}
+
+fn measure(
+    lesson: &Lesson,
+    run: usize,
+    earlier: Result<Vec<Rc<Measured>>, String>,
+) -> Result<Vec<Rc<Measured>>, String> {
+    let what_if = lesson.what_if.as_ref().ok_or("this lesson has none")?;
+    let mut runs = earlier?;
+    runs.push(Rc::new(what_if.measure(lesson, run, lesson.seed)?));
+    Ok(runs)
+}
+
+fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> String) -> Html {
+    let rows = what_if.figures.iter().enumerate().map(|(index, figure)| {
+        let cells = [&runs[0].cells[index], &runs[1].cells[index]];
+        let cell = |run: usize| {
+            let is_better = figure.winner(cells) == Some(run);
+            let text = cells[run].text.clone().unwrap_or_else(|| "–".into());
+            html! { <td class={is_better.then_some("is-better")}>if is_better { <Glyph name="check" /> }{ text }if is_better { <span class="hide">{ ", better" }</span> }</td> }
+        };
+        html! { <tr><th scope="row">{ filled(&label(&figure.name)) }</th>{ cell(0) }{ cell(1) }</tr> }
+    });
+    rows.collect()
+}
+
+/// Renders the row of a lesson's comparison table that shows when a rebalance paused consumption in each of the two
+/// simulation `runs`. Each partition gets a line, with a bar for each pause. The shared time axis begins at `start`.
+fn pause_bars(runs: &[Rc<Measured>; 2], start: Time) -> Html {
+    let length = runs.iter().map(|run| run.session.cursor.ms_since(start)).max().unwrap_or_default().max(1);
+    let percent = |at: Time| 100 * at.ms_since(start) / length;
+    let cell = |run: &Rc<Measured>| {
+        let pauses = pauses(&run.events, run.session.cursor);
+        let bar = |(from, to): &(Time, Time)| html! { <i style={format!("left:{}%;width:{}%", percent(*from), percent(*to) - percent(*from))}></i> };
+        let name = format!(
+            "{} of {} partitions pause",
+            pauses.values().filter(|periods| !periods.is_empty()).count(),
+            pauses.len()
+        );
+        html! { <td><div class="ls-pauses" role="img" aria-label={name}>{ for pauses.values().map(|periods| html! { <span>{ for periods.iter().map(bar) }</span> }) }</div></td> }
+    };
+    html! { <tr><th scope="row"><small>{ "Partitions over time; a bar is a pause" }</small></th>{ for runs.iter().map(cell) }</tr> }
+}

@@ -1,0 +1,86 @@
+//! A question from a lesson, and the cluster that it is about.
+
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement};
+use yew::prelude::*;
+
+use super::{Footer, InterviewPageProps, ViewProps};
+use crate::{
+    base::{hooks::use_heading, icon::Glyph, pace},
+    state::{
+        context::{use_click, use_lab},
+        lab::Place,
+        model::subject::Subject,
+        ui::UiAction,
+    },
+    views::{
+        inspector::Inspector,
+        quiz::QuestionForm,
+        scene::SceneView,
+        widgets::{health::HealthLine, text::filled},
+    },
+};
+
+#[component]
+pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
+    let heading = use_heading();
+    let Place::Asking { topic, says, asked, sure, .. } = &interview.place else { return Html::default() };
+    let is_computed = asked.question.as_ref().is_ok_and(|question| question.source.is_none());
+    html! {
+        <article class="ui-card iv-card">
+            <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
+            // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
+            if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
+            <QuestionForm asked={(**asked).clone()} sure={Some(*sure)} />
+            <Footer sitting={interview.sitting.clone()} />
+        </article>
+    }
+}
+
+#[component]
+pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+    let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| UiAction::Inspect(false)));
+    let place = snapshot.interview.as_ref().map(|interview| &interview.place);
+    let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
+    use_effect_with((is_showing, section.clone()), |(is_showing, section)| {
+        if let Some(section) = section.cast::<Element>().filter(|_| *is_showing) {
+            section.scroll_into_view_with_bool(false);
+        }
+    });
+    let Some(Place::Asking { asked, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
+    let subject = Subject::new(*scene, partition.as_ref().unwrap_or(&ui.partition).clone());
+    let has_events = asked.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
+    let toggle = lab.clone();
+    let back = move |_: MouseEvent| {
+        // This button is about to disappear, so the focus returns to "Show me".
+        let show_me = gloo::utils::document().query_selector(".question .result + button").ok().flatten();
+        show_me.iter().for_each(|button| drop(button.unchecked_ref::<HtmlElement>().focus()));
+        lab.back_to_my_run();
+    };
+    let (label, glyph) = if snapshot.playing { ("Pause the cluster", "pause") } else { ("Play the cluster", "play") };
+    html! {
+        <section class="iv-cluster" id="cluster" tabindex="-1" aria-label="Cluster" ref={section}>
+            if is_showing {
+                <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} />
+            } else {
+                <p class="ui-health"><Glyph name="info" />{
+                    if has_events && !asked.has_premise { "The cluster before the events in the question." } else { "The cluster that the question describes." }
+                }</p>
+            }
+            <SceneView snapshot={snapshot.clone()} {subject} has_status=false />
+            if is_showing {
+                <div class="iv-playback">
+                    <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
+                    <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
+                    <button class="ui-button" onclick={back}>{ "Back to the question" }</button>
+                </div>
+            }
+            if ui.inspecting {
+                <div class="iv-inspect">
+                    <button class="ui-button" onclick={close}>{ "Close the inspector" }</button>
+                    <Inspector snapshot={snapshot.clone()} ui={ui.clone()} />
+                </div>
+            }
+        </section>
+    }
+}

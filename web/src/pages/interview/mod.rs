@@ -1,0 +1,134 @@
+//! The interview page: the setup form, one question at a time, and the result.
+
+mod bar;
+mod computed;
+mod open;
+mod results;
+mod setup;
+
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use crate::{
+    base::{hooks::use_heading, icon::Glyph, route::Section},
+    pages::{design::exercise_links, site::SiteHeader},
+    state::{
+        context::use_lab,
+        lab::{InterviewView, Place, Snapshot},
+        memory::Sitting,
+        ui::Ui,
+    },
+    views::widgets::text::filled,
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct InterviewPageProps {
+    pub snapshot: Rc<Snapshot>,
+    pub ui: Rc<Ui>,
+}
+
+#[derive(Properties, PartialEq)]
+struct ViewProps {
+    interview: Rc<InterviewView>,
+}
+
+#[component]
+pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+    let Some(interview) = snapshot.interview.clone() else { return Html::default() };
+    // Each question starts with fresh form state.
+    let key = format!("{}-{}", interview.sitting.at, interview.sitting.second);
+    let (question, has_scene) = match &interview.place {
+        Place::Choosing => return page(html! { <><setup::Setup {interview} />{ system_design() }</> }, false),
+        Place::Done => return page(html! { <><results::Results {interview} />{ system_design() }</> }, false),
+        Place::Open(id) => {
+            (html! { <open::OpenQuestion {key} id={id.clone()} interview={interview.clone()} /> }, false)
+        }
+        Place::Unavailable => (html! { <Unavailable {key} interview={interview.clone()} /> }, false),
+        Place::Asking { scene, .. } => {
+            (html! { <computed::ComputedQuestion {key} interview={interview.clone()} /> }, scene.is_some())
+        }
+    };
+    let has_side = !has_scene && interview.is_kept;
+    let body = html! {
+        <>
+            <bar::Bar interview={interview.clone()} />
+            <div class={classes!("iv-desk", has_scene.then_some("has-scene"), has_side.then_some("has-side"))}>
+                <>{ question }</>
+                if has_scene { <computed::Cluster snapshot={snapshot.clone()} ui={ui.clone()} /> }
+                if has_side { <results::ResultsSoFar {interview} /> }
+            </div>
+        </>
+    };
+    page(body, has_scene)
+}
+
+/// Renders the interview practice page with `body` as its main content. `has_scene` says whether `body` includes a
+/// cluster diagram. Without a diagram, the accessibility link "Skip to the cluster" leads to the main content instead.
+fn page(body: Html, has_scene: bool) -> Html {
+    html! {
+        <div class="ui-site iv-site">
+            <SiteHeader section={Section::Interview} />
+            <main class={classes!("ui-page", has_scene.then_some("is-wide"))} id={(!has_scene).then_some("cluster")} tabindex="-1" aria-label="Interview practice">
+                { body }
+            </main>
+        </div>
+    }
+}
+
+/// Renders the card that links to the system-design exercises.
+fn system_design() -> Html {
+    html! { <section class="ui-card iv-card sd-offer"><h2>{ "System design" }</h2>{ exercise_links() }</section> }
+}
+
+/// Renders an error card in place of an interview question whose lesson or model answer could not be loaded. The
+/// learner can skip the question.
+#[component]
+fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
+    let heading = use_heading();
+    html! {
+        <article class="ui-card iv-card">
+            <h1 ref={heading} tabindex="-1">{ "This question could not be loaded" }</h1>
+            <p>{ "Check your connection and reload the page, or skip the question." }</p>
+            if let Some(trouble) = &interview.trouble { <p class="iv-note">{ format!("Details: {trouble}.") }</p> }
+            <Footer sitting={interview.sitting.clone()} />
+        </article>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct FooterProps {
+    sitting: Sitting,
+    /// The text of the follow-up question, if it is known in advance. It is previewed once the current question is
+    /// answered.
+    #[prop_or_default]
+    follow_up: Option<String>,
+    /// The primary button to show while the question is unanswered, such as "Show the model answer".
+    #[prop_or_default]
+    children: Html,
+}
+
+/// Renders the buttons below an interview question: skip it, go to its follow-up, or go to the next question.
+#[component]
+fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
+    let lab = use_lab();
+    let next = |wants_follow_up: bool| {
+        let lab = lab.clone();
+        move |_: MouseEvent| lab.next_question(wants_follow_up)
+    };
+    let label = if sitting.at + 1 == sitting.rounds.len() { "See the results" } else { "Next question" };
+    html! {
+        <footer class="iv-footer">
+            if sitting.outcome().is_none() {
+                <button type="button" class="ui-quiet" onclick={next(false)}>{ "Skip question" }</button>
+                { children.clone() }
+            } else if sitting.has_follow_up() {
+                if let Some(question) = follow_up { <div><span class="ui-label">{ "Follow-up" }</span><h2>{ filled(question) }</h2></div> }
+                <button type="button" class="ui-quiet" aria-label="Skip the follow-up" onclick={next(false)}>{ "Skip" }</button>
+                <button type="button" class="ui-button is-primary" onclick={next(true)}>{ "Answer the follow-up" }<Glyph name="arrow" /></button>
+            } else {
+                <button type="button" class="ui-button is-primary" onclick={next(false)}>{ label }<Glyph name="arrow" /></button>
+            }
+        </footer>
+    }
+}

@@ -1,0 +1,126 @@
+//! An open question: the learner answers, reveals the model answer and ticks the key points that they covered.
+
+use std::rc::Rc;
+
+use lab_lessons::answers::Answer;
+use web_sys::{HtmlElement, HtmlTextAreaElement};
+use yew::prelude::*;
+
+use super::{Footer, Unavailable};
+use crate::{
+    base::{hooks::use_heading, icon::Glyph},
+    state::{context::use_lab, lab::InterviewView, library::use_answers, memory::Outcome},
+    views::widgets::text::filled,
+};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct OpenQuestionProps {
+    pub id: String,
+    pub interview: Rc<InterviewView>,
+}
+
+#[component]
+pub(super) fn OpenQuestion(OpenQuestionProps { id, interview }: &OpenQuestionProps) -> Html {
+    let interview = interview.clone();
+    match use_answers().map(|answers| answers.iter().find(|answer| answer.id == *id)) {
+        None => html! { <p role="status">{ "Loading the question…" }</p> },
+        Some(None) => html! { <Unavailable {interview} /> },
+        Some(Some(model)) => html! { <Card {model} {interview} /> },
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct CardProps {
+    model: &'static Answer,
+    interview: Rc<InterviewView>,
+}
+
+#[component]
+fn Card(CardProps { model, interview }: &CardProps) -> Html {
+    let (lab, heading, field, sitting) = (use_lab(), use_heading(), use_node_ref(), &interview.sitting);
+    let reveal = {
+        let field = field.clone();
+        move |_: MouseEvent| {
+            let given = field.cast::<HtmlTextAreaElement>().map(|field| field.value());
+            lab.reveal_model_answer(given.unwrap_or_default().trim().to_owned());
+        }
+    };
+    let (kind, question) = match sitting.second {
+        true => ("Follow-up", &model.follow_up.question),
+        false => (model.kind.label(), &model.question),
+    };
+    html! {
+        <article class="ui-card iv-card" aria-label="Open question">
+            <span class="ui-label">{ format!("{kind} · {}", model.module) }</span>
+            if sitting.second { <p class="iv-note">{ "You were asked: " }{ filled(&model.question) }</p> }
+            <h1 ref={heading} tabindex="-1" class={classes!((question.len() > 60).then_some("is-long"))}>{ filled(question) }</h1>
+            if let Some(outcome) = sitting.outcome() {
+                <Comparison model={*model} outcome={outcome.clone()} />
+            } else {
+                <label class="iv-field">
+                    <span class="ui-label">{ "Your answer" }</span>
+                    <textarea ref={field} rows="6" maxlength="2000" aria-describedby="iv-advice" />
+                </label>
+                <p class="iv-note" id="iv-advice">{ "Say your answer aloud, as you would in an interview, or type it. Then compare it with the model answer." }</p>
+            }
+            <Footer sitting={sitting.clone()} follow_up={model.follow_up.question.clone()}>
+                <button type="button" class="ui-button is-primary" onclick={reveal}>{ "Show the model answer" }</button>
+            </Footer>
+        </article>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ComparisonProps {
+    model: &'static Answer,
+    outcome: Outcome,
+}
+
+#[component]
+fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
+    let (lab, answer) = (use_lab(), use_node_ref());
+    // Focus the model answer, because the button that revealed it is gone.
+    use_effect_with(answer.clone(), |answer| answer.cast::<HtmlElement>().iter().for_each(|it| drop(it.focus())));
+    let point = |(index, (text, is_covered)): (usize, &(String, bool))| {
+        let lab = lab.clone();
+        html! {
+            <label>
+                <input type="checkbox" checked={*is_covered} onchange={move |_| lab.toggle_key_point(index)} />
+                <span>{ filled(if text.is_empty() { "Yes, I made this point" } else { text }) }</span>
+            </label>
+        }
+    };
+    html! {
+        <>
+            { given(outcome) }
+            <section class="iv-model" aria-label="Model answer" ref={answer} tabindex="-1">
+                <h2 class="ui-label"><Glyph name="talk" />{ "Model answer" }</h2>
+                { for outcome.expected.iter().map(|text| html! { <p>{ filled(text) }</p> }) }
+            </section>
+            <fieldset class="iv-points">
+                <legend>
+                    { if outcome.is_follow_up { "Did your answer match?" } else { "Which key points did you cover?" } }
+                    <small>{ format!("{} of {}", outcome.score(), outcome.points.len()) }</small>
+                </legend>
+                <div>{ for outcome.points.iter().enumerate().map(point) }</div>
+            </fieldset>
+            if !outcome.is_follow_up {
+                <p class="iv-mistake"><b>{ "Common wrong answer: " }</b><q>{ filled(&model.mistake.claim) }</q>{ " " }{ filled(&model.mistake.correction) }</p>
+                <a class="iv-see" href={model.link.address()}>
+                    <span class="ui-badge"><Glyph name="play" /></span>
+                    <span><b>{ "See it run" }</b>{ filled(&model.link.caption) }</span>
+                    <Glyph name="arrow" />
+                </a>
+            }
+        </>
+    }
+}
+
+/// Renders the learner's answer to an interview question, or nothing if it was spoken aloud or skipped.
+pub(super) fn given(outcome: &Outcome) -> Html {
+    html! {
+        if !outcome.given.is_empty() {
+            <div class="iv-given"><span class="ui-label">{ "Your answer" }</span><p>{ filled(&outcome.given) }</p></div>
+        }
+    }
+}

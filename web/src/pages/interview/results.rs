@@ -1,0 +1,174 @@
+//! Results: the running score beside a question, and the result page with the answers to revise.
+
+use lab_lessons::{Entry, LIST, interview::Turn};
+use yew::prelude::*;
+
+use super::{ViewProps, open::given};
+use crate::{
+    base::{hooks::use_heading, icon::Glyph},
+    state::{
+        context::use_lab,
+        memory::{Memory, Outcome, Sitting},
+    },
+    views::widgets::text::filled,
+};
+
+/// The maximum length of the "Results so far" and "Review next" lists beside an interview question.
+const RECENT: usize = 4;
+
+#[component]
+pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
+    let sitting = &interview.sitting;
+    let recent = &sitting.outcomes[sitting.outcomes.len().saturating_sub(RECENT)..];
+    // Exclude the current question from the review list, because its key points are still being ticked.
+    let finished = &sitting.outcomes[..sitting.outcomes.len() - usize::from(sitting.outcome().is_some())];
+    let row = |outcome: &Outcome| {
+        let is_current = sitting.outcome() == Some(outcome);
+        html! {
+            <li>
+                if is_current { <Glyph name="dot" class="is-current" /> } else { { mark(outcome) } }
+                <span>{ filled(&outcome.question) }</span>
+                <small>{ verdict(outcome) }if is_current { { " · current question" } }</small>
+            </li>
+        }
+    };
+    html! {
+        <div class="iv-side">
+            <section class="ui-card" aria-label="Results so far">
+                <h2>{ "Results so far" }</h2>
+                if recent.is_empty() { <p class="iv-note">{ "You score a point for each key point and each correct answer." }</p> } else { { score(sitting) } }
+                <ol class="iv-outcomes">{ for recent.iter().map(row) }</ol>
+            </section>
+            { review(finished, RECENT, true) }
+        </div>
+    }
+}
+
+#[component]
+pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
+    let (lab, heading, sitting) = (use_lab(), use_heading(), &interview.sitting);
+    let (complete, mut missed): (Vec<&Outcome>, Vec<&Outcome>) =
+        sitting.outcomes.iter().partition(|it| it.is_complete());
+    // A confident mistake is the most urgent to correct.
+    missed.sort_by_key(|outcome| !outcome.was_sure);
+    let answered = sitting.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
+    let list = |title: &'static str, outcomes: &[&Outcome]| {
+        html! {
+            if !outcomes.is_empty() {
+                <section class="iv-answers" aria-label={title}>
+                    <h2>{ title }</h2>
+                    { for outcomes.iter().map(|outcome| details(sitting, outcome)) }
+                </section>
+            }
+        }
+    };
+    html! {
+        <div class="iv-desk has-side is-alone">
+            <article class="ui-card iv-card">
+                <header class="iv-total">
+                    <div>
+                        <h1 ref={heading} tabindex="-1">{ "Your results" }</h1>
+                        if !sitting.outcomes.is_empty() { { score(sitting) } }
+                        if interview.is_kept { <p class="iv-note">{ format!("You answered {answered} of {} questions.", sitting.rounds.len()) }</p> }
+                    </div>
+                    if interview.is_kept {
+                        <button class="ui-button is-primary" onclick={move |_| lab.show_interview_setup(true)}>{ "Start a new interview" }</button>
+                    } else {
+                        <a class="ui-button is-primary" href="#interview">{ "Go to interview practice" }</a>
+                    }
+                </header>
+                { list("Questions to revise", &missed) }
+                { list("Answered in full", &complete) }
+            </article>
+            <div class="iv-side">{ review(&sitting.outcomes, usize::MAX, interview.is_kept) }</div>
+        </div>
+    }
+}
+
+/// Renders one question of the results page as a collapsible entry, with the learner's answer and the expected one. It
+/// starts expanded if points were missed.
+fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
+    let missed: Vec<&str> =
+        outcome.points.iter().filter(|(text, is_covered)| !is_covered && !text.is_empty()).map(|it| &*it.0).collect();
+    let id = match sitting.rounds.get(outcome.round) {
+        Some(Turn::Open { open }) => Some(open),
+        _ => None,
+    };
+    let place = format!("Question {}{}", outcome.round + 1, if outcome.is_follow_up { ", follow-up" } else { "" });
+    html! {
+        <details open={!outcome.is_complete()}>
+            <summary>{ mark(outcome) }<span>{ filled(&outcome.question) }</span><Glyph name="down" /><small>{ format!("{place} · {}", verdict(outcome)) }</small></summary>
+            { given(outcome) }
+            if !outcome.expected.is_empty() {
+                <div class="iv-model">
+                    <span class="ui-label">{ if id.is_some() { "Model answer" } else { "Correct answer" } }</span>
+                    { for outcome.expected.iter().map(|text| html! { <p>{ filled(text) }</p> }) }
+                </div>
+            }
+            if !missed.is_empty() {
+                <span class="ui-label">{ "Key points you missed" }</span>
+                <ul class="iv-missed">{ for missed.into_iter().map(|text| html! { <li>{ filled(text) }</li> }) }</ul>
+            }
+            <p class="iv-links">
+                if let Some(lesson) = lesson(outcome) { <a href={address(outcome)}>{ format!("Lesson: {}", lesson.title) }</a> }
+                if let Some(id) = id { <a href={format!("#handbook=answers/{id}")}>{ "Read it in the handbook" }</a> }
+            </p>
+        </details>
+    }
+}
+
+/// Renders the "Review next" list of a practice job interview. It links to at most `limit` lessons, chosen by the
+/// learner's latest mistakes.
+///
+/// If `is_kept` is true and browser storage works, a note says that the results are saved.
+fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
+    let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
+    for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {
+        let is_new = rows.iter().all(|(_, listed)| listed.name != outcome.lesson);
+        rows.extend(lesson(outcome).filter(|_| is_new).map(|lesson| (outcome, lesson)));
+    }
+    let row = |(outcome, lesson): &(&Outcome, &Entry)| {
+        let detail = format!("Missed in question {} · {} min", outcome.round + 1, lesson.minutes);
+        html! { <li><a href={address(outcome)}>{ lesson.title }</a><small>{ detail }</small></li> }
+    };
+    html! {
+        <section class="ui-card iv-review" aria-label="Review next">
+            <h2>{ "Review next" }</h2>
+            if rows.is_empty() { <p class="iv-note">{ "Lessons appear here when you miss a point." }</p> }
+            <ul>{ for rows[rows.len().saturating_sub(limit)..].iter().map(row) }</ul>
+            if is_kept && Memory::persists() { <p class="iv-note is-last">{ "Your results are saved in this browser until you start another interview." }</p> }
+        </section>
+    }
+}
+
+fn score(sitting: &Sitting) -> Html {
+    let (scored, of) = sitting.score();
+    html! { <p class="iv-score"><b>{ scored }</b>{ format!(" of {of} {}", if of == 1 { "point" } else { "points" }) }</p> }
+}
+
+fn mark(outcome: &Outcome) -> Html {
+    match outcome.score() {
+        _ if outcome.is_complete() => html! { <Glyph name="done" class="is-complete" /> },
+        0 => html! { <Glyph name="x" class="is-missed" /> },
+        _ => html! { <Glyph name="half" class="is-missed" /> },
+    }
+}
+
+fn verdict(outcome: &Outcome) -> String {
+    match outcome.points[..] {
+        _ if outcome.is_skipped => "Skipped".into(),
+        [(_, true)] => "Correct".into(),
+        [(_, false)] if outcome.was_sure => "Incorrect, although you were sure".into(),
+        [(_, false)] => "Missed".into(),
+        _ => format!("{} of {}", outcome.score(), outcome.points.len()),
+    }
+}
+
+fn lesson(outcome: &Outcome) -> Option<&'static Entry> {
+    LIST.iter().find(|entry| entry.name == outcome.lesson)
+}
+
+fn address(outcome: &Outcome) -> String {
+    let step = outcome.step.as_ref().map(|step| format!("&step={step}"));
+    format!("#lesson={}{}", outcome.lesson, step.unwrap_or_default())
+}

@@ -1,0 +1,161 @@
+//! Keyboard shortcuts. Each has a visible control as well, and all of them can be switched off.
+
+use lab_core::{
+    id::NodeId,
+    view::{Action, ProcessState},
+};
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement, KeyboardEvent};
+
+use crate::{
+    base::roving,
+    state::{
+        backend::Step,
+        lab::{Lab, Snapshot},
+        ui::{Dialog, Dock, Layout, Tab, UiAction, UiHandle},
+    },
+};
+
+/// The keyboard shortcuts as (keys, description) pairs, for the help dialog.
+pub const KEYS: [(&str, &str); 23] = [
+    ("Space", "play or pause; a focused button is pressed with Enter"),
+    ("→ ←", "next, previous event"),
+    ("Shift → ←", "next, previous interesting moment"),
+    ("Home End", "start and end of the recording"),
+    ("[ ]", "slower, faster"),
+    ("K", "kill or start the focused broker, controller or consumer"),
+    ("P", "pause or resume the focused broker, controller or consumer"),
+    ("A", "add a consumer to the first group"),
+    ("R", "produce one record"),
+    ("V", "next layout: Fleet, Brokers, Partitions"),
+    ("+ −", "zoom in, zoom out"),
+    ("W", "why?"),
+    ("X", "toggle request and response side by side"),
+    ("C", "compare two branches"),
+    ("M", "metrics"),
+    ("B", "show or hide background traffic"),
+    ("/", "command line"),
+    ("E", "event list"),
+    ("D, Shift D", "announce the focused item; announce the whole cluster"),
+    ("G", "glossary: the terms on the stage and their meanings"),
+    ("?", "this help"),
+    ("Esc", "close, or go back"),
+    ("Tab, ↑ ↓", "move between controls, and inside a list"),
+];
+
+pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) {
+    let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+    let tag = target.as_ref().map(|target| target.tag_name()).unwrap_or_default();
+    let key = event.key();
+    if key == "Escape" {
+        return match (ui.dialog, ui.wide, ui.dock) {
+            (Some(_), ..) => ui.dispatch(UiAction::Dialog(None)),
+            (None, true, _) => ui.dispatch(UiAction::Wide(false)),
+            (None, false, Some(_)) => ui.dispatch(UiAction::Dock(None)),
+            (None, false, None) => ui.dispatch(UiAction::Inspect(false)),
+        };
+    }
+    if ui.dialog.is_none() && !event.alt_key() && !event.ctrl_key() && roving::handle(event, target.as_ref()) {
+        return event.prevent_default();
+    }
+    let range = target.as_ref().is_some_and(|t| t.get_attribute("type").as_deref() == Some("range"));
+    if (["INPUT", "SELECT", "TEXTAREA"].contains(&tag.as_str()) && !range) || ui.dialog.is_some() {
+        return;
+    }
+    if !ui.settings.shortcuts || event.ctrl_key() || event.meta_key() || event.alt_key() {
+        return;
+    }
+    // A focused slider keeps its own keys. Space toggles playback, since Enter presses a focused button.
+    let has_scene = snapshot.course.is_some();
+    let is_taken = match key.as_str() {
+        "ArrowRight" | "ArrowLeft" | "Home" | "End" => range,
+        // In a scene lesson, Space presses a focused button as usual, and the slash opens search.
+        " " => has_scene && ["BUTTON", "SUMMARY"].contains(&tag.as_str()),
+        "/" => has_scene,
+        _ => false,
+    };
+    if !is_taken && shortcut(event, target.as_ref(), lab, ui, snapshot) {
+        event.prevent_default();
+    }
+}
+
+/// Performs the keyboard shortcut for the key pressed in `event`. `target` is the focused element. Returns `false` if
+/// that key has no shortcut.
+fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) -> bool {
+    let shift = event.shift_key();
+    match event.key().as_str() {
+        " " => lab.toggle(),
+        "ArrowRight" => lab.step(if shift { Step::NextInteresting } else { Step::Next }),
+        "ArrowLeft" => lab.step(if shift { Step::PreviousInteresting } else { Step::Previous }),
+        "Home" => lab.seek(snapshot.from),
+        "End" => lab.seek(snapshot.head),
+        "[" => lab.shift_speed(-1),
+        "]" => lab.shift_speed(1),
+        "k" | "K" => on_node(target, snapshot, lab, |node, process| match process {
+            ProcessState::Down => Action::Start { node },
+            _ => Action::Kill { node },
+        }),
+        "p" | "P" => on_node(target, snapshot, lab, |node, process| match process {
+            ProcessState::Paused => Action::Resume { node },
+            _ => Action::Pause { node },
+        }),
+        "a" | "A" => press("Add consumer"),
+        "r" | "R" => press("Produce"),
+        "v" | "V" => {
+            let next = if ui.layout == Layout::Partitions { Layout::Fleet } else { ui.layout.zoom(1) };
+            ui.dispatch(UiAction::Layout(next));
+        }
+        "+" | "=" => ui.dispatch(UiAction::Layout(ui.layout.zoom(1))),
+        "-" => ui.dispatch(UiAction::Layout(ui.layout.zoom(-1))),
+        "x" | "X" => ui.dispatch(UiAction::Wide(!ui.wide)),
+        "w" | "W" => ui.dispatch(UiAction::Tab(Tab::Why)),
+        "b" | "B" => lab.set_background(!snapshot.background),
+        "/" => ui.dispatch(UiAction::Dock(Some(Dock::Console))),
+        "e" | "E" => toggle(ui, Dock::Events),
+        "m" | "M" => toggle(ui, Dock::Metrics),
+        "c" | "C" => toggle(ui, Dock::Compare),
+        "d" => lab.notify(describe(target)),
+        "D" => lab.notify(crate::state::model::describe(&snapshot.view)),
+        "g" | "G" => ui.dispatch(UiAction::Dialog(Some(Dialog::Words))),
+        "?" => ui.dispatch(UiAction::Dialog(Some(Dialog::Help))),
+        _ => return false,
+    }
+    true
+}
+
+fn toggle(ui: &UiHandle, dock: Dock) {
+    ui.dispatch(UiAction::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
+}
+
+/// Performs an action on the broker, controller or consumer that has the keyboard focus. `target` is the focused
+/// element. The `action` callback maps the node's id and process state to the action to perform. Shows an error if no
+/// node is focused.
+fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(NodeId, ProcessState) -> Action) {
+    let group = target.and_then(|target| target.closest("[data-node]").ok().flatten());
+    let id = group.and_then(|group| group.get_attribute("data-node")).and_then(|id| id.parse().ok()).map(NodeId);
+    let view = &snapshot.view;
+    let nodes = view.nodes.iter().map(|n| (n.id, n.process)).chain(view.consumers().map(|c| (c.id, c.process)));
+    match nodes.into_iter().find(|(node, _)| Some(*node) == id) {
+        Some((node, process)) => lab.act_or_notify(&action(node, process)),
+        None => lab
+            .notify_error("Move the focus to a broker, controller or consumer first (Tab), then press the key again."),
+    }
+}
+
+fn press(label: &str) {
+    let document = web_sys::window().and_then(|window| window.document());
+    let button = document.and_then(|d| d.query_selector(&format!("button[data-press=\"{label}\"]")).ok().flatten());
+    if let Some(button) = button.and_then(|button| button.dyn_into::<HtmlElement>().ok()) {
+        button.click();
+    }
+}
+
+fn describe(target: Option<&Element>) -> String {
+    let group = target.and_then(|target| target.closest("[aria-label]").ok().flatten());
+    let Some(group) = group else { return "Nothing is focused.".into() };
+    let name = group.get_attribute("aria-label").unwrap_or_default();
+    match group.get_attribute("aria-description") {
+        Some(description) => format!("{name}: {description}."),
+        None => format!("{name}."),
+    }
+}

@@ -1,0 +1,11 @@
+//! Whole pages, which arrange the views, and the page's keyboard and script interfaces.
+
+pub(crate) mod bridge;
+pub(crate) mod design;
+pub(crate) mod frame;
+pub(crate) mod home;
+pub(crate) mod interview;
+pub(crate) mod keys;
+pub(crate) mod phone;
+pub(crate) mod shell;
+pub(crate) mod site;

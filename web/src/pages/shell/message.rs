@@ -1,0 +1,37 @@
+//! The notification at the top of the page. If the clipboard is unavailable, it can show a link to copy manually.
+
+use web_sys::HtmlElement;
+use yew::prelude::*;
+
+use crate::state::lab::Notification;
+
+#[derive(Properties, PartialEq)]
+pub struct MessageProps {
+    pub said: Notification,
+    pub dismiss: Callback<MouseEvent>,
+}
+
+#[component]
+pub fn Message(props: &MessageProps) -> Html {
+    let Notification { text, is_trouble, link } = &props.said;
+    let shown = use_node_ref();
+    {
+        let shown = shown.clone();
+        use_effect_with(link.clone(), move |_| {
+            // Select the link, so that the browser's own copy command works immediately.
+            let Some(shown) = shown.cast::<HtmlElement>() else { return };
+            let _ = shown.focus();
+            if let Ok(Some(selection)) = gloo::utils::window().get_selection() {
+                let _ = selection.select_all_children(&shown);
+            }
+        });
+    }
+    html! {
+        <div class={classes!("say", (!is_trouble).then_some("plain"))} role="alert">
+            <span>{ text }
+                if let Some(link) = link { <span class="shared-link mono small" tabindex="0" ref={shown}>{ link }</span> }
+            </span>
+            <button class="btn low push" onclick={props.dismiss.clone()}>{ "Dismiss" }</button>
+        </div>
+    }
+}

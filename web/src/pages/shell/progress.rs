@@ -1,0 +1,62 @@
+//! The learner's stored progress, and its export and import as a file.
+
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use crate::state::memory::{Memory, use_memory};
+
+/// The maximum size, in bytes, of a file of saved course progress that can be imported. A browser's local storage holds
+/// no more than this.
+const MAX_BYTES: f64 = 5e6;
+const NAME: &str = "kafka-lab-progress.json";
+
+#[component]
+pub fn Progress() -> Html {
+    let memory = use_memory();
+    let said = use_state(|| None::<String>);
+    // A data URL contains the file, so nothing is sent to a server.
+    let address = format!("data:application/json;charset=utf-8,{}", js_sys::encode_uri_component(&memory.to_file()));
+    let onchange = {
+        let said = said.clone();
+        Callback::from(move |event: Event| {
+            let Some(input) = event.target_dyn_into::<HtmlInputElement>() else { return };
+            let Some(file) = input.files().and_then(|files| files.item(0)) else { return };
+            let said = said.clone();
+            spawn_local(async move {
+                let name = file.name();
+                let read =
+                    if file.size() > MAX_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
+                said.set(Some(match read.and_then(|text| Memory::import(&text)) {
+                    Ok(says) => format!("Added. Your progress is now: {says}."),
+                    Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
+                }));
+                // Reset the input, so that the same file can be chosen again.
+                input.set_value("");
+            });
+        })
+    };
+    let kept = match Memory::persists() {
+        true => "Progress is stored only in this browser.",
+        false => "This browser's storage is blocked or full: save it as a file before you leave this page.",
+    };
+    html! {
+        <>
+            <h2>{ "Your progress" }</h2>
+            <p class="small">{ format!("{}. {kept}", memory.summary()) }</p>
+            if !memory.unreadable.is_empty() {
+                <p class="small">{ "Some stored entries could not be read. The saved file lists them under \"unreadable\"." }</p>
+            }
+            <p class="files">
+                <a class="btn" download={NAME} href={address}>{ "Save as a file" }</a>
+                <label class="btn file"><input type="file" accept=".json,application/json" {onchange} />{ "Add from a file" }</label>
+            </p>
+            <p class="small" role="status">{ (*said).clone() }</p>
+        </>
+    }
+}
+
+async fn read(file: &web_sys::File) -> Result<String, String> {
+    let text = JsFuture::from(file.text()).await.ok().and_then(|text| text.as_string());
+    text.ok_or_else(|| "the browser cannot read it".into())
+}

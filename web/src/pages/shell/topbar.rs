@@ -1,0 +1,93 @@
+//! The site header for the Sandbox and for lessons in the dense view.
+
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use crate::{
+    base::{
+        icon::{Glyph, Icon},
+        route::Section,
+    },
+    pages::site::SiteHeader,
+    state::{
+        context::{use_choose, use_lab},
+        lab::{Snapshot, link::share},
+        ui::{Dialog, UiAction},
+    },
+};
+
+#[derive(Properties, PartialEq)]
+pub struct TopBarProps {
+    pub snapshot: Rc<Snapshot>,
+    /// Whether to use the phone layout of the top bar. Only the title and the Build and Share buttons stay visible, and
+    /// the other controls move into a menu.
+    #[prop_or_default]
+    pub is_phone: bool,
+    /// Whether the guided tour is open, and the callback that the Guide button uses to open or close it. `None` hides
+    /// the button.
+    #[prop_or_default]
+    pub guide: Option<(bool, Callback<bool>)>,
+}
+
+#[component]
+pub fn TopBar(props: &TopBarProps) -> Html {
+    let (lab, choose, snapshot) = (use_lab(), use_choose(), &props.snapshot);
+    let section = Section::Sandbox;
+    let open = |dialog: Dialog| {
+        let choose = choose.clone();
+        Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(dialog))))
+    };
+    let has_run = lab.workspace().address.is_some();
+    let primary = html! {
+        <>
+            // The guide holds the page's heading while it is open.
+            if props.guide.as_ref().is_some_and(|(is_open, _)| !is_open) { <h1 class="hide">{ "Sandbox" }</h1> }
+            { lessons_nav(snapshot) }
+            { tool("Build", html! { <Icon name="plus" /> }, open(Dialog::Build)) }
+            { tool("Share", html! { <Icon name="share" /> }, Callback::from(move |_| share(&lab))) }
+        </>
+    };
+    let secondary = html! {
+        <>
+            if has_run { { tool("Reset", html! { <Glyph name="replay" /> }, open(Dialog::Reset)) } }
+            if let Some((is_open, set_open)) = props.guide.clone() {
+                <button class="sb-tool" aria-label="Guide" title="Show or hide the guide" aria-expanded={is_open.to_string()}
+                    onclick={move |_| set_open.emit(!is_open)}><Glyph name="bulb" /><span>{ "Guide" }</span></button>
+            }
+            if snapshot.live.is_none() {
+                <a class="sb-tool" href="#live" aria-label="Live cluster" title="Connect to a live cluster"><Glyph name="pulse" /><span>{ "Live cluster" }</span></a>
+            }
+            if let Some(seed) = snapshot.seed { <span class="sb-seed">{ "seed " }<span class="mono">{ format!("{seed:X}") }</span></span> }
+            <span class="sb-icons">
+                { tool("Settings", html! { <Icon name="sliders" /> }, open(Dialog::Settings)) }
+                { tool("Help and shortcuts", html! { <Icon name="help" /> }, open(Dialog::Help)) }
+            </span>
+        </>
+    };
+    match props.is_phone {
+        true => html! { <SiteHeader {section} title={primary}><div class="sb-tools">{ secondary }</div></SiteHeader> },
+        false => html! { <SiteHeader {section}><div class="sb-tools">{ primary }{ secondary }</div></SiteHeader> },
+    }
+}
+
+/// Renders a top bar button with an icon and a label. The label is hidden if space is short.
+fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html {
+    html! { <button class="sb-tool" aria-label={label} title={label} {onclick}>{ icon }<span>{ label }</span></button> }
+}
+
+/// Renders the top bar's label for the current mode ("Sandbox", "Live cluster" or "Attached cluster"), followed by a
+/// link to the course page.
+fn lessons_nav(snapshot: &Snapshot) -> Html {
+    let place = match () {
+        () if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },
+        () if snapshot.live.is_some() => html! { <b>{ "Live cluster" }</b> },
+        () => html! { <b class="sb-section">{ "Sandbox" }</b> },
+    };
+    html! {
+        <nav class="sb-place" aria-label="Lessons">
+            { place }
+            <a class="sb-tool" href="#course" aria-label="All lessons" title="All lessons"><Glyph name="book" /></a>
+        </nav>
+    }
+}

@@ -1,0 +1,141 @@
+//! A module's printable page: summary, diagram, terms, settings, comparisons, model answers and lessons.
+
+use lab_lessons::{
+    Entry, LIST,
+    answers::Answer,
+    course,
+    glossary::Word,
+    handbook::{Comparison, Page, Setting},
+};
+use web_sys::HtmlElement;
+use yew::prelude::*;
+
+use super::{
+    answer_address,
+    sheet::{Sheet, rich, unavailable},
+    use_pages,
+};
+use crate::{
+    pages::site::{Chapter, articles::breakable, lesson_address, reference::short_default},
+    state::library::use_answers,
+};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct ModulePageProps {
+    /// The name of the course module whose handbook page is shown, such as "KRaft controllers".
+    pub module: String,
+    /// The name of the comparison table on this page to scroll to, or empty for none.
+    pub target: String,
+}
+
+#[component]
+pub(super) fn ModulePage(props: &ModulePageProps) -> Html {
+    let (pages, answers, target) = (use_pages(), use_answers(), use_node_ref());
+    let page = pages.and_then(|pages| pages.iter().find(|page| page.module == props.module));
+    let has_target = page.is_some_and(|page| page.comparisons.iter().any(|table| table.name == props.target));
+    // The answers lengthen the page, which may be too short to scroll to the target before they arrive.
+    use_effect_with((has_target, answers.is_some(), target.clone()), |(_, _, target)| {
+        if let Some(target) = target.cast::<HtmlElement>() {
+            let _ = target.focus();
+            target.scroll_into_view();
+        }
+    });
+    let number = course::modules().iter().take_while(|module| module.name != props.module).count() + 1;
+    let content = page.map(|page| {
+        let table = |table: &Comparison| comparison(table, (table.name == props.target).then(|| target.clone()));
+        let lessons = LIST.iter().filter(|lesson| lesson.module == page.module);
+        html! {
+            <>
+                <div class="hb-summary"><p class="hb-lead">{ rich(&page.summary) }</p>{ diagram(page) }</div>
+                <section class="hb-section"><h2>{ "Terms" }</h2><dl class="hb-terms">{ for page.terms.iter().copied().map(term) }</dl></section>
+                { settings(&page.settings) }
+                { for page.comparisons.iter().map(table) }
+                { model_answers(&page.module, answers) }
+                <section class="hb-section">
+                    <h2>{ "Lessons" }</h2>
+                    <ul class="hb-links">{ for lessons.map(|lesson| html! { <li>{ lesson_link(lesson) }</li> }) }</ul>
+                </section>
+            </>
+        }
+    });
+    html! {
+        <Sheet title={props.module.clone()} context={format!("Module {number}")} {has_target}
+            is_unknown={page.is_some() && !has_target && !props.target.is_empty()}>
+            { content.unwrap_or_else(|| unavailable("the handbook", pages.is_none())) }
+        </Sheet>
+    }
+}
+
+/// Renders the SVG diagram of a handbook page. The SVG is inlined, so that it takes the theme's colours. Its markup is
+/// not escaped, which is safe because it comes from `lessons/handbook` and never from a user.
+pub(super) fn diagram(page: &Page) -> Html {
+    let svg = Html::from_html_unchecked(page.diagram.clone().into());
+    html! { <div class="hb-diagram" role="img" aria-label={page.diagram_text.clone()}>{ svg }</div> }
+}
+
+fn lesson_link(lesson: &Entry) -> Html {
+    html! { <a href={lesson_address(lesson)}>{ lesson.title }</a> }
+}
+
+fn term(word: &Word) -> Html {
+    let abbreviation = word.aliases().into_iter().find(|alias| alias.chars().all(|c| c.is_ascii_uppercase()));
+    html! {
+        <div><dt>{ word.name }{ abbreviation.map(|short| format!(" ({short})")) }</dt><dd>{ word.means }</dd></div>
+    }
+}
+
+fn settings(settings: &[Setting]) -> Html {
+    let row = |setting: &Setting| {
+        let address = Chapter::Settings.find(&setting.name).map(|article| Chapter::Settings.address(article));
+        html! {
+            <tr>
+                <th scope="row"><a href={address}><code>{ breakable(&setting.name) }</code></a>{ " " }<small>{ &setting.scope }</small></th>
+                <td data-column="Default"><b>{ short_default(&setting.scope, &setting.name) }</b></td>
+                <td>{ rich(&setting.trade_off) }</td>
+            </tr>
+        }
+    };
+    html! {
+        <section class="hb-section">
+            <h2>{ "Settings" }</h2>
+            <table class="hb-table is-settings" aria-label="Settings">
+                <thead><tr>{ for ["Setting", "Default", "Trade-off"].map(|name| html! { <th scope="col">{ name }</th> }) }</tr></thead>
+                <tbody>{ for settings.iter().map(row) }</tbody>
+            </table>
+        </section>
+    }
+}
+
+fn comparison(table: &Comparison, target: Option<NodeRef>) -> Html {
+    let cell =
+        |(text, column): (&String, &String)| html! { <td data-column={column.replace('`', "")}>{ rich(text) }</td> };
+    let row = |(heading, cells): &(String, Vec<String>)| {
+        html! { <tr><th scope="row">{ rich(heading) }</th>{ for cells.iter().zip(&table.columns).map(cell) }</tr> }
+    };
+    html! {
+        <section class="hb-section is-comparison">
+            <h2 tabindex={target.is_some().then_some("-1")} ref={target.clone().unwrap_or_default()}>{ &table.title }</h2>
+            { for table.notes.iter().map(|note| html! { <p class="hb-note">{ rich(note) }</p> }) }
+            <table class="hb-table" aria-label={table.title.clone()}>
+                <thead><tr><td />{ for table.columns.iter().map(|column| html! { <th scope="col">{ rich(column) }</th> }) }</tr></thead>
+                <tbody>{ for table.rows.iter().map(row) }</tbody>
+            </table>
+            if !table.lessons.is_empty() {
+                <p class="hb-see"><span>{ "See it run:" }</span>{ for table.lessons.iter().copied().map(lesson_link) }</p>
+            }
+        </section>
+    }
+}
+
+fn model_answers(module: &str, answers: Option<&[Answer]>) -> Html {
+    let entry = |answer: &Answer| {
+        html! { <div><dt><a href={answer_address(&answer.id)}>{ rich(&answer.question) }</a></dt><dd>{ rich(&answer.model) }</dd></div> }
+    };
+    let content = match answers {
+        Some(answers @ [_, ..]) => {
+            html! { <dl class="hb-answers">{ for answers.iter().filter(|answer| answer.module == module).map(entry) }</dl> }
+        }
+        _ => unavailable("the model answers", answers.is_none()),
+    };
+    html! { <section class="hb-section"><h2>{ "Model answers" }</h2>{ content }</section> }
+}

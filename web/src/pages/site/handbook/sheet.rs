@@ -1,0 +1,65 @@
+//! The parts that all handbook sheets share: the heading, notices and inline formatting.
+
+use lab_lessons::{Inline, inline};
+use yew::prelude::*;
+
+use crate::{base::icon::Glyph, pages::site::show_top};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct SheetProps {
+    pub title: AttrValue,
+    /// An extra label for the line above the handbook page's title, such as "Module 2".
+    #[prop_or_default]
+    pub context: Option<AttrValue>,
+    /// Whether the URL points to an entry within this handbook page. If so, the page skips its usual scroll to the top,
+    /// so that the entry stays in view.
+    #[prop_or_default]
+    pub has_target: bool,
+    /// Whether the URL names a handbook page or entry that does not exist. If so, a notice is shown above the content.
+    #[prop_or_default]
+    pub is_unknown: bool,
+    pub children: Html,
+}
+
+#[component]
+pub(super) fn Sheet(props: &SheetProps) -> Html {
+    let heading = use_node_ref();
+    use_effect_with((props.has_target, heading.clone()), |(has_target, heading)| {
+        if !has_target {
+            show_top(heading);
+        }
+    });
+    let label = ["Handbook"].into_iter().chain(props.context.as_deref()).chain(["Apache Kafka 4.3"]);
+    let print = Callback::from(|_: MouseEvent| drop(gloo::utils::window().print()));
+    html! {
+        <>
+            <div class="hb-head">
+                <div><span class="ui-label">{ Vec::from_iter(label).join(" · ") }</span><h1 tabindex="-1" ref={heading}>{ rich(&props.title) }</h1></div>
+                <button class="ui-button" onclick={print}><Glyph name="print" />{ "Print" }</button>
+            </div>
+            if props.is_unknown { <p class="co-notice" role="alert">{ "This link names an entry that the handbook does not have. Try the search." }</p> }
+            { props.children.clone() }
+        </>
+    }
+}
+
+/// Renders a placeholder for missing content: a loading message if `is_loading`, otherwise a download error. `what`
+/// names the content, such as "the handbook".
+pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
+    match is_loading {
+        true => html! { <p class="hb-empty" role="status">{ format!("Loading {what}…") }</p> },
+        false => {
+            html! { <p class="co-notice" role="alert">{ format!("Could not download {what}. Check your connection and reload the page.") }</p> }
+        }
+    }
+}
+
+/// Renders `text` as HTML, converting its Markdown-style markup for `code` and **bold**.
+pub(super) fn rich(text: &str) -> Html {
+    let piece = |piece| match piece {
+        Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
+        Inline::Code(text) => html! { <code>{ text }</code> },
+        Inline::Strong(text) => html! { <b>{ text }</b> },
+    };
+    inline(text).into_iter().map(piece).collect()
+}

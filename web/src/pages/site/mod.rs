@@ -1,0 +1,54 @@
+//! The parts of the page around the clusters: the header, search, the course page and the handbook.
+
+mod articles;
+mod course;
+mod handbook;
+mod header;
+mod reference;
+mod search;
+
+use lab_lessons::Entry;
+use yew::prelude::*;
+
+pub(crate) use articles::ArticleList;
+pub(crate) use header::SiteHeader;
+pub(crate) use reference::{Chapter, aliases};
+
+use crate::{
+    base::route::{Document, Section},
+    pages::design::DesignPage,
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct DocumentProps {
+    pub document: Document,
+}
+
+#[component]
+pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
+    let (section, page) = match &props.document {
+        Document::Course(path) => (Section::Course, html! { <course::CoursePage path={path.clone()} /> }),
+        Document::Design(name) => (Section::Interview, html! { <DesignPage name={name.clone()} /> }),
+        Document::Handbook(place) => (Section::Handbook, html! { <handbook::Handbook place={place.clone()} /> }),
+    };
+    html! { <div class="ui-site"><SiteHeader {section} has_search={section != Section::Course} />{ page }</div> }
+}
+
+fn lesson_address(lesson: &Entry) -> String {
+    format!("#lesson={}", lesson.name)
+}
+
+/// Formats `count` followed by `noun`, adding a plural `s` unless the count is 1: "1 lesson", "2 lessons".
+fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Scrolls a newly opened page to the top. Also focuses `heading` if the keyboard focus was lost, which happens when
+/// the clicked link disappears with the old page.
+fn show_top(heading: &NodeRef) {
+    gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
+    let has_lost_focus = gloo::utils::document().active_element().is_none_or(|active| active.tag_name() == "BODY");
+    if let Some(heading) = heading.cast::<web_sys::HtmlElement>().filter(|_| has_lost_focus) {
+        let _ = heading.focus();
+    }
+}

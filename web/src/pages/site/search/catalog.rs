@@ -1,0 +1,185 @@
+//! Everything that search can find, as items with weighted phrases.
+
+use lab_lessons::{
+    Entry,
+    answers::Answer,
+    coverage,
+    design::{LISTINGS, Listing},
+    handbook::{Comparison, Page},
+};
+
+use super::text::{Token, tokens, without_stop_words};
+use crate::{
+    base::route::design_address,
+    pages::site::{
+        Chapter,
+        handbook::{answer_address, comparison_address, module_address},
+        lesson_address,
+        reference::Article,
+    },
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Lesson,
+    Handbook,
+    Term,
+    Setting,
+    Error,
+    Question,
+    Design,
+}
+
+impl Kind {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Lesson => "Lesson",
+            Self::Handbook => "Handbook",
+            Self::Term => "Term",
+            Self::Setting => "Setting",
+            Self::Error => "Error",
+            Self::Question => "Question",
+            Self::Design => "Design",
+        }
+    }
+
+    /// Returns the weight of this kind of search result, as a percentage that scales its score. Lessons weigh the most,
+    /// so they rank first among equal matches.
+    pub(super) fn weight(self) -> u32 {
+        match self {
+            Self::Lesson => 100,
+            Self::Handbook => 80,
+            Self::Term => 72,
+            Self::Setting | Self::Error => 62,
+            Self::Question | Self::Design => 66,
+        }
+    }
+}
+
+/// The field of a searchable item, such as its title, that a piece of text comes from. Each variant's value is the
+/// ranking weight of a match in that field, in percent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Source {
+    Title = 100,
+    /// Another name under which search finds the item: a key term that a lesson teaches, or an alias of a glossary
+    /// term, setting or error.
+    Term = 85,
+    Keyword = 50,
+    /// Text that describes a search result without naming it, such as a setting's description or the name of a lesson's
+    /// course module. A match in such text has the lowest weight.
+    Context = 25,
+}
+
+pub(super) struct Phrase {
+    pub source: Source,
+    pub text: String,
+    pub tokens: Vec<Token>,
+    /// The number of words in `text`, not counting stop words such as "the".
+    pub length: usize,
+}
+
+pub(super) struct Item {
+    pub kind: Kind,
+    pub title: String,
+    pub detail: String,
+    pub address: String,
+    pub phrases: Vec<Phrase>,
+}
+
+impl Item {
+    fn new(kind: Kind, title: &str, detail: String, address: String) -> Self {
+        Self { kind, title: title.into(), detail, address, phrases: Vec::new() }.with(Source::Title, [title])
+    }
+
+    fn with(mut self, source: Source, texts: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        for text in texts.into_iter().map(Into::into) {
+            let tokens = tokens(&text);
+            self.phrases.push(Phrase { source, length: without_stop_words(&tokens).len(), text, tokens });
+        }
+        self
+    }
+}
+
+pub(super) fn items(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Vec<Item> {
+    let chapters =
+        [(Chapter::Glossary, Kind::Term), (Chapter::Settings, Kind::Setting), (Chapter::Errors, Kind::Error)];
+    let articles = chapters
+        .into_iter()
+        .flat_map(|(chapter, kind)| chapter.articles().iter().map(move |found| article(chapter, kind, found)));
+    let comparisons = pages.iter().flat_map(|page| page.comparisons.iter().map(move |table| comparison(page, table)));
+    let questions = coverage::all().map(|asked| question(&asked, answers));
+    lessons
+        .iter()
+        .map(lesson)
+        .chain(pages.iter().map(module))
+        .chain(comparisons)
+        .chain(articles)
+        .chain(questions)
+        .chain(LISTINGS.iter().map(design))
+        .collect()
+}
+
+fn lesson(lesson: &Entry) -> Item {
+    let detail = format!("{} · {} min", lesson.module, lesson.minutes);
+    // Steps also set the names of buttons in bold; only glossary terms are topics.
+    let introduced =
+        lesson.introduces.iter().filter(|word| lab_lessons::glossary::word(word).is_some_and(|w| !w.is_message));
+    let errors = Chapter::Errors.articles().iter().filter(|error| error.lessons.iter().any(|l| l.name == lesson.name));
+    let mut item = Item::new(Kind::Lesson, lesson.title, detail, lesson_address(lesson));
+    if lesson.boss {
+        // An incident's title is a narrative, so give it little weight: "orders" in a title should not rank high for
+        // "ordering".
+        item.phrases[0].source = Source::Context;
+    }
+    // An incident's key terms would reveal its cause.
+    let terms = if lesson.boss { &["troubleshooting"] } else { lesson.terms };
+    item.with(Source::Term, terms.iter().copied())
+        .with(Source::Keyword, errors.flat_map(|error| &error.aliases))
+        .with(Source::Keyword, introduced.copied().chain(lesson.keywords()))
+        .with(Source::Context, [lesson.module])
+}
+
+fn article(chapter: Chapter, kind: Kind, article: &Article) -> Item {
+    let names = article.aliases.iter().map(String::as_str).chain([article.name]);
+    let exceptions = names.filter(|name| name.ends_with("Exception")).map(split_camel_case);
+    Item::new(kind, article.name, article.definitions[0].text.clone(), chapter.address(article))
+        .with(Source::Term, &article.aliases)
+        .with(Source::Term, exceptions)
+        .with(Source::Context, article.definitions.iter().map(|definition| &definition.text))
+}
+
+fn module(page: &Page) -> Item {
+    let detail = "Summary, terms, settings and model answers".into();
+    Item::new(Kind::Handbook, &page.module, detail, module_address(&page.module))
+        .with(Source::Context, [&page.summary])
+        .with(Source::Context, page.terms.iter().map(|term| term.name))
+        .with(Source::Context, page.settings.iter().map(|setting| format!("{} {}", setting.name, setting.trade_off)))
+}
+
+fn comparison(page: &Page, table: &Comparison) -> Item {
+    let (detail, address) = (format!("Comparison · {}", page.module), comparison_address(&page.module, &table.name));
+    let rows = table.rows.iter().map(|(heading, cells)| format!("{heading} {}", cells.join(" ")));
+    Item::new(Kind::Handbook, &table.title, detail, address)
+        .with(Source::Keyword, &table.columns)
+        .with(Source::Context, &table.notes)
+        .with(Source::Context, rows)
+}
+
+/// Builds the searchable item for `asked`, one of the site's practice interview questions. If `answers` has a sample
+/// answer to the question, the answer's text is searchable too. `answers` is empty until the browser has downloaded the
+/// answers.
+fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
+    let answer = answers.iter().find(|answer| answer.id == asked.id);
+    let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
+    Item::new(Kind::Question, &asked.text.replace('`', ""), "Model answer".into(), answer_address(asked.id))
+        .with(Source::Context, texts)
+}
+
+fn design(listing: &Listing) -> Item {
+    Item::new(Kind::Design, listing.title, listing.summary.into(), design_address(listing))
+        .with(Source::Term, listing.terms.iter().copied().chain(["system design exercise"]))
+}
+
+fn split_camel_case(name: &str) -> String {
+    name.chars().flat_map(|c| c.is_ascii_uppercase().then_some(' ').into_iter().chain([c])).collect()
+}

@@ -1,0 +1,249 @@
+//! Search ranking. Typos in the query are corrected, and synonyms produce variants of it. An item matches if it
+//! contains every word of one variant.
+
+use std::{cmp::Reverse, collections::BTreeMap};
+
+use lab_lessons::{Entry, answers::Answer, handbook::Page};
+
+use super::{
+    MAX_QUERY_CHARS,
+    catalog::{self, Item, Kind, Phrase, Source},
+    text::{Token, is_one_edit_apart, tokens, without_stop_words},
+};
+use crate::pages::site::reference::rows;
+
+const MAX_HITS: usize = 10;
+const MAX_HITS_PER_KIND: usize = 4;
+/// A search result is dropped if its score is less than this percentage of the best result's score.
+const CUTOFF_PERCENT: u32 = 30;
+/// The minimum word length for typo correction. Shorter words are one edit away from too many unrelated words.
+const MIN_TYPO_LENGTH: usize = 5;
+
+pub(super) struct Index {
+    items: Vec<Item>,
+    /// Synonym rules, as (phrase that the user may type, phrase to search for in its place).
+    synonyms: Vec<(Vec<Token>, Vec<Token>)>,
+}
+
+pub(super) struct Hit<'a> {
+    pub item: &'a Item,
+    /// The query words that matched `item`, after typo correction and synonym replacement.
+    pub tokens: Vec<Token>,
+    score: u32,
+}
+
+impl Index {
+    pub(super) fn new(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Self {
+        let mut synonyms = Vec::new();
+        for [typed, meant] in rows(include_str!("synonyms.txt")) {
+            for typed in typed.split(", ") {
+                synonyms.extend(meant.split(", ").map(|meant| (tokens(typed), tokens(meant))));
+            }
+        }
+        Self { items: catalog::items(lessons, pages, answers), synonyms }
+    }
+
+    /// Returns up to `MAX_HITS` items that match `query`, best first, with at most `MAX_HITS_PER_KIND` of each kind
+    /// (lesson, setting and so on).
+    pub(super) fn search(&self, query: &str) -> Vec<Hit<'_>> {
+        let query: String = query.chars().take(MAX_QUERY_CHARS).collect();
+        let variants = self.variants(&tokens(&query));
+        let best_variant = |item| {
+            let scored = variants.iter().filter_map(|variant| Some((score(item, variant)?, variant)));
+            scored.max_by_key(|(score, _)| *score).map(|(score, tokens)| Hit { item, tokens: tokens.clone(), score })
+        };
+        let mut ranked: Vec<Hit> = self.items.iter().filter_map(best_variant).collect();
+        ranked.sort_by_key(|hit| Reverse(hit.score));
+        let cutoff = ranked.first().map_or(0, |best| best.score * CUTOFF_PERCENT / 100);
+        let mut hits: Vec<Hit> = Vec::new();
+        for hit in ranked.into_iter().take_while(|hit| hit.score >= cutoff) {
+            let same_kind = hits.iter().filter(|other| other.item.kind == hit.item.kind).count();
+            if hits.len() < MAX_HITS && same_kind < MAX_HITS_PER_KIND {
+                hits.push(hit);
+            }
+        }
+        hits
+    }
+
+    /// Returns the queries to search for when the user has entered `typed`. The first is the input with typos
+    /// corrected, and each of the others also replaces one phrase with a synonym. Stop words such as "the" are removed.
+    fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
+        let topical = without_stop_words(typed);
+        let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();
+        let query: Vec<Token> = typed.iter().map(|token| correct(token).unwrap_or_else(|| token.clone())).collect();
+        let mut variants = vec![without_stop_words(&query)];
+        for (phrase, replacement) in &self.synonyms {
+            let is_phrase = |window: &[Token]| window.iter().zip(phrase).all(|(a, b)| a.stem == b.stem);
+            if let Some(start) = query.windows(phrase.len()).position(is_phrase) {
+                let replaced = [&query[..start], replacement, &query[start + phrase.len()..]].concat();
+                variants.push(without_stop_words(&replaced));
+            }
+        }
+        variants.retain(|variant| !variant.is_empty());
+        variants
+    }
+
+    /// Corrects a typo: returns the most frequent indexed word that is one edit away from `token`. Returns `None` if
+    /// `token` already matches a word or is too short.
+    fn correction(&self, token: &Token) -> Option<Token> {
+        let words = |has_context: bool| {
+            let phrases = self.items.iter().flat_map(|item| &item.phrases);
+            let phrases = phrases.filter(move |phrase| has_context || phrase.source != Source::Context);
+            phrases.flat_map(|phrase| &phrase.tokens).chain(self.synonyms.iter().flat_map(|(typed, _)| typed))
+        };
+        if token.word.len() < MIN_TYPO_LENGTH || words(true).any(|known| token.similarity(known) > 0) {
+            return None;
+        }
+        let is_close = |known: &&Token| {
+            is_one_edit_apart(&token.word, &known.word)
+                || (token.stem.len() >= MIN_TYPO_LENGTH && is_one_edit_apart(&token.stem, &known.stem))
+        };
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for known in words(false).filter(is_close) {
+            *counts.entry(&known.word).or_default() += 1;
+        }
+        let best = counts.into_iter().max_by_key(|(word, count)| (is_one_edit_apart(&token.word, word), *count));
+        best.map(|(word, _)| Token::new(word))
+    }
+}
+
+impl Hit<'_> {
+    /// Returns the line shown under a search result's title, normally the item's description. If the query matched one
+    /// of the item's aliases or keywords but not its title, the line also shows which one.
+    pub(super) fn detail(&self) -> String {
+        let Item { kind, detail, phrases, .. } = self.item;
+        let matched = phrases.iter().find(|phrase| self.tokens.iter().all(|token| similarity(token, phrase) > 0));
+        match (kind, matched.map(|phrase| (phrase.source, &phrase.text))) {
+            (Kind::Lesson, Some((Source::Term | Source::Keyword, text))) => {
+                format!("Covers {text} ·{}", detail.rsplit('·').next().unwrap_or_default())
+            }
+            (_, Some((Source::Term, text))) => format!("{} · {detail}", text.trim()),
+            _ => detail.clone(),
+        }
+    }
+}
+
+/// Returns the relevance of `item` to `query`, or `None` if a query word does not occur in the item. The score is
+/// higher when all the words occur in the same text, such as the title, and make up most of it.
+fn score(item: &Item, query: &[Token]) -> Option<u32> {
+    let mut sum = 0;
+    for token in query {
+        let weighted = item.phrases.iter().map(|phrase| similarity(token, phrase) * phrase.source as u32);
+        sum += weighted.max().filter(|best| *best > 0)?;
+    }
+    let together = item.phrases.iter().map(|phrase| {
+        let weakest = query.iter().map(|token| similarity(token, phrase)).min().unwrap_or_default();
+        let filled_percent = (100 * query.len() / phrase.length.max(query.len())) as u32;
+        weakest * phrase.source as u32 * (100 + filled_percent) / 200
+    });
+    Some((sum / query.len() as u32 + together.max().unwrap_or_default()) * item.kind.weight())
+}
+
+fn similarity(token: &Token, phrase: &Phrase) -> u32 {
+    phrase.tokens.iter().map(|other| token.similarity(other)).max().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::LazyLock;
+
+    use lab_lessons::{LIST, answers, handbook};
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    static INDEX: LazyLock<Index> = LazyLock::new(|| {
+        let answers = answers::parse(include_str!("../../../../../lessons/asked.md")).unwrap();
+        Index::new(LIST, &handbook::parse(&handbook::compiled_files()).unwrap(), &answers)
+    });
+
+    fn addresses(query: &str) -> Vec<&'static str> {
+        INDEX.search(query).iter().map(|hit| hit.item.address.as_str()).collect()
+    }
+
+    fn assert_in_top_two(lookups: &[(&str, &str)]) {
+        let missed = lookups.iter().filter(|(query, address)| !addresses(query).iter().take(2).any(|a| a == address));
+        let missed: Vec<_> = missed.map(|(query, _)| (query, addresses(query))).collect();
+        assert!(missed.is_empty(), "{missed:#?}");
+    }
+
+    #[test]
+    fn common_topics_find_their_lesson() {
+        assert_in_top_two(&[
+            ("consumer rebalancing", "#lesson=stop-the-world"),
+            ("rebalance", "#lesson=stop-the-world"),
+            ("idempotent producer", "#lesson=lost-answer"),
+            ("exactly-once", "#lesson=paid-twice"),
+            ("log compaction", "#lesson=last-value"),
+            ("at-least-once", "#lesson=commit-after"),
+            ("how many partitions", "#lesson=how-many-partitions"),
+            ("acks=all", "#lesson=acks"),
+            ("NotEnoughReplicasException", "#lesson=min-insync"),
+            ("duplicate messages", "#lesson=timed-out-and-stored"),
+            ("What is a consumer group?", "#lesson=groups-share-partitions"),
+            ("poison pill", "#lesson=poison-pill"),
+            ("dead-letter queue", "#lesson=poison-pill"),
+            ("retry topic", "#lesson=poison-pill"),
+            ("RabbitMQ", "#lesson=queue-or-log"),
+            ("schema registry", "#lesson=schema-registry"),
+            ("Avro", "#lesson=schema-registry"),
+        ]);
+    }
+
+    #[test]
+    fn abbreviations_and_typos_find_their_lesson() {
+        assert_in_top_two(&[
+            ("ISR", "#lesson=isr"),
+            ("hw", "#lesson=followers-pull"),
+            ("RF", "#lesson=followers-pull"),
+            ("EOS", "#lesson=paid-twice"),
+            ("LSO", "#lesson=all-or-nothing"),
+            ("rebalnce", "#lesson=stop-the-world"),
+            ("idempotant producer", "#lesson=lost-answer"),
+            ("compcation", "#lesson=last-value"),
+            ("zookeper", "#lesson=kill-the-controller"),
+            ("watermrak", "#lesson=followers-pull"),
+        ]);
+    }
+
+    #[test]
+    fn terms_settings_errors_and_questions_are_found() {
+        assert_in_top_two(&[
+            ("tombstone", "#handbook=glossary/tombstone"),
+            ("linger.ms", "#handbook=settings/linger.ms"),
+            ("replica.lag.time.max.ms", "#handbook=settings/replica.lag.time.max.ms"),
+            ("NOT_LEADER_OR_FOLLOWER", "#handbook=errors/NOT_LEADER_OR_FOLLOWER"),
+            ("RecordTooLargeException", "#handbook=errors/MESSAGE_TOO_LARGE"),
+            ("commit failed", "#handbook=errors/CommitFailedException"),
+            ("When would you not use Kafka?", "#handbook=answers/Q015"),
+            ("outbox", "#handbook=glossary/transactional-outbox"),
+        ]);
+    }
+
+    #[test]
+    fn comparisons_are_found() {
+        assert_in_top_two(&[
+            ("Kafka against RabbitMQ", "#handbook=topics-and-partitions/rabbitmq"),
+            ("ZooKeeper against KRaft", "#handbook=kraft-controllers/zookeeper"),
+            ("dead-letter queue", "#handbook=offsets-and-delivery/dead-letter"),
+            ("DLQ", "#handbook=offsets-and-delivery/dead-letter"),
+        ]);
+    }
+
+    #[test]
+    fn a_topic_that_the_course_lacks_finds_nothing() {
+        let long = "x".repeat(100_000);
+        let absent = ["Pulsar", "GraphQL", "Terraform"];
+        for query in absent.into_iter().chain(["", " ?! ", "<img src=x>", "İßü😀", &long]) {
+            assert_eq!(addresses(query), [""; 0], "{query:.40}");
+        }
+    }
+
+    #[test]
+    fn the_cause_of_an_incident_does_not_find_it() {
+        for query in ["max.poll.interval.ms", "retention.ms", "unclean election", "transactional.id"] {
+            let found = addresses(query);
+            assert!(!found.is_empty() && found.iter().all(|address| !address.contains("incident")), "{found:?}");
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! The panel of search results, and the announcement of their number.
+
+use std::sync::LazyLock;
+
+use lab_lessons::{LIST, answers};
+use yew::prelude::*;
+
+use super::{
+    catalog::Kind,
+    index::{Hit, Index},
+    text::{Token, is_separator},
+};
+use crate::{
+    pages::site::{
+        counted,
+        handbook::{loaded_pages, use_pages},
+    },
+    state::library::use_answers,
+};
+
+/// The search index used until the browser has downloaded the handbook pages and the sample answers to the interview
+/// questions. It covers everything except those two.
+static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, &[], &[]));
+static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_pages(), answers::all()));
+
+#[derive(Properties, PartialEq)]
+pub(super) struct ResultsProps {
+    pub query: String,
+    pub on_follow: Callback<MouseEvent>,
+}
+
+/// Renders the search results panel. It is mounted as soon as the search field gets the focus, so that the index and
+/// the screen reader's status line are ready before the first keystroke.
+#[component]
+pub(super) fn Results(props: &ResultsProps) -> Html {
+    let query = props.query.trim();
+    let (pages, answers) = (use_pages(), use_answers());
+    let is_downloaded = matches!((pages, answers), (Some([_, ..]), Some([_, ..])));
+    let hits = match (is_downloaded, query.is_empty()) {
+        (true, _) => FULL_INDEX.search(query),
+        (false, true) => Vec::new(),
+        (false, false) => BASIC_INDEX.search(query),
+    };
+    let summary = match hits.len() {
+        _ if query.is_empty() => String::new(),
+        0 => format!("No results for “{query}”. The course may not cover this topic yet."),
+        count if hits.iter().any(|hit| hit.item.kind == Kind::Lesson) => counted(count, "result"),
+        count => format!("{}, no matching lesson", counted(count, "result")),
+    };
+    // Safari does not focus a clicked link, so the field would lose the focus and close the panel before the click.
+    let onmousedown = Callback::from(|event: MouseEvent| event.prevent_default());
+    html! {
+        <div class={if query.is_empty() { "hide" } else { "ui-card se-panel" }} {onmousedown}>
+            if !query.is_empty() {
+                <ul aria-label="Search results">{ for hits.iter().map(|hit| row(hit, &props.on_follow)) }</ul>
+            }
+            <p class="se-summary" role="status">{ summary }</p>
+        </div>
+    }
+}
+
+fn row(hit: &Hit, on_follow: &Callback<MouseEvent>) -> Html {
+    html! {
+        <li>
+            <a href={hit.item.address.clone()} onclick={on_follow}>
+                <small class="se-kind">{ hit.item.kind.name() }</small>
+                <span>{ marked(&hit.item.title, &hit.tokens) }</span>
+                <small class="se-detail">{ marked(&hit.detail(), &hit.tokens) }</small>
+            </a>
+        </li>
+    }
+}
+
+/// Renders `text` with the words that match the query highlighted.
+fn marked(text: &str, query: &[Token]) -> Html {
+    let piece = |piece: &str| {
+        let word = piece.trim_end_matches(is_separator);
+        let token = Token::new(word);
+        match query.iter().any(|wanted| wanted.similarity(&token) > 0) {
+            true => html! { <><mark>{ word }</mark>{ &piece[word.len()..] }</> },
+            false => html! { { piece } },
+        }
+    };
+    text.split_inclusive(is_separator).map(piece).collect()
+}

@@ -1,0 +1,410 @@
+//! The source of views and events, and the target of actions. This is the only module that refers to the simulator or
+//! the WebSocket.
+
+mod bench;
+mod live;
+pub(crate) mod playback;
+mod sim;
+mod worker;
+
+use bytes::Bytes;
+use lab_core::{
+    goal::Evidence,
+    id::{EventId, NodeId},
+    seam::Time,
+    sim::{World, write},
+    trace::{Event, FrameFacts},
+    view::{Action, ClusterView, TerminalCommand},
+};
+
+pub use bench::{Run, bench};
+pub use lab_core::sim::{
+    Choice, Draft, Line, MEASURES, Measure, Session,
+    compare::{Comparison, Side},
+    settings, starts,
+};
+use lab_lessons::{
+    Lesson, Template, Variables,
+    quiz::{self, Question, QuestionError},
+    stand_in,
+};
+
+pub use live::{Live, LiveState};
+pub use sim::Sim;
+pub use worker::{RunningWorker, SeedResult, Task, work};
+
+/// Validates the scenario `text` by simulating it briefly with `seed`. Returns the URL fragment (without `#`) that
+/// opens the scenario. If the scenario is invalid, the error tells the user what to change.
+pub fn begin(text: &str, seed: u64) -> Result<String, String> {
+    lab_core::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
+}
+
+/// A cluster that the page can observe and control.
+pub enum Backend {
+    /// A cluster that is simulated in the browser.
+    Sim(Box<Sim>),
+    /// A real cluster, reached through a WebSocket to the server that served the page.
+    Live(Live),
+}
+
+/// A feature of the page, such as rewinding, that a simulated cluster always supports but a real cluster may not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ability {
+    Rewind,
+    Fork,
+    Share,
+    Bytes,
+    /// The ability to inject faults: to stop, kill and disconnect the cluster's processes.
+    Faults,
+}
+
+/// A note that tells a learner who uses a real cluster that a quiz answer was computed in the simulator instead.
+#[derive(Clone, Debug, PartialEq)]
+pub struct StandInNote {
+    /// The note's text. It describes the simulated cluster on which the quiz answer was computed, and how that cluster
+    /// differs from the learner's real one.
+    pub says: String,
+    /// A URL fragment that opens the simulation on which the quiz answer was computed.
+    pub link: String,
+}
+
+/// A request to move the simulation to its next or previous event. The `Interesting` variants stop only at significant
+/// events, such as a fault, an election or an ISR change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Next,
+    Previous,
+    NextInteresting,
+    PreviousInteresting,
+}
+
+/// One alternative history of the simulation, as listed on the page. Besides the first run, a branch is created when
+/// the user rewinds and acts differently, or reruns the simulation with a changed setting.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Branch {
+    pub name: String,
+    pub current: bool,
+    /// The index of the simulation branch that this branch split from, and the simulated time of the split. `None` for
+    /// the first run.
+    pub parent: Option<(usize, Time)>,
+    /// The number of events before this branch split from its parent. A rerun with a changed setting starts over
+    /// instead of splitting, and has `u64::MAX`.
+    pub seen: u64,
+    pub head: Time,
+}
+
+impl Backend {
+    /// Returns why `ability` is unavailable, for display in place of its control, or `None` if it is available.
+    pub fn unavailable_reason(&self, ability: Ability) -> Option<String> {
+        match self {
+            Self::Sim(_) => None,
+            Self::Live(live) => live.unavailable_reason(ability),
+        }
+    }
+
+    pub fn view(&self) -> ClusterView {
+        match self {
+            Self::Sim(sim) => sim.view(),
+            Self::Live(live) => live.view(),
+        }
+    }
+
+    /// Returns the time of the cluster state that [`Self::view`] shows: the playback position of a simulation, or the
+    /// present for a real cluster.
+    pub fn now(&self) -> Time {
+        match self {
+            Self::Sim(sim) => sim.now(),
+            Self::Live(live) => live.now(),
+        }
+    }
+
+    /// Returns the time at which the page's timeline begins: the end of a simulated cluster's startup, or zero for a
+    /// real cluster.
+    pub fn opens_at(&self) -> Time {
+        match self {
+            Self::Sim(sim) => sim.opens_at(),
+            Self::Live(_) => Time::ZERO,
+        }
+    }
+
+    /// Returns the latest time that the cluster has run to. After the user rewinds a simulation, this is later than the
+    /// displayed time.
+    pub fn head(&self) -> Time {
+        match self {
+            Self::Sim(sim) => sim.head(),
+            Self::Live(live) => live.now(),
+        }
+    }
+
+    /// Returns the number of events that the cluster has emitted up to the displayed time, [`Self::now`].
+    pub fn event_count(&self) -> usize {
+        match self {
+            Self::Sim(sim) => sim.event_count(),
+            Self::Live(live) => live.event_count(),
+        }
+    }
+
+    /// Returns the cluster's events from number `index` onwards, oldest first. Events are numbered from 0 as they are
+    /// emitted. Those that have since been discarded are omitted.
+    pub fn events_since(&self, index: usize) -> Vec<Event> {
+        match self {
+            Self::Sim(sim) => sim.events_since(index),
+            Self::Live(live) => live.events_since(index),
+        }
+    }
+
+    pub fn event(&self, id: EventId) -> Option<Event> {
+        match self {
+            Self::Sim(sim) => sim.event(id),
+            Self::Live(live) => live.event(id),
+        }
+    }
+
+    /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are available.
+    pub fn frame(&self, id: EventId) -> Option<Bytes> {
+        match self {
+            Self::Sim(sim) => sim.frame(id),
+            Self::Live(live) => live.frame(id),
+        }
+    }
+
+    /// Generates a quiz question from `template` and `seed`, and computes its answer on a copy of the simulation.
+    /// `facts` holds the lesson's variables, and `before` the cluster's history so far.
+    ///
+    /// A real cluster cannot be copied, so a similar simulated one is used, and a note that says so is returned too.
+    pub fn compute_question(
+        &self,
+        lesson: &Lesson,
+        template: &Template,
+        facts: &Variables,
+        before: &Evidence,
+        seed: u64,
+    ) -> Result<(Question, Option<StandInNote>), QuestionError> {
+        match self {
+            Self::Sim(sim) => Ok((sim.ask(lesson, template, facts, before, seed)?, None)),
+            Self::Live(_) => {
+                let found = stand_in(lesson, template, facts)?;
+                let (facts, before) = (found.progress.variables(lesson), &found.progress.evidence);
+                let question = Sim::session(&found.session)?.ask(lesson, template, &facts, before, seed)?;
+                let link = format!("#s={}", found.answer(&question).to_link());
+                Ok((question, Some(StandInNote { says: found.explanation(template), link })))
+            }
+        }
+    }
+
+    /// Returns the simulated world, or `None` for a live cluster.
+    pub fn world(&self) -> Option<&World> {
+        match self {
+            Self::Sim(sim) => Some(sim.world()),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// A message for the user if the simulation exceeded a limit and stopped.
+    pub fn halted(&self) -> Option<String> {
+        let halt = self.world()?.halted()?;
+        Some(format!("The simulation stopped at {}: {}.", crate::base::pace::seconds(halt.at), halt.why))
+    }
+
+    /// Returns a message that explains why the quiz question `template` cannot be asked now, or `None` if its
+    /// precondition is met. `facts` holds the lesson's variables, and `before` is the cluster history observed so far.
+    ///
+    /// Always returns `None` for a real cluster, because its questions are computed on a separate simulation.
+    pub fn unmet_precondition(
+        &self,
+        lesson: &Lesson,
+        template: &Template,
+        facts: &Variables,
+        before: &Evidence,
+    ) -> Option<String> {
+        match self {
+            Self::Sim(_) => quiz::not_now(lesson, template, facts, before),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// Performs a user's action, such as killing a broker. The simulator returns an error immediately if it rejects the
+    /// action. For a real cluster, `Ok` means only that the action was sent, and a rejection is reported later.
+    pub fn act(&mut self, action: &Action) -> Result<(), String> {
+        match self {
+            Self::Sim(sim) => sim.act(action),
+            Self::Live(live) => live.act(action),
+        }
+    }
+
+    /// Returns the latest Kafka tool command typed into the page's terminal, with its output so far, or `None` if there
+    /// is none.
+    pub fn typed(&self) -> Option<TerminalCommand> {
+        match self {
+            Self::Sim(sim) => sim.typed(),
+            Self::Live(live) => live.typed(),
+        }
+    }
+
+    /// Advances the simulation towards the time `to`. The work per call is limited, so it may stop earlier. Has no
+    /// effect on a real cluster, which runs in real time.
+    pub fn run_until(&mut self, to: Time) {
+        if let Self::Sim(sim) = self {
+            sim.run_until(to);
+        }
+    }
+
+    pub fn seek(&mut self, to: Time) {
+        if let Self::Sim(sim) = self {
+            sim.seek(to);
+        }
+    }
+
+    /// Moves the simulation to the next or previous event, as `step` selects, and returns that event. `Step::Next` and
+    /// `Step::Previous` skip routine events such as heartbeats unless `background` is set. Returns `None` if there is
+    /// no such event, or on a real cluster.
+    pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
+        match self {
+            Self::Sim(sim) => sim.step(step, background),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// Returns (send time, arrival time) of the next simulated network message to arrive. Only messages that are in
+    /// flight and pass the filter `is_shown` count. Returns `None` if there is none, or on a real cluster.
+    pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
+        match self {
+            Self::Sim(sim) => sim.flight(is_shown),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// Returns the broker IDs in the simulation's scenario, or an empty list for a real cluster. This is cheaper than
+    /// building a `ClusterView`.
+    pub(crate) fn brokers(&self) -> Vec<NodeId> {
+        self.world().map(|world| world.scenario().brokers.clone()).unwrap_or_default()
+    }
+
+    pub fn branches(&self) -> Vec<Branch> {
+        match self {
+            Self::Sim(sim) => sim.branches(),
+            Self::Live(_) => Vec::new(),
+        }
+    }
+
+    /// Starts a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2`. The original run
+    /// is kept for comparison. Returns the time to which the caller should play the rerun, or fails on a real cluster.
+    pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
+        match self {
+            Self::Sim(sim) => sim.vary(setting),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    /// Switches to a rerun with the same seed and user actions, but with the scenario `text`. Keeps the original run
+    /// for comparison. Returns the time up to which to play the rerun, or fails on a real cluster.
+    pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
+        match self {
+            Self::Sim(sim) => sim.rebuild(text),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2).
+    /// Returns the current, unchanged run encoded as in a share link, or the reason why it cannot be rerun.
+    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
+        match self {
+            Self::Sim(sim) => sim.can_vary(setting),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    /// Returns the number of actions performed in the simulation up to the playback position, excluding read-only
+    /// terminal commands. Returns `None` for a real cluster.
+    pub fn action_count(&self) -> Option<usize> {
+        match self {
+            Self::Sim(sim) => Some(sim.action_count()),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// If the page shows a rerun with changed settings, or a branch of one, returns the original run's (branch index in
+    /// the timeline, number of user actions).
+    pub fn original(&self) -> Option<(usize, usize)> {
+        match self {
+            Self::Sim(sim) => sim.original(),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// Advances the original run to `until`, to compare it with a rerun that has changed settings. Returns its cluster
+    /// state and its new events, without routine ones such as heartbeats. Returns `None` if no rerun is being shown.
+    pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
+        match self {
+            Self::Sim(sim) => sim.play_original(until),
+            Self::Live(_) => None,
+        }
+    }
+
+    pub fn fork(&mut self) -> Result<(), String> {
+        match self {
+            Self::Sim(sim) => sim.fork(),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    pub fn switch(&mut self, branch: usize) -> Result<(), String> {
+        match self {
+            Self::Sim(sim) => sim.switch(branch),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    /// Returns the differences between two alternative histories of the simulation. `left` and `right` are indices into
+    /// the list that `branches` returns. Fails on a real cluster.
+    pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
+        match self {
+            Self::Sim(sim) => sim.compare(left, right),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
+        }
+    }
+
+    /// Returns the URL fragment of a share link, which reopens the simulation in its current state. Fails on a real
+    /// cluster, or if the simulation exceeds the limits for a link.
+    pub fn share(&self) -> Result<String, String> {
+        match self {
+            Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Share).unwrap_or_default()),
+        }
+    }
+
+    /// Returns the text that a share link uses to reproduce this simulation. It encodes the scenario, the seed and the
+    /// actions. Returns `None` for a real cluster.
+    pub fn session(&self) -> Option<String> {
+        match self {
+            Self::Sim(sim) => Some(sim.link()),
+            Self::Live(_) => None,
+        }
+    }
+
+    /// Returns the simulation's scenario as text, with one line for each topic, client or other item. Returns `None`
+    /// for a real cluster.
+    pub fn scenario(&self) -> Option<String> {
+        self.world().map(|world| write(&world.scenario().lines()))
+    }
+
+    /// Returns the simulation's random seed, or `None` for a real cluster.
+    pub fn seed(&self) -> Option<u64> {
+        match self {
+            Self::Sim(sim) => Some(sim.seed()),
+            Self::Live(_) => None,
+        }
+    }
+
+    pub fn live(&self) -> Option<LiveState> {
+        match self {
+            Self::Sim(_) => None,
+            Self::Live(live) => Some(live.state()),
+        }
+    }
+
+    /// Whether the view is current. That of a disconnected cluster stays as it was, although its clock advances.
+    pub(crate) fn is_observable(&self) -> bool {
+        self.live().is_none_or(|live| live.connected)
+    }
+}

@@ -1,0 +1,50 @@
+//! Yew contexts available to every component: the cluster and the UI state dispatcher.
+
+use std::rc::Rc;
+
+use lab_core::goal::ProcessingAnomaly;
+use yew::prelude::*;
+
+use crate::state::{
+    lab::Lab,
+    model::RecordId,
+    ui::{UiAction, UiDispatcher},
+};
+
+#[derive(Clone, PartialEq)]
+pub struct Handles {
+    pub lab: Lab,
+    pub choose: UiDispatcher,
+}
+
+#[hook]
+pub fn use_lab() -> Lab {
+    use_context::<Handles>().expect("App provides the handles").lab
+}
+
+#[hook]
+pub fn use_choose() -> UiDispatcher {
+    use_context::<Handles>().expect("App provides the handles").choose
+}
+
+#[hook]
+pub fn use_marked() -> Marked {
+    use_context::<Marked>().unwrap_or_default()
+}
+
+/// The records that the page highlights: the selected record, and any that a consumer group skipped or processed twice.
+/// This is a separate Yew context, so that a change re-renders only the components that show records.
+#[derive(Clone, Default, PartialEq)]
+pub struct Marked {
+    /// The record selected in the inspector.
+    pub picked: Option<RecordId>,
+    pub mishaps: Rc<[ProcessingAnomaly]>,
+}
+
+/// A hook that returns a click handler. On each click, the handler calls `choice` and applies the resulting `UiAction`
+/// to the page's UI state.
+#[hook]
+pub fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
+    let choose = use_choose();
+    Callback::from(move |_| choose.dispatch(choice()))
+}

@@ -1,0 +1,42 @@
+//! Saves a Sandbox run to session storage, so that it survives a reload.
+
+use lab_core::seam::Time;
+
+use super::time::Playback;
+use crate::state::{backend::Backend, memory::run};
+
+/// During playback, the minimum simulated time between two saves.
+const INTERVAL_MS: u64 = 1000;
+
+pub(super) struct Autosave {
+    address: String,
+    /// The most recently saved simulation (scenario, seed and actions), encoded like a share link. Used to skip a save
+    /// when nothing has changed.
+    session: String,
+    checked_at: Time,
+}
+
+impl Autosave {
+    pub fn new(address: &str, session: String) -> Self {
+        Self { address: address.into(), session, checked_at: Time::ZERO }
+    }
+
+    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. During playback, saves
+    /// at most once per `INTERVAL_MS`. Does nothing outside the Sandbox, for example in a lesson.
+    pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
+        let now = backend.now();
+        if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {
+            return;
+        }
+        // A session that is still being replayed would be stored with an earlier cursor.
+        if playback.is_replaying(backend) {
+            return;
+        }
+        self.checked_at = now;
+        let Some(session) = backend.session().filter(|_| is_sandbox) else { return };
+        if self.session != session {
+            run::save(&self.address, &session, backend.head());
+            self.session = session;
+        }
+    }
+}

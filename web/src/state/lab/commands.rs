@@ -1,0 +1,462 @@
+//! The commands that components send to [`Lab`]. Each is routed to the features that it affects.
+
+use std::rc::Rc;
+
+use gloo::timers::callback::Timeout;
+use lab_core::{id::NodeId, seam::Time, view::Action};
+use lab_lessons::{Lesson, StepKind, interview::InterviewOptions};
+use wasm_bindgen_futures::spawn_local;
+
+use super::{
+    Lab,
+    baseline::{MAX_BLOCKING_MS, check_setting},
+    course::Course,
+    draft::Draft,
+    interview::Interview,
+    mystery::{Fault, Mystery},
+    run_until::{self, RunTarget},
+    what_if::WhatIf,
+};
+use crate::state::{
+    backend::{Backend, Session, Sim, Step},
+    model::subject::Subject,
+};
+
+impl Lab {
+    // Playback.
+
+    /// Advances playback by one animation frame. `elapsed_ms` is the wall-clock time since the previous frame.
+    pub fn tick(&self, elapsed_ms: f64) {
+        // An animation frame that was requested before a pause can fire after it.
+        if !self.read(|state| state.playback.is_playing()) {
+            return;
+        }
+        let is_replaying = self.read(|state| state.playback.is_replaying(&state.backend));
+        if !self.fast_forward(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
+            self.try_change(|state| state.play_frame(elapsed_ms));
+        }
+    }
+
+    /// Sets the lesson diagram that is on screen, so that playback slows down while it shows a message in flight. With
+    /// `None`, playback uses the speeds of the Sandbox, the page's free-play mode.
+    pub(crate) fn pace_for(&self, scene: Option<Subject>) {
+        self.0.state.borrow_mut().playback.set_scene(scene);
+    }
+
+    /// Runs `line` as a Kafka CLI tool command, or sends it as input to the running tool. Simulated time advances until
+    /// the tool finishes, even if playback was paused.
+    pub fn type_line(&self, line: &str) -> Result<(), String> {
+        self.act(&Action::Type { line: line.into() })?;
+        self.change(|state| state.playback.wait_for_tool(&mut state.backend));
+        Ok(())
+    }
+
+    pub fn play(&self, playing: bool) {
+        if let Some(why) = self.no_rewind() {
+            return self.notify_error(why);
+        }
+        if playing {
+            // Play cannot resume a halted simulation, so the reason is shown again.
+            self.0.listeners.reset_halt();
+        }
+        self.change(|state| state.playback.press(playing, state.backend.now()));
+    }
+
+    pub fn toggle(&self) {
+        self.play(!self.read(|state| state.playback.is_playing()));
+    }
+
+    pub fn seek(&self, to: Time) {
+        if let Some(why) = self.no_rewind() {
+            return self.notify_error(why);
+        }
+        self.change(|state| {
+            state.playback.seek(&mut state.backend, to);
+            state.timeline.note_jump();
+        });
+    }
+
+    pub fn step(&self, step: Step) {
+        if let Some(why) = self.no_rewind() {
+            return self.notify_error(why);
+        }
+        let stepped = self.change(|state| {
+            state.playback.pause();
+            if let Some(course) = &mut state.course {
+                course.note_event_step();
+            }
+            state.timeline.step(&mut state.backend, step)
+        });
+        if let Some(why) = self.read(|state| state.backend.halted()).or(stepped.err()) {
+            self.notify_error(why);
+        }
+    }
+
+    pub fn set_speed(&self, speed: f64) {
+        self.change(|state| state.playback.set_speed(speed));
+    }
+
+    /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
+    pub fn shift_speed(&self, by: isize) {
+        self.change(|state| state.playback.shift_speed(by));
+    }
+
+    pub fn set_background(&self, background: bool) {
+        self.change(|state| state.timeline.set_background(background));
+    }
+
+    pub fn fork(&self) {
+        self.try_change(|state| state.backend.fork().map(|_| state.timeline.invalidate()));
+    }
+
+    pub fn switch(&self, branch: usize) {
+        self.try_change(|state| {
+            state.playback.pause();
+            state.timeline.note_other_run();
+            state.backend.switch(branch)
+        });
+    }
+
+    /// Starts fast-forwarding the simulation as the console command `line` specifies: `until EXPRESSION`, or a duration
+    /// such as `wait 5s`. Playback pauses at that target. Returns an error if the command is invalid, the simulation
+    /// has halted or the cluster is live.
+    pub fn run_on(&self, line: &str) -> Result<(), String> {
+        if self.is_live() {
+            return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
+        }
+        self.change(|state| {
+            state.backend.halted().map_or(Ok(()), Err)?;
+            if let Some(target) = RunTarget::parse(line, &state.backend, state.course.as_ref())? {
+                state.playback.run_to(target);
+            }
+            Ok(())
+        })
+    }
+
+    /// Continues a fast-forward, which runs the simulation at full speed until a target time or condition. Spends at
+    /// most `most_ms` of wall-clock time. Returns whether a fast-forward was in progress.
+    fn fast_forward(&self, most_ms: f64) -> bool {
+        let has_target = self.read(|state| state.playback.is_fast_forwarding());
+        if has_target {
+            self.try_change(|state| state.playback.fast_forward(&mut state.backend, most_ms));
+        }
+        has_target
+    }
+
+    // Reruns.
+
+    /// Reruns the simulation up to the current time with the same seed and one changed setting, and shows the new run.
+    /// `setting` has the form `KEY=VALUE`, such as `min.insync.replicas=1`.
+    pub fn vary(&self, setting: &str) -> Result<(), String> {
+        check_setting(setting)?;
+        self.run_beside(|backend| backend.vary(setting))
+    }
+
+    /// Reruns the user's actions on a differently configured cluster, and shows the new run. `text` is the scenario
+    /// that defines that cluster. Returns an error if the rerun cannot start.
+    pub fn rebuild(&self, text: &str) -> Result<(), String> {
+        self.run_beside(|backend| backend.rebuild(text))
+    }
+
+    /// Returns the name of the simulation run on screen, as shown in the menu of runs. The name of a rerun lists the
+    /// settings that differ from the first run.
+    pub fn shown_run(&self) -> String {
+        let branches = self.0.state.borrow().backend.branches();
+        branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
+    }
+
+    fn run_beside(&self, begin: impl FnOnce(&mut Backend) -> Result<Time, String>) -> Result<(), String> {
+        self.change(|state| {
+            let to = begin(&mut state.backend)?;
+            state.timeline.note_other_run();
+            state.playback.run_to(RunTarget::at(to));
+            Ok::<(), String>(())
+        })?;
+        // Most runs finish within this budget. Longer ones continue on screen.
+        self.fast_forward(MAX_BLOCKING_MS);
+        Ok(())
+    }
+
+    /// Checks whether the simulation can be rerun with a changed `setting`, given as `KEY=VALUE`. Returns the original
+    /// run, encoded as in a share link, or the reason why it cannot be rerun.
+    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
+        check_setting(setting)?;
+        self.0.state.borrow().backend.can_vary(setting)
+    }
+
+    // Lesson steps.
+
+    /// Returns the current lesson, if there is one.
+    pub fn lesson(&self) -> Option<Rc<Lesson>> {
+        self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
+    }
+
+    fn change_course(&self, change: impl FnOnce(&mut Course)) {
+        self.change(|state| state.course.as_mut().map(change));
+    }
+
+    pub fn go_to_step(&self, step: usize) {
+        // Actions on a demonstration branch do not count.
+        self.back_to_my_run();
+        self.change(|state| {
+            if let Some(course) = &mut state.course {
+                course.go_to_step(&state.backend, step);
+                // Pause so that the learner can read the step first.
+                state.playback.pause();
+            }
+        });
+    }
+
+    /// Starts the current lesson step and plays until its goal is met. If the learner only watches in this step
+    /// (`StepKind::Observe`), also performs the actions that the lesson defines for the step.
+    pub(crate) fn run_step(&self) {
+        self.start_step(|kind| *kind == StepKind::Observe);
+    }
+
+    /// Performs the current lesson step's action for the learner (the "Do it for me" button).
+    pub(crate) fn solve_step(&self) {
+        self.start_step(|_| true);
+    }
+
+    fn start_step(&self, performs: impl Fn(&StepKind) -> bool) {
+        self.try_change(|state| {
+            if let Some(course) = &mut state.course {
+                course.start_step(performs);
+            }
+            state.playback.resume(&state.backend);
+            state.run_due_actions()
+        });
+    }
+
+    /// Handles a press of an action button in the lesson's text pane: runs the button's commands and resumes playback.
+    /// `lines` holds the commands, such as `kill 1`, separated by semicolons.
+    pub(crate) fn take_offer(&self, lines: &str) {
+        self.change_course(|course| course.queue_offer(lines));
+        self.start_step(|_| false);
+    }
+
+    /// Tests the learner's alert rule, written `CONDITION for DURATION`, in the lesson's trials.
+    pub(crate) fn test_alert(&self, rule: &str) {
+        self.change_course(|course| course.test_alert(rule));
+    }
+
+    /// Handles a button in the lesson's diagram: performs `action` and resumes playback to show its effect.
+    pub(crate) fn act_on_scene(&self, action: &Action) {
+        // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause
+        // playback again.
+        let was_playing = self.read(|state| state.playback.is_playing());
+        self.change(|state| state.playback.resume(&state.backend));
+        if let Err(why) = self.act(action) {
+            self.change(|state| state.playback.set_playing(was_playing));
+            self.notify_error(why);
+        }
+    }
+
+    /// Rewinds the cluster to the start of the current lesson step and pauses, so that the learner can try the step
+    /// again. The previous attempt remains as a separate branch of the simulation's history.
+    pub(crate) fn replay_step(&self) {
+        self.try_change(|state| {
+            if let Some(course) = &mut state.course
+                && course.replay_step(&mut state.backend)?
+            {
+                state.playback.pause();
+                state.timeline.note_other_run();
+            }
+            Ok(())
+        });
+    }
+
+    /// Plays one of the two runs that the lesson's summary compares, in place of the learner's cluster. Playback begins
+    /// at the lesson's start. `run` is the run's index (0 or 1), and `session` holds its scenario, seed and actions.
+    pub(crate) fn watch(&self, run: usize, session: &Session) {
+        self.back_to_my_run();
+        let Some(lesson) = self.lesson() else { return };
+        match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
+            Err(why) => self.notify_error(format!("This run cannot be shown: {why}")),
+            Ok(sim) => self.change(|state| {
+                state.what_if = Some(WhatIf::begin(&mut state.backend, sim, run, session.cursor));
+                state.timeline.invalidate();
+                state.playback.resume(&state.backend);
+            }),
+        }
+    }
+
+    /// A lesson's summary compares two simulated runs, which the learner can watch. If one is on screen, this switches
+    /// back to the learner's own cluster.
+    fn stop_watching(&self) {
+        let what_if = self.0.state.borrow_mut().what_if.take();
+        if let Some(what_if) = what_if {
+            self.change(|state| {
+                state.backend = what_if.end();
+                state.playback.pause();
+                state.timeline.invalidate();
+            });
+        }
+    }
+
+    // Questions.
+
+    /// Applies `change` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
+    /// has been submitted.
+    pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
+        self.change_course(|course| course.edit_draft(change));
+    }
+
+    /// Pauses the simulation and shows the lesson's quiz question whose name is in `quiz`. Its answer is computed from
+    /// the cluster's current state.
+    pub fn ask(&self, quiz: &str) {
+        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
+        self.back_to_my_run();
+        self.change(|state| {
+            if state.course.as_mut().is_some_and(|course| course.ask_by_name(&state.backend, quiz)) {
+                state.playback.pause();
+            }
+        });
+    }
+
+    pub fn lock_in(&self) {
+        self.change(|state| {
+            let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
+            if let Some(course) = state.course.as_mut().filter(|_| may_lock)
+                && let Some((text, right)) = course.lock_in()
+                && let Some(interview) = &mut state.interview
+            {
+                interview.answered(course, text, right);
+            }
+        });
+        // Finding the event that decided the answer takes a moment, so render the verdict first.
+        let lab = self.clone();
+        Timeout::new(100, move || lab.find_cause()).forget();
+    }
+
+    fn find_cause(&self) {
+        self.change(|state| {
+            if let Some(course) = &mut state.course {
+                course.find_cause(&state.backend);
+            }
+        });
+    }
+
+    /// Handles "Show me" in a quiz: copies the simulation, performs the actions that the current question asks about on
+    /// the copy, and starts playback.
+    pub fn show_me(&self) {
+        self.try_change(|state| {
+            if let Some(course) = &mut state.course
+                && course.demonstrate(&mut state.backend)?
+            {
+                state.timeline.note_other_run();
+                state.playback.set_playing(true);
+                state.playback.draw_attention(state.backend.now());
+            }
+            Ok(())
+        });
+    }
+
+    /// Returns to the learner's own run from a "Show me" demonstration, or from a run that the lesson's summary
+    /// compares. Does nothing at other times.
+    pub fn back_to_my_run(&self) {
+        self.stop_watching();
+        let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
+        if let Some((branch, at)) = back {
+            self.switch(branch);
+            self.seek(at);
+        }
+    }
+
+    // Interviews.
+
+    /// Downloads the questions for a practice interview in the background, and then starts the interview. `wish` holds
+    /// the learner's options, including which course modules to ask about. If `has_clock` is true, the interview has a
+    /// countdown timer.
+    pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
+        let lab = self.clone();
+        spawn_local(async move {
+            match Interview::select(wish, has_clock).await {
+                Some(interview) => lab.start_interview(interview),
+                None => lab.edit_interview(Interview::report_no_questions),
+            }
+        });
+    }
+
+    pub(super) fn start_interview(&self, interview: Interview) {
+        self.change(|state| {
+            state.interview = Some(interview);
+            state.open_interview_turn();
+        });
+    }
+
+    /// Applies `edit` to the current interview, if there is one, and saves it to storage.
+    fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
+        self.change(|state| {
+            if let Some(interview) = &mut state.interview {
+                edit(interview);
+                interview.save();
+            }
+        });
+    }
+
+    pub fn set_confidence(&self, sure: bool) {
+        self.edit_interview(|interview| interview.set_confidence(sure));
+    }
+
+    pub(crate) fn reveal_model_answer(&self, given: String) {
+        self.edit_interview(|interview| interview.reveal_model_answer(given));
+    }
+
+    pub(crate) fn toggle_key_point(&self, index: usize) {
+        self.edit_interview(|interview| interview.toggle_key_point(index));
+    }
+
+    pub(crate) fn toggle_interview_clock(&self) {
+        self.edit_interview(Interview::toggle_clock);
+    }
+
+    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
+        self.edit_interview(|interview| interview.show_setup(is_shown));
+    }
+
+    pub(crate) fn next_question(&self, wants_follow_up: bool) {
+        self.change(|state| {
+            let Some(interview) = &mut state.interview else { return };
+            interview.advance(state.course.as_ref(), wants_follow_up);
+            state.open_interview_turn();
+        });
+    }
+
+    pub(crate) fn end_interview(&self) {
+        self.change(|state| {
+            let Some(interview) = &mut state.interview else { return };
+            interview.end();
+            state.open_interview_turn();
+        });
+    }
+
+    // Hidden faults.
+
+    /// Injects a random hidden fault for the "Find the fault" exercise, removing any previous one, and resumes
+    /// playback.
+    pub fn break_something(&self) {
+        self.try_change(|state| {
+            if let Some(mystery) = state.mystery.take() {
+                mystery.remove(&mut state.backend);
+                state.timeline.invalidate();
+            }
+            state.mystery = Some(Mystery::inject(&mut state.backend)?);
+            state.timeline.note_other_run();
+            state.playback.set_playing(true);
+            state.playback.note_activity(state.backend.now());
+            Ok(())
+        });
+    }
+
+    /// Submits the user's guess that `broker` has `fault`, in the "Find the fault" exercise. A correct guess, or a
+    /// second wrong one, reveals the answer and pauses playback.
+    pub fn name_fault(&self, broker: NodeId, fault: Fault) {
+        self.change(|state| {
+            if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {
+                state.timeline.invalidate();
+                state.playback.pause();
+            }
+        });
+    }
+}

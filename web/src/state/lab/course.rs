@@ -1,0 +1,357 @@
+//! The state of the current lesson. Progress follows the events of either backend and is rewound with the cluster.
+//! Events of a demonstrated answer do not count.
+
+use std::rc::Rc;
+
+use lab_core::{
+    goal::{Evidence, Learner, ProcessingAnomaly},
+    id::TopicPartition,
+    seam::Time,
+    view::ClusterView,
+};
+use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome};
+
+use super::{
+    question::{ActiveQuestion, Offered},
+    steps::{StepView, Stepper},
+};
+use crate::state::{
+    backend::Backend,
+    memory::{LessonProgress, Memory, SavedPosition},
+};
+
+/// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
+pub struct Course {
+    pub(super) lesson: Rc<Lesson>,
+    pub(super) progress: Progress,
+    /// The quiz question on screen with the learner's answer so far, if there is one.
+    pub(super) asked: Option<ActiveQuestion>,
+    begin: ClusterView,
+    /// The index of the first cluster event that counts towards the lesson's goals. Earlier events happened before the
+    /// lesson began.
+    from: u64,
+    branch: usize,
+    /// The branch index and simulated time to return to after "Show me" has demonstrated a quiz answer on a separate
+    /// timeline branch. `None` when no demonstration is in progress.
+    pub(super) back_to: Option<(usize, Time)>,
+    /// The timeline branch on which "Show me" demonstrates a quiz answer, and what has been observed on it. It is kept
+    /// apart from `progress`, so that the demonstration does not count towards the lesson's goals.
+    aside: Option<(usize, Evidence)>,
+    /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question is generated
+    /// from a different seed.
+    pub(super) count: u64,
+    /// The lesson progress that was last saved to storage. `None` if progress must not be saved, because the lesson was
+    /// loaded only to ask an interview question.
+    remembered: Option<LessonProgress>,
+    /// How many actions on the cluster the learner needed to pass the lesson, that is, to meet all its goals. `None`
+    /// until the lesson is passed.
+    passed_with: Option<usize>,
+    /// The learner's position in the lesson, as last saved to storage.
+    left: SavedPosition,
+    pub(super) stepper: Stepper,
+    alert: Option<Rc<AlertTest>>,
+}
+
+/// The alert rule that the learner tested last, with its outcome in each trial or the reason why it is invalid.
+#[derive(PartialEq)]
+pub(crate) struct AlertTest {
+    pub rule: String,
+    pub outcomes: Result<Vec<Outcome>, String>,
+}
+
+/// The state of the current lesson as the page renders it: the title, the current step, the goals and the quiz
+/// question.
+#[derive(Clone, PartialEq)]
+pub struct CourseView {
+    pub title: String,
+    pub number: u32,
+    pub boss: bool,
+    pub module: String,
+    pub step: usize,
+    pub steps: usize,
+    pub goals: Vec<GoalState>,
+    pub passed: bool,
+    /// The learner's score for the lesson, as (number of actions that the learner took, fewest actions needed to pass).
+    /// `None` until the lesson is passed.
+    pub acts: Option<(usize, usize)>,
+    pub asked: Option<ActiveQuestion>,
+    /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
+    pub questions: Vec<Offered>,
+    /// The partition that the current lesson step is about, if any.
+    pub about: Option<TopicPartition>,
+    /// The records to highlight because a consumer group skipped them or processed them twice. Empty in an incident (a
+    /// troubleshooting lesson), where the learner has to find them.
+    pub mishaps: Rc<[ProcessingAnomaly]>,
+    pub variables: Variables,
+    pub showing: bool,
+    pub scene: StepView,
+    pub alert: Option<Rc<AlertTest>>,
+}
+
+impl Course {
+    pub fn new(lesson: Lesson, backend: &Backend) -> Self {
+        let start =
+            SavedPosition { step_name: lesson.steps.first().map(|step| step.name.clone()), ..SavedPosition::default() };
+        Self::resume(lesson, backend, backend.view(), start)
+    }
+
+    /// Resumes `lesson` where the learner left off. `left` is the saved position, `backend` is the cluster at that
+    /// position, and `begin` is the cluster's state at the start of the lesson.
+    pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
+        let progress = Progress::begin(&lesson, &begin);
+        let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
+        course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
+        course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
+        course.progress.passed = left.passed;
+        course.stepper = Stepper::resume(
+            course.progress.step,
+            backend.now(),
+            left.session.is_empty() || backend.action_count() == Some(0),
+        );
+        course.left = left;
+        // Catch up on events first, because a question is about the cluster's current state.
+        course.observe_own_run(backend, &backend.view());
+        course.predict(backend);
+        course.save_progress();
+        course
+    }
+
+    fn about(lesson: Rc<Lesson>, progress: Progress, begin: ClusterView, backend: &Backend) -> Self {
+        Self {
+            lesson,
+            progress,
+            asked: None,
+            from: begin.events,
+            begin,
+            branch: current(backend),
+            back_to: None,
+            aside: None,
+            count: 0,
+            remembered: None,
+            passed_with: None,
+            left: SavedPosition::default(),
+            stepper: Stepper::default(),
+            alert: None,
+        }
+    }
+
+    /// Saves the learner's position in the lesson for the next page load. Does nothing while the page is playing out a
+    /// quiz answer ("Show me") or showing a rerun with a changed setting.
+    pub(super) fn save_position(&mut self, backend: &Backend) {
+        if backend.original().is_some() {
+            // A run with a changed setting is not saved either.
+            return;
+        }
+        let (Some(session), None, Some(_)) = (backend.session(), self.back_to, self.remembered) else { return };
+        let learner = &self.progress.evidence.learner;
+        let left = SavedPosition {
+            lesson: self.lesson.name.clone(),
+            session,
+            step: self.progress.step,
+            step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
+            stepped: learner.stepped,
+            answers: learner.answers.clone(),
+            passed: self.progress.passed,
+            at_ms: self.left.at_ms,
+        };
+        if left != self.left {
+            left.store();
+            self.left = left;
+        }
+    }
+
+    /// Creates a `Course` that asks a single question, `quiz`, from `lesson`, and saves no progress. Used for job
+    /// interview practice.
+    pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
+        let mut course = Self::about(lesson, progress, backend.view(), backend);
+        course.ask_by_name(backend, quiz);
+        course
+    }
+
+    pub fn lesson(&self) -> &Rc<Lesson> {
+        &self.lesson
+    }
+
+    /// Returns the values of the lesson's variables, and the cluster history observed during the lesson. The console
+    /// needs both to evaluate the condition that an `until` command waits for.
+    pub fn goal_context(&self) -> (Variables, Evidence) {
+        (self.progress.variables(&self.lesson), self.progress.evidence.clone())
+    }
+
+    pub fn go_to_step(&mut self, backend: &Backend, step: usize) {
+        self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
+        self.stepper.open(self.progress.step, backend.now());
+        self.predict(backend);
+    }
+
+    pub(super) fn test_alert(&mut self, rule: &str) {
+        let outcomes = self.progress.test_alert(&self.lesson, rule, self.lesson.seed);
+        self.alert = Some(Rc::new(AlertTest { rule: rule.into(), outcomes }));
+    }
+
+    /// Counts one press of the "previous event" or "next event" button. A lesson goal can require the learner to use
+    /// these buttons.
+    pub fn note_event_step(&mut self) {
+        self.progress.evidence.learner.stepped += 1;
+    }
+
+    /// Ends the "Show me" playback of a quiz answer. Returns the (branch index, simulated time) at which the learner's
+    /// own run resumes, or `None` if no answer was playing.
+    pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
+        self.back_to.take()
+    }
+
+    /// Saves the lesson's progress to storage.
+    fn save_progress(&mut self) {
+        let few_acts = self.passed_with.is_some_and(|acts| acts <= self.lesson.max_actions());
+        let passed = self.progress.passed && (few_acts || !self.lesson.boss);
+        let taken = LessonProgress { step: self.progress.step, passed };
+        if self.remembered != Some(taken) {
+            self.remembered = Some(taken);
+            Memory::lesson(&self.lesson.name, taken);
+        }
+    }
+
+    /// Replaces the question on screen with the current step's question, in which the learner predicts what will
+    /// happen. Leaves no question on screen if the step has none, or if it was already answered.
+    fn predict(&mut self, backend: &Backend) {
+        self.asked = None;
+        let lesson = self.lesson.clone();
+        if let Some(StepKind::Predict(quiz)) = lesson.steps.get(self.progress.step).map(|step| &step.kind)
+            && let Some(template) = lesson.quiz(quiz)
+            // Do not ask an answered question again, because the cluster has changed since.
+            && !self.progress.evidence.learner.answers.contains_key(quiz)
+        {
+            self.ask(backend, template);
+        }
+    }
+
+    /// Updates the lesson's progress from the cluster's events since the last call, and checks that the question on
+    /// screen still applies. `playing` is whether playback is running.
+    pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
+        if self.back_to.is_some() {
+            return self.observe_demonstration(backend, view);
+        }
+        self.aside = None;
+        self.observe_own_run(backend, view);
+        self.revalidate_question(backend, playing);
+    }
+
+    /// Collects the cluster's new events while "Show me" demonstrates a quiz answer, in order to highlight records that
+    /// were skipped or processed twice. These events do not count towards the lesson's goals.
+    fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
+        let branch = current(backend);
+        self.aside.take_if(|(of, _)| *of != branch);
+        let (_, evidence) = self.aside.get_or_insert_with(|| {
+            // Start from the oldest retained event.
+            let events = view.events - backend.events_since(0).len() as u64;
+            (branch, Evidence::begin(&ClusterView { events, ..ClusterView::default() }))
+        });
+        evidence.rewind(view, view.events);
+        evidence.observe(view, &backend.events_since(evidence.seen() as usize));
+    }
+
+    fn observe_own_run(&mut self, backend: &Backend, view: &ClusterView) {
+        let branch = current(backend);
+        if branch != self.branch {
+            // The branch changed: read the events again from the start, but keep the learner's answers.
+            self.branch = branch;
+            let (learner, step, passed) =
+                (self.progress.evidence.learner.clone(), self.progress.step, self.progress.passed);
+            self.progress = Progress::begin(&self.lesson, &self.begin);
+            self.from = self.begin.events.min(events_before_first_fork(backend));
+            self.progress.evidence.rewind(&self.begin, self.from);
+            self.progress.evidence.learner = learner;
+            (self.progress.step, self.progress.passed) = (step, passed);
+        }
+        let seen = self.progress.evidence.seen();
+        if view.events < seen {
+            self.progress.evidence.rewind(view, view.events.max(self.from));
+            return;
+        }
+        let events = backend.events_since(seen as usize);
+        self.progress.observe(&self.lesson, view, &events);
+        if self.progress.passed && self.passed_with.is_none() {
+            self.passed_with = backend.action_count();
+        }
+        if self.remembered.is_some() {
+            self.save_progress();
+        }
+    }
+
+    pub fn view(&self, backend: &Backend) -> CourseView {
+        let (lesson, progress) = (&self.lesson, &self.progress);
+        let evidence = self.aside.as_ref().map_or(&progress.evidence, |(_, evidence)| evidence);
+        let variables = progress.variables(lesson);
+        CourseView {
+            scene: self.step_view(&variables, backend.seed().is_some()),
+            title: lesson.words.title.clone(),
+            number: lesson.number,
+            boss: lesson.boss,
+            module: lesson.module.clone(),
+            step: progress.step,
+            steps: lesson.steps.len(),
+            // Once the lesson is passed, its goals stay met whatever happens later.
+            goals: progress
+                .goals(lesson)
+                .into_iter()
+                .map(|goal| GoalState { met: goal.met || progress.passed, ..goal })
+                .collect(),
+            acts: self.passed_with.map(|acts| (acts, lesson.par())),
+            passed: progress.passed,
+            asked: self.asked.clone(),
+            questions: if progress.passed { self.questions(backend) } else { Vec::new() },
+            about: progress.about(lesson),
+            mishaps: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
+            variables,
+            showing: self.back_to.is_some(),
+            alert: self.alert.clone(),
+        }
+    }
+}
+
+/// A lesson that was opened on a live (real) cluster and has not started yet. It starts once the cluster has the topics
+/// and clients that it needs.
+#[derive(Default)]
+pub(super) struct PendingLesson(Option<Lesson>);
+
+impl PendingLesson {
+    pub fn new(lesson: Option<Lesson>) -> Self {
+        Self(lesson)
+    }
+
+    /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
+    /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
+    pub fn try_begin(&mut self, backend: &Backend) -> Result<Option<Course>, String> {
+        let Backend::Live(live) = backend else { return Ok(None) };
+        let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
+        let Some(lesson) = self.0.take() else { return Ok(None) };
+        begun?;
+        let view = backend.view();
+        if view.headline().is_empty() && !lesson.facts.is_empty() || !Progress::begin(&lesson, &view).knows(&lesson) {
+            // The cluster is not ready yet.
+            self.0 = Some(lesson);
+            return Ok(None);
+        }
+        Ok(Some(Course::new(lesson, backend)))
+    }
+}
+
+/// Returns how many events the simulation branch on screen shares with the original branch, or `u64::MAX` if it is the
+/// original.
+///
+/// A branch forks when the learner rewinds and then acts, which can be even before the lesson's start.
+fn events_before_first_fork(backend: &Backend) -> u64 {
+    let branches = backend.branches();
+    let mut branch = branches.get(current(backend));
+    let mut seen = u64::MAX;
+    while let Some((it, (parent, _))) = branch.and_then(|it| Some((it, it.parent?))) {
+        seen = seen.min(it.seen);
+        branch = branches.get(parent);
+    }
+    seen
+}
+
+pub(super) fn current(backend: &Backend) -> usize {
+    backend.branches().iter().position(|branch| branch.current).unwrap_or_default()
+}

@@ -1,0 +1,304 @@
+//! Running an interview. A computed question opens its lesson's cluster; an open question is scored by the learner.
+
+use std::rc::Rc;
+
+use lab_core::id::TopicPartition;
+use lab_lessons::{
+    LIST, Scene, StepKind,
+    answers::{self, Answer as ModelAnswer},
+    interview::{self, InterviewOptions, Item, Turn},
+    lessons,
+};
+
+use super::{ActiveQuestion, course::Course};
+use crate::{
+    base::luck,
+    state::{
+        backend::{Backend, Sim},
+        library,
+        memory::{Answer, Clock, Memory, Outcome, Sitting},
+    },
+};
+
+#[derive(Default)]
+pub struct Interview {
+    sitting: Sitting,
+    /// Whether this practice job interview is saved in the browser's storage. False if the learner opened just one
+    /// question by its URL.
+    is_kept: bool,
+    /// Whether the page shows the form for setting up a new interview. Opening the form does not discard the previous
+    /// interview's result.
+    is_choosing: bool,
+    sure: Option<bool>,
+    trouble: Option<String>,
+}
+
+/// The state that the interview page renders.
+#[derive(Clone, PartialEq)]
+pub struct InterviewView {
+    pub place: Place,
+    pub sitting: Sitting,
+    pub is_kept: bool,
+    pub trouble: Option<String>,
+}
+
+#[derive(Clone, PartialEq)]
+pub enum Place {
+    Choosing,
+    /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
+    /// question bank, `asked.md`.
+    Open(String),
+    /// The practice interview is asking a lesson's quiz question, whose answer is computed from a simulated cluster.
+    Asking {
+        /// The name of the course module that the question belongs to. The page shows it as the topic, because naming
+        /// the exact concept being tested would give the answer away.
+        topic: String,
+        /// For a follow-up question, a sentence that tells the learner which setting has changed since the original
+        /// question. `None` for any other question.
+        says: Option<String>,
+        asked: Box<ActiveQuestion>,
+        sure: Option<bool>,
+        /// Whether the simulation is running to demonstrate the answer to the current interview question, because the
+        /// learner pressed "Show me".
+        showing: bool,
+        /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
+        /// not shown.
+        scene: Option<(Scene, Option<TopicPartition>)>,
+    },
+    /// The current interview question could not be loaded.
+    Unavailable,
+    Done,
+}
+
+impl Interview {
+    /// Creates a practice interview with questions from the course modules listed in `wish`, which are downloaded
+    /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
+    pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
+        let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
+        library::fetch(wanted.map(|entry| entry.name)).await;
+        library::fetch_answers().await;
+        let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
+        let rounds = interview::select(&lessons(), answers::all(), &wish);
+        let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
+        if rounds.is_empty() {
+            return None;
+        }
+        let sitting = Sitting { rounds, level: wish.level, clock, ..Sitting::default() };
+        Some(Self { sitting, is_kept: true, ..Self::default() })
+    }
+
+    /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
+    /// stored, returns the initial state, which shows the form for setting one up.
+    pub fn load() -> Self {
+        let Some(mut sitting) = Memory::load().sitting else { return Self::default() };
+        sitting.upgrade();
+        // A computed question cannot be answered twice.
+        if sitting.item().is_some() && sitting.outcome().is_some() {
+            sitting.advance(true);
+        }
+        Self { sitting, is_kept: true, ..Self::default() }
+    }
+
+    /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
+    /// question as `LESSON/NAME`.
+    pub fn of_question(path: &str) -> Result<Self, String> {
+        let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
+        let lesson = lab_lessons::lesson(lesson)?;
+        let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
+        let template =
+            lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
+        let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
+        let sitting = Sitting { rounds, level: template.level.clone(), ..Sitting::default() };
+        Ok(Self { sitting, ..Self::default() })
+    }
+
+    /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
+    /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question, after the
+    /// last question, or on failure.
+    pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
+        (self.sure, self.trouble) = (None, None);
+        self.save();
+        let item = self.sitting.item()?;
+        let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
+            let (session, progress) = interview::prepare(&lesson, item)?;
+            let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
+            let mut course = Course::asking(Rc::new(lesson), progress, &backend, &item.quiz);
+            course.play_premise(&mut backend)?;
+            Ok((backend, course))
+        });
+        opened.map_err(|why| self.trouble = Some(why)).ok()
+    }
+
+    /// Moves to the next question, or to the current one's follow-up if it has one and `wants_follow_up` is true.
+    /// `course` is the state of the lesson that the current question comes from, if any.
+    ///
+    /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
+    pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
+        if self.sitting.outcome().is_none() && !self.sitting.second {
+            let computed = || computed_outcome(&self.sitting, course?);
+            if let Some(outcome) = self.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
+                self.sitting.record(Outcome { is_skipped: true, ..outcome });
+            }
+        }
+        self.schedule_review();
+        self.sitting.advance(wants_follow_up);
+    }
+
+    /// Ends the interview early and goes to its result page. The remaining questions are not counted.
+    pub fn end(&mut self) {
+        self.schedule_review();
+        (self.sitting.at, self.sitting.second) = (self.sitting.rounds.len(), false);
+    }
+
+    pub fn set_confidence(&mut self, sure: bool) {
+        if self.sitting.outcome().is_none() {
+            self.sure = Some(sure);
+        }
+    }
+
+    /// Records `given` as the learner's answer to the current open-ended question, which reveals the model answer.
+    pub fn reveal_model_answer(&mut self, given: String) {
+        if let Some(model) = self.model_answer() {
+            self.sitting.record(Outcome { given, ..open_outcome(model, self.sitting.second) });
+        }
+    }
+
+    pub fn toggle_key_point(&mut self, index: usize) {
+        let Some(mut outcome) = self.sitting.outcome().cloned() else { return };
+        if let Some((_, is_covered)) = outcome.points.get_mut(index) {
+            *is_covered = !*is_covered;
+        }
+        self.sitting.record(outcome);
+    }
+
+    pub fn toggle_clock(&mut self) {
+        self.sitting.clock = self.sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
+    }
+
+    /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
+    /// the previous interview's result.
+    pub fn show_setup(&mut self, is_shown: bool) {
+        (self.is_choosing, self.trouble) = (is_shown, None);
+    }
+
+    pub fn report_no_questions(&mut self) {
+        let trouble = "No questions are available. Select more topics, or check your connection and try again.";
+        self.trouble = Some(trouble.into());
+    }
+
+    pub fn save(&self) {
+        if self.is_kept {
+            Memory::save_sitting(Some(self.sitting.clone()));
+        }
+    }
+
+    pub fn view(&self, course: Option<&Course>) -> InterviewView {
+        let place = match self.sitting.turn() {
+            _ if self.is_choosing || self.sitting.rounds.is_empty() => Place::Choosing,
+            Some(Turn::Open { open }) => Place::Open(open.clone()),
+            Some(Turn::Computed(_)) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
+            None => Place::Done,
+        };
+        InterviewView { place, sitting: self.sitting.clone(), is_kept: self.is_kept, trouble: self.trouble.clone() }
+    }
+
+    fn asking(&self, course: &Course) -> Option<Place> {
+        let (item, asked, lesson) = (self.sitting.item()?, course.asked.as_ref()?, &course.lesson);
+        let (template, showing) = (lesson.quiz(&item.quiz)?, course.back_to.is_some());
+        let own = interview::own_topic(template).map(|topic| TopicPartition::new(topic, 0));
+        let partition = || own.or_else(|| asked.about.clone()).or_else(|| course.progress.about(lesson));
+        let has_scene = showing || interview::is_about_cluster(lesson, template);
+        Some(Place::Asking {
+            topic: lesson.module.clone(),
+            says: item.says.clone(),
+            asked: Box::new(asked.clone()),
+            sure: self.sure,
+            showing,
+            scene: has_scene.then(|| (interview::scene(lesson, template), partition())),
+        })
+    }
+
+    /// Whether the learner may submit an answer to the current interview question. They must first select "Sure" or
+    /// "Not sure".
+    pub fn may_lock(&self) -> bool {
+        self.sure.is_some()
+    }
+
+    /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
+    /// is whether it is correct.
+    pub fn answered(&mut self, course: &Course, given: String, right: bool) {
+        let (Some(item), Some(outcome)) = (self.sitting.item(), computed_outcome(&self.sitting, course)) else {
+            return;
+        };
+        let Item { lesson, quiz, concept, level, says, .. } = item.clone();
+        let (at_ms, follow, sure) = (js_sys::Date::now(), says.is_some(), self.sure.unwrap_or_default());
+        let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure };
+        Memory::answered(answer.clone());
+        self.sitting.answers.push(answer);
+        self.sitting.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
+        self.save();
+    }
+
+    /// Returns the model answer of the current question, or `None` unless it is an open-ended (self-scored) question.
+    fn model_answer(&self) -> Option<&'static ModelAnswer> {
+        let Turn::Open { open } = self.sitting.turn()? else { return None };
+        answers::get(open)
+    }
+
+    /// Adds the result of the current open-ended question to the stored answer history, from which spaced-repetition
+    /// reviews are scheduled. Call it only when the learner leaves the question, because they can change their
+    /// self-assessment until then.
+    fn schedule_review(&self) {
+        let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
+        let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
+        Memory::answered(Answer {
+            at_ms: js_sys::Date::now(),
+            lesson: model.link.lesson.clone(),
+            quiz: model.id.clone(),
+            concept: model.id.clone(),
+            level: model.level.clone(),
+            follow: false,
+            right: 4 * outcome.score() >= 3 * outcome.points.len(),
+            sure: outcome.is_complete(),
+        });
+    }
+}
+
+/// Creates a blank score sheet for the open-ended interview question in `model`, or for its follow-up if `is_follow_up`
+/// is set. No key point of the model answer is marked as covered yet.
+fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
+    let (question, expected, points) = match is_follow_up {
+        true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
+        false => (&model.question, &model.model, model.points.iter().map(|point| point.text.clone()).collect()),
+    };
+    Outcome {
+        question: question.clone(),
+        expected: vec![expected.clone()],
+        points: points.into_iter().map(|point| (point, false)).collect(),
+        lesson: model.link.lesson.clone(),
+        step: Some(model.link.step.clone()),
+        ..Outcome::default()
+    }
+}
+
+/// Returns the practice interview's result for the quiz question on screen, or `None` if there is no such question. The
+/// result holds the question and its explained correct options, but no score yet.
+fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
+    let question = course.asked.as_ref()?.question.as_ref().ok()?;
+    let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
+    if question.kind == lab_lessons::Kind::Order {
+        right.sort_by_key(|option| option.number);
+    }
+    let says = sitting.item()?.says.as_ref().map(|says| format!("{says} ")).unwrap_or_default();
+    let step = course.lesson.steps.iter().find(|step| step.kind == StepKind::Predict(question.name.clone()));
+    let explained =
+        |option: &lab_lessons::quiz::AnswerOption| format!("{}. {}", option.text.trim_end_matches('.'), option.why);
+    Some(Outcome {
+        question: says + &question.stem,
+        expected: right.into_iter().map(explained).collect(),
+        points: vec![(String::new(), false)],
+        lesson: course.lesson.name.clone(),
+        step: step.map(|step| step.name.clone()),
+        ..Outcome::default()
+    })
+}

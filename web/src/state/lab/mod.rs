@@ -1,0 +1,505 @@
+//! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
+//!
+//! Each feature, such as playback or an interview, is a struct in its own module. [`State`] composes the features, and
+//! [`Lab`] routes commands to them in `commands.rs`.
+
+mod autosave;
+mod baseline;
+mod commands;
+mod course;
+mod draft;
+mod interview;
+pub(crate) mod link;
+mod listeners;
+mod monitor;
+mod mystery;
+mod open;
+mod question;
+mod replay;
+mod requests;
+mod run_until;
+mod sandbox;
+mod steps;
+mod time;
+mod timeline;
+mod what_if;
+
+use std::{cell::RefCell, rc::Rc};
+
+use bytes::Bytes;
+use lab_core::{
+    id::EventId,
+    seam::Time,
+    trace::Event,
+    view::{Action, ClusterView, TerminalCommand},
+};
+use lab_lessons::Scene;
+use yew::Callback;
+
+use self::{
+    autosave::Autosave,
+    baseline::BaselineCache,
+    course::{Course, PendingLesson},
+    interview::Interview,
+    listeners::Listeners,
+    requests::Requests,
+    time::Playback,
+    timeline::Timeline,
+    what_if::WhatIf,
+};
+pub use self::{
+    baseline::Baseline,
+    course::CourseView,
+    interview::{InterviewView, Place},
+    mystery::{Fault, Mystery},
+    question::{ActiveQuestion, Offered, QuestionDelay},
+    replay::replay,
+    run_until::is_wait,
+};
+pub(crate) use self::{course::AlertTest, monitor::DASHBOARD_SECONDS, steps::StepPhase};
+use crate::state::{
+    backend::{Ability, Backend, Branch, Comparison, LiveState},
+    memory::Memory,
+    model,
+    story::EventHistory,
+};
+
+/// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
+/// current time and speed.
+#[derive(Clone, PartialEq)]
+pub struct Snapshot {
+    pub view: Rc<ClusterView>,
+    pub now: Time,
+    pub head: Time,
+    /// The simulated time at the left end of the page's timeline bar. It is shortly before the cluster finished
+    /// starting up, or earlier if the user has stepped back further.
+    pub from: Time,
+    /// The page hides actions, such as killing a broker, from before this simulated time. It is normally zero. A
+    /// troubleshooting lesson sets it to the lesson's start, so that the learner cannot see which fault was injected.
+    pub acts_from: Time,
+    pub playing: bool,
+    pub speed: f64,
+    /// The playback speed between messages, as simulated time divided by real time. Playback is slower while a message
+    /// is in flight in the lesson's diagram.
+    pub waiting_speed: f64,
+    /// The run (0 or 1) that the learner is watching, of the two that a lesson's summary compares. `None` while the
+    /// learner's own cluster is shown.
+    pub watching: Option<usize>,
+    pub background: bool,
+    /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
+    /// that components know when to recompute. [`Lab::story`] gives access to the list.
+    pub story: u64,
+    /// The playback position as (number of events up to the displayed time, total number of events). Hidden events are
+    /// not counted.
+    pub position: (usize, usize),
+    pub branches: Rc<Vec<Branch>>,
+    /// If the run on screen is a rerun with one setting changed, holds the original run. The charts and the timeline
+    /// draw it for comparison.
+    pub ghost: Option<Rc<Baseline>>,
+    pub seed: Option<u64>,
+    pub live: Option<LiveState>,
+    /// The reason why the cluster cannot be rewound, if it cannot.
+    pub no_rewind: Option<String>,
+    /// Why the cluster's processes cannot be stopped or killed, or `None` if they can.
+    pub no_faults: Option<String>,
+    /// The number of times that the displayed time has jumped, for example because the user stepped to the next event
+    /// or rewound. Components use it to distinguish such a jump from normal playback.
+    pub jumps: u64,
+    /// Descriptions of the requests, such as a produce, that the user has made while playback is paused. They take
+    /// effect once simulated time advances.
+    pub waits: Vec<String>,
+    /// The latest Kafka CLI tool command that the user typed in the page's console, with its output.
+    pub typed: Option<Rc<TerminalCommand>>,
+    /// Whether playback paused itself because the cluster was idle.
+    pub idle: bool,
+    /// Whether the user has asked the cluster to produce a record. The last step of the guided tour checks this.
+    pub produced: bool,
+    /// The state of the current lesson, or `None` outside a lesson.
+    pub course: Option<Rc<CourseView>>,
+    /// The state of the current practice interview, or `None` outside an interview.
+    pub interview: Option<Rc<InterviewView>>,
+    /// The injected fault that the user has to identify in the "Find the fault" exercise, if one has been injected.
+    pub mystery: Option<Mystery>,
+}
+
+impl Snapshot {
+    /// Whether the learner has to diagnose the cluster from a dashboard, so that nothing else may describe it.
+    pub(crate) fn shows_only_metrics(&self) -> bool {
+        self.course.as_ref().is_some_and(|course| course.scene.scene == Scene::Dashboard && !course.passed)
+    }
+}
+
+/// The mutable state behind a `Lab`: the simulated or live cluster (`backend`), and the state of each page feature,
+/// such as playback or the lesson. Operations that involve several features are methods of this type.
+struct State {
+    backend: Backend,
+    playback: Playback,
+    timeline: Timeline,
+    requests: Requests,
+    baseline: BaselineCache,
+    course: Option<Course>,
+    pending_lesson: PendingLesson,
+    what_if: Option<WhatIf>,
+    /// The practice interview in progress, if any. While it asks a question from a lesson's quiz, that lesson and
+    /// question are stored in `course`.
+    interview: Option<Interview>,
+    mystery: Option<Mystery>,
+    autosave: Option<Autosave>,
+}
+
+impl State {
+    fn new(backend: Backend) -> Self {
+        Self {
+            timeline: Timeline::new(&backend),
+            backend,
+            playback: Playback::new(),
+            requests: Requests::default(),
+            baseline: BaselineCache::default(),
+            course: None,
+            pending_lesson: PendingLesson::default(),
+            what_if: None,
+            interview: None,
+            mystery: None,
+            autosave: None,
+        }
+    }
+
+    /// Brings playback, the timeline, the lesson's progress and the autosave up to date with the cluster. Returns the
+    /// cluster state to render. In the "Find the fault" exercise, that state omits the hidden fault.
+    fn update(&mut self) -> ClusterView {
+        self.playback.stop_if_halted(&self.backend);
+        self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
+        let mut view = self.backend.view();
+        if let Some(mystery) = &self.mystery {
+            mystery.mask(&mut view);
+        }
+        // The home page has no group, and so does not load this code.
+        let has_groups = view.nodes.iter().filter_map(|node| node.broker.as_ref()).any(|it| !it.groups.is_empty());
+        if has_groups && self.backend.is_observable() {
+            self.timeline.monitor.get_mut().lag.observe(&view);
+        }
+        self.follow_lesson(&view);
+        if let Some(autosave) = &mut self.autosave {
+            let is_sandbox = self.course.is_none() && self.interview.is_none() && self.mystery.is_none();
+            autosave.save(&self.backend, &self.playback, is_sandbox);
+        }
+        view
+    }
+
+    fn snapshot(&mut self) -> Snapshot {
+        let view = Rc::new(self.update());
+        let (now, playing) = (self.backend.now(), self.playback.is_playing());
+        let typed = self.requests.command(&self.backend);
+        let interview = self.interview.as_ref().map(|interview| Rc::new(interview.view(self.course.as_ref())));
+        let course =
+            self.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&self.backend)));
+        let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
+        let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
+        let branches = self.branches(&view);
+        let history = self.timeline.history();
+        Snapshot {
+            view,
+            now,
+            head: self.backend.head().max(now),
+            from: self.timeline.start(),
+            acts_from,
+            playing,
+            speed: self.playback.speed(),
+            waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
+            watching: self.what_if.as_ref().map(WhatIf::run),
+            background: self.timeline.shows_background(),
+            story: history.version,
+            position: (history.until(now).len(), history.all().len()),
+            branches: Rc::new(branches),
+            ghost: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
+            seed: self.backend.seed(),
+            live: self.backend.live(),
+            no_rewind: self.backend.unavailable_reason(Ability::Rewind),
+            no_faults: self.backend.unavailable_reason(Ability::Faults),
+            jumps: self.timeline.jumps(),
+            waits: if playing { Vec::new() } else { self.requests.pending(now) },
+            typed,
+            idle: self.playback.is_idle(now),
+            produced: self.requests.has_produced(),
+            course,
+            interview,
+            mystery: self.mystery.clone(),
+        }
+    }
+
+    /// Returns the timeline's branches for display, each named after the action that started it. Client ids are
+    /// replaced with names. The action is hidden while it could give away the answer to "Find the fault".
+    fn branches(&self, view: &ClusterView) -> Vec<Branch> {
+        let mut branches = self.backend.branches();
+        let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
+        for branch in branches.iter_mut().filter(|branch| branch.parent.is_some()) {
+            branch.name = model::with_names(view, &branch.name);
+            // The action in the name would reveal the hidden fault.
+            if is_secret {
+                branch.name.truncate(branch.name.find(':').unwrap_or(branch.name.len()));
+            }
+        }
+        branches
+    }
+
+    fn act(&mut self, action: &Action) -> Result<(), String> {
+        let in_the_past = self.backend.now() < self.backend.head();
+        self.backend.act(action)?;
+        if in_the_past {
+            self.timeline.invalidate();
+        }
+        self.playback.draw_attention(self.backend.now());
+        self.timeline.note_jump();
+        self.requests.note(&self.backend, action);
+        self.course.iter_mut().for_each(Course::note_action);
+        Ok(())
+    }
+
+    /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
+    /// time. If an action fails, still advances and then returns the error.
+    fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
+        let (before, was_at) = (self.backend.event_count(), self.backend.now());
+        let result = self.run_due_actions();
+        let step_speed = self.step_speed();
+        self.playback.advance(&mut self.backend, elapsed_ms, step_speed, self.timeline.shows_background());
+        if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
+            self.playback.pause();
+        }
+        self.playback.observe(&self.backend, &self.backend.events_since(before));
+        result
+    }
+
+    /// Returns the factor by which the current lesson step speeds up playback. Returns 1 outside a lesson, and while
+    /// the learner is watching one of the two runs that the lesson's summary compares.
+    fn step_speed(&self) -> f64 {
+        let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
+        f64::from(step.map_or(1, |step| step.speed))
+    }
+
+    /// Runs the lesson step's queued commands, such as `kill 1`, until a `wait` or `until` blocks. Stops with an error
+    /// if a command is invalid, or if it fails and is not marked `try`.
+    fn run_due_actions(&mut self) -> Result<(), String> {
+        let now = self.backend.now();
+        while let Some(next) =
+            self.course.as_mut().filter(|_| self.what_if.is_none()).and_then(|course| course.next_action(now))
+        {
+            let (action, is_optional) = next?;
+            let result = self.act(&action);
+            if !is_optional {
+                result?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Updates the current lesson's progress from the cluster's new events and its state, `view`. Pauses playback when
+    /// the current step is completed, unless fast-forwarding. While paused, also saves the learner's position in the
+    /// lesson.
+    fn follow_lesson(&mut self, view: &ClusterView) {
+        let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
+        let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
+        course.observe(&self.backend, view, self.playback.is_playing());
+        if course.complete_step(view.at, self.playback.is_playing(), is_flying) && !self.playback.is_fast_forwarding() {
+            self.playback.pause();
+        }
+        if !self.playback.is_playing() {
+            course.save_position(&self.backend);
+        }
+    }
+
+    /// Starts the lesson that the user opened on a live (real) cluster, if that cluster now has the topics and clients
+    /// that the lesson needs. Does nothing otherwise. Returns an error if the lesson's setup failed.
+    fn begin_live_lesson(&mut self) -> Result<(), String> {
+        if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
+            self.course = Some(course);
+        }
+        Ok(())
+    }
+
+    /// Opens the current question of the practice job interview. If the question is computed from a simulation, that
+    /// simulation replaces the cluster on screen.
+    fn open_interview_turn(&mut self) {
+        let Some(interview) = &mut self.interview else { return };
+        self.course = None;
+        self.playback.pause();
+        if let Some((backend, course)) = interview.open_turn() {
+            self.timeline.note_other_cluster(&backend);
+            (self.backend, self.course) = (backend, Some(course));
+        }
+    }
+}
+
+/// A notification for the user.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Notification {
+    pub text: String,
+    /// Whether the notification reports a rejected action or an error, rather than information.
+    pub is_trouble: bool,
+    /// A URL that the notification shows for the user to copy, if any.
+    pub link: Option<String>,
+}
+
+struct Inner {
+    state: RefCell<State>,
+    listeners: Listeners,
+    workspace: RefCell<sandbox::Workspace>,
+}
+
+#[derive(Clone)]
+pub struct Lab(Rc<Inner>);
+
+impl PartialEq for Lab {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Lab {
+    fn new(backend: Backend) -> Self {
+        let state = RefCell::new(State::new(backend));
+        Self(Rc::new(Inner { state, listeners: Listeners::default(), workspace: RefCell::default() }))
+    }
+
+    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
+        self.0.listeners.connect(publish, notify);
+        self.report_problems();
+    }
+
+    /// Shows an error notification.
+    pub fn notify_error(&self, text: impl Into<String>) {
+        self.0.listeners.notify(Notification { text: text.into(), is_trouble: true, link: None });
+    }
+
+    /// Shows an informational notification.
+    pub fn notify(&self, text: impl Into<String>) {
+        self.0.listeners.notify(Notification { text: text.into(), is_trouble: false, link: None });
+    }
+
+    pub fn show_link(&self, link: String) {
+        self.0.listeners.notify(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
+    }
+
+    /// Notifies the user if the simulation has just halted, or if the browser cannot store lesson progress.
+    fn report_problems(&self) {
+        let (halt, has_course) = self.read(|state| (state.backend.halted(), state.course.is_some()));
+        let halt = self.0.listeners.new_halt(halt);
+        if let Some(message) = halt.or_else(|| has_course.then(Memory::warn_if_unsaved).flatten()) {
+            self.notify_error(message);
+        }
+    }
+
+    pub fn snapshot(&self) -> Rc<Snapshot> {
+        Rc::new(self.0.state.borrow_mut().snapshot())
+    }
+
+    fn publish(&self) {
+        self.0.listeners.publish(self.snapshot());
+        // A notification would be lost if the page were not listening yet.
+        if self.0.listeners.is_connected() {
+            self.report_problems();
+        }
+    }
+
+    fn read<T>(&self, read: impl FnOnce(&State) -> T) -> T {
+        read(&self.0.state.borrow())
+    }
+
+    /// Applies `change` to the page's cluster state, then publishes a new snapshot for the UI to render.
+    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let result = change(&mut self.0.state.borrow_mut());
+        self.publish();
+        result
+    }
+
+    /// Applies `change` to the page's cluster state, and publishes a new snapshot for the UI to render. If `change`
+    /// fails, shows its error as a notification.
+    fn try_change(&self, change: impl FnOnce(&mut State) -> Result<(), String>) {
+        self.change(change).unwrap_or_else(|why| self.notify_error(why));
+    }
+
+    /// Publishes a new snapshot so that the page re-renders. Used for a live cluster, whose clock advances by itself.
+    pub(crate) fn redraw(&self) {
+        self.publish();
+    }
+
+    // Queries.
+
+    pub fn story<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
+        read(self.0.state.borrow().timeline.history())
+    }
+
+    pub fn event(&self, id: EventId) -> Option<Event> {
+        self.0.state.borrow().backend.event(id)
+    }
+
+    pub fn events_since(&self, index: usize) -> Vec<Event> {
+        self.0.state.borrow().backend.events_since(index)
+    }
+
+    pub fn frame(&self, id: EventId) -> Result<Bytes, String> {
+        let state = self.0.state.borrow();
+        match state.backend.unavailable_reason(Ability::Bytes) {
+            Some(why) => Err(why),
+            None => state.backend.frame(id).ok_or_else(|| "the bytes of this frame are no longer retained".into()),
+        }
+    }
+
+    pub fn view(&self) -> ClusterView {
+        self.0.state.borrow().backend.view()
+    }
+
+    pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
+        self.0.state.borrow().backend.compare(left, right)
+    }
+
+    // Actions.
+
+    /// Performs a user action on the cluster, such as killing a broker. The error is the reason why it was rejected.
+    pub fn act(&self, action: &Action) -> Result<(), String> {
+        self.change(|state| state.act(action))
+    }
+
+    pub fn is_live(&self) -> bool {
+        matches!(self.0.state.borrow().backend, Backend::Live(_))
+    }
+
+    /// Like [`Self::act`], but calls `done` with the result, which a live cluster reports asynchronously.
+    pub fn act_then(&self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
+        match &mut self.0.state.borrow_mut().backend {
+            Backend::Live(live) => live.act_then(action, done),
+            Backend::Sim(sim) => done(sim.act(action)),
+        }
+    }
+
+    /// Performs a user action on the cluster. If the action is rejected, shows the reason as a notification.
+    pub fn act_or_notify(&self, action: &Action) {
+        if let Err(error) = self.act(action) {
+            self.notify_error(error);
+        }
+    }
+
+    pub fn share(&self) -> Result<String, String> {
+        self.0.state.borrow().backend.share()
+    }
+
+    /// Returns the scenario text that defines the simulated cluster, or `None` for a live cluster.
+    pub fn scenario(&self) -> Option<String> {
+        self.0.state.borrow().backend.scenario()
+    }
+
+    /// Returns the `group.id` that the scenario gives to the application with this name, such as `T1`. The view omits
+    /// it if the application joins no consumer group.
+    pub(crate) fn declared_group(&self, application: &str) -> Option<String> {
+        let state = self.0.state.borrow();
+        let mut declared = state.backend.world()?.scenario().applications();
+        declared.find(|it| it.consumer.name == application)?.consumer.group_id.clone()
+    }
+
+    pub fn no_faults(&self) -> Option<String> {
+        self.0.state.borrow().backend.unavailable_reason(Ability::Faults)
+    }
+
+    pub fn no_rewind(&self) -> Option<String> {
+        self.0.state.borrow().backend.unavailable_reason(Ability::Rewind)
+    }
+}

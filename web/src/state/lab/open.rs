@@ -1,0 +1,196 @@
+//! Opens the simulated or live cluster that the URL names.
+
+use std::{cell::RefCell, rc::Rc};
+
+use lab_lessons::Lesson;
+
+use super::{
+    Lab, State,
+    course::{Course, PendingLesson},
+    interview::Interview,
+};
+use crate::{
+    base::route::SANDBOX,
+    state::{
+        backend::{Backend, Live, Sim},
+        memory::SavedPosition,
+    },
+};
+
+/// The default random seed of the Sandbox, the page for experimenting freely with a simulated cluster. It is fixed so
+/// that all users see the same run.
+pub(super) const SEED: u64 = 0x7F3A;
+
+/// The definition of the simulated cluster on the home page: the `sandbox` preset with slower traffic. All four record
+/// keys of producer P1 hash to `orders-0`, the partition that the page shows.
+const HOME_SCENARIO: &str = "sandbox,quiet,opens=8000,\
+    traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
+    traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";
+
+/// A seed for which broker 1 leads the partition shown on the home page.
+const HOME_SEED: u64 = 1;
+
+impl Lab {
+    /// Creates a `Lab` for the page that the URL `fragment` names, such as a lesson or a shared run. Also returns an
+    /// error or warning to show to the user, if any. An unknown fragment opens the Sandbox.
+    pub fn open(fragment: &str) -> (Self, Option<String>) {
+        let fragment = fragment.trim_start_matches('#');
+        let sandbox = || Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the sandbox is a scenario that exists")));
+        if fragment.is_empty() {
+            return (Self::home(), None);
+        }
+        if fragment == "live" {
+            return (Self::live(None), None);
+        }
+        if let Some(name) = fragment.strip_prefix("live&lesson=") {
+            return Self::live_lesson(name);
+        }
+        if fragment == SANDBOX {
+            return Self::open_sandbox(SANDBOX);
+        }
+        let (backend, trouble) = match fragment.split_once('=') {
+            Some(("s" | "scenario", _)) => return Self::open_sandbox(fragment),
+            Some(("lesson", name)) if let Some((name, step)) = name.split_once("&step=") => {
+                return Self::lesson_at(name, step);
+            }
+            Some(("lesson", name)) => {
+                let name: String = name.chars().take(40).collect();
+                if let Some(lab) = Self::resume(&name) {
+                    return (lab, None);
+                }
+                match lab_lessons::lesson(&name).and_then(|lesson| Ok((Sim::lesson(&lesson)?, lesson))) {
+                    Ok((sim, lesson)) => return (Self::start_lesson(Backend::Sim(Box::new(sim)), lesson), None),
+                    Err(why) => {
+                        (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
+                    }
+                }
+            }
+            Some(("question", path)) => return Self::question(sandbox(), path),
+            None if fragment == "interview" => {
+                let lab = Self::new(sandbox());
+                lab.start_interview(Interview::load());
+                return (lab, None);
+            }
+            _ => {
+                let fragment: String = fragment.chars().take(40).collect();
+                (
+                    sandbox(),
+                    Some(format!(
+                        "The address ends in \"#{fragment}\", which is not a known page. Opened the sandbox instead."
+                    )),
+                )
+            }
+        };
+        (Self::new(backend), trouble)
+    }
+
+    /// Opens the home page's cluster and starts playing it.
+    fn home() -> Self {
+        let sim = Sim::scenario(HOME_SCENARIO, HOME_SEED).expect("the home page's scenario is valid");
+        let lab = Self::new(Backend::Sim(Box::new(sim)));
+        lab.0.state.borrow_mut().playback.set_playing(true);
+        lab
+    }
+
+    fn live_lesson(name: &str) -> (Self, Option<String>) {
+        let name: String = name.chars().take(40).collect();
+        match lab_lessons::lesson(&name) {
+            Ok(lesson) => (Self::live(Some(lesson)), None),
+            Err(why) => {
+                let trouble = format!("This lesson cannot be opened: {why}. Showing the cluster without it.");
+                (Self::live(None), Some(trouble))
+            }
+        }
+    }
+
+    /// Opens the quiz question at `path` (`LESSON/NAME`) as a practice interview with just that question. On failure,
+    /// opens `sandbox`, the cluster for free experimentation, and also returns an error message.
+    fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
+        let lab = Self::new(sandbox);
+        let trouble = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();
+        let says = |why| format!("This question cannot be opened: {why}. Opened the sandbox instead.");
+        (lab, trouble.map(says))
+    }
+
+    /// Resumes the named lesson at the learner's saved position. Returns `None` if there is no such position or the
+    /// lesson has changed since it was saved.
+    fn resume(name: &str) -> Option<Self> {
+        let (left, lesson) = (SavedPosition::load(name)?, lab_lessons::lesson(name).ok()?);
+        let (sim, begin) = Sim::resume(&lesson, &left.session)?;
+        let backend = Backend::Sim(Box::new(sim));
+        let course = Course::resume(lesson, &backend, begin, left);
+        let lab = Self::new(backend);
+        lab.0.state.borrow_mut().course = Some(course);
+        Some(lab)
+    }
+
+    /// Opens a lesson at `step`, with the earlier steps already performed. If that fails, opens the lesson as usual and
+    /// also returns an error message.
+    fn lesson_at(name: &str, step: &str) -> (Self, Option<String>) {
+        let (address, step): (_, String) = (format!("#lesson={name}"), step.chars().take(40).collect());
+        // Remove the step from the URL, so that a reload resumes at the learner's position instead of returning to this
+        // step.
+        let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
+        let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
+        let open = || {
+            let (session, begin) = (lesson.session_before(&step)?, Sim::lesson(&lesson)?.view());
+            Ok::<_, String>((Backend::Sim(Box::new(Sim::session(&session)?)), begin))
+        };
+        match open() {
+            // An incident has one step, and a new seed each time.
+            _ if lesson.boss => Self::open(&address),
+            Err(why) => (Self::open(&address).0, Some(format!("This step cannot be opened: {why}."))),
+            Ok((backend, begin)) => {
+                let course = Course::resume(
+                    lesson,
+                    &backend,
+                    begin,
+                    SavedPosition { step_name: Some(step), ..SavedPosition::default() },
+                );
+                let lab = Self::new(backend);
+                lab.0.state.borrow_mut().course = Some(course);
+                (lab, None)
+            }
+        }
+    }
+
+    /// Starts a lesson from the beginning.
+    fn start_lesson(backend: Backend, lesson: Lesson) -> Self {
+        let course = Course::new(lesson, &backend);
+        let lab = Self::new(backend);
+        lab.0.state.borrow_mut().course = Some(course);
+        lab
+    }
+
+    fn live(lesson: Option<Lesson>) -> Self {
+        let slot: Rc<RefCell<Option<Self>>> = Rc::default();
+        let changed = {
+            let slot = Rc::clone(&slot);
+            Rc::new(move || {
+                if let Some(lab) = slot.borrow().as_ref() {
+                    lab.live_changed();
+                }
+            })
+        };
+        let name = lesson.as_ref().map(|lesson| lesson.name.clone());
+        let lab = Self::new(Backend::Live(Live::connect(name, changed)));
+        lab.0.state.borrow_mut().pending_lesson = PendingLesson::new(lesson);
+        *slot.borrow_mut() = Some(lab.clone());
+        lab
+    }
+
+    fn live_changed(&self) {
+        let refused = match &mut self.0.state.borrow_mut().backend {
+            Backend::Live(live) => live.take_rejections(),
+            Backend::Sim(_) => Vec::new(),
+        };
+        for error in refused {
+            self.notify_error(error);
+        }
+        if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
+            self.notify_error(format!("The lesson cannot run on this cluster: {why}"));
+        }
+        let lab = self.clone();
+        self.0.listeners.schedule_render(move || lab.try_change(State::run_due_actions));
+    }
+}

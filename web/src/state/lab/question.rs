@@ -1,0 +1,296 @@
+//! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
+//! cluster changes anyway, the question is withdrawn and can be asked again.
+
+use lab_core::{id::TopicPartition, seam::Time};
+use lab_lessons::{
+    Reply, Template,
+    cause::cause,
+    quiz::{Question, QuestionError, Reveal},
+};
+
+use super::{
+    course::{Course, current},
+    draft::Draft,
+};
+use crate::state::backend::{Backend, StandInNote};
+
+/// The quiz question on screen and the learner's answer so far.
+#[derive(Clone, PartialEq)]
+pub struct ActiveQuestion {
+    /// The name of the lesson's quiz template from which the question was computed.
+    pub name: String,
+    /// The question, or the reason why it cannot be asked now.
+    pub question: Result<Question, QuestionDelay>,
+    pub draft: Draft,
+    pub locked: bool,
+    /// The follow-up to a correct answer: "which event decided the outcome?" `None` if there is no follow-up, or it has
+    /// not been computed yet.
+    pub cause: Option<Question>,
+    /// The note shown when the lesson runs on a live (real) cluster. It tells the learner that the question's answer
+    /// was computed on a simulated cluster instead. `None` if the lesson itself runs on a simulation.
+    pub instead: Option<StandInNote>,
+    /// The partition that the question mentions.
+    pub about: Option<TopicPartition>,
+    /// The point in the cluster's history at which the question was asked. It is used to detect whether the cluster has
+    /// changed since. The simulation that demonstrates the answer also starts from this point.
+    pub of: HistoryPoint,
+    /// Whether the actions that set up the question have been performed, so that the cluster on screen is in the
+    /// situation that the question's text assumes.
+    pub has_premise: bool,
+}
+
+/// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
+/// question was asked.
+#[derive(Clone, Debug, PartialEq)]
+pub struct QuestionDelay {
+    pub why: String,
+    /// Whether the postponed quiz question can now be asked. If so, the "Ask me now" button is enabled.
+    pub over: bool,
+    /// The learner's unfinished answer, saved while the simulation plays and the question is hidden. It is restored at
+    /// the next pause if the question's text is unchanged. Holds (question text, texts of the chosen options, answer).
+    again: Option<(String, Vec<String>, Draft)>,
+}
+
+impl QuestionDelay {
+    /// Whether to suggest letting the simulation run until the question can be asked. False if the question is already
+    /// available, or is only hidden during playback.
+    pub fn may_only_take_time(&self) -> bool {
+        !self.over && self.again.is_none()
+    }
+}
+
+/// An entry in the list of a lesson's quiz questions from which the learner can select.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Offered {
+    pub name: String,
+    pub concept: String,
+    /// A description of the unmet precondition that prevents asking the question now, or `None` if it can be asked.
+    pub not_now: Option<String>,
+}
+
+/// A position in the cluster's history: the branch (one of the simulation's alternative histories), the simulated time,
+/// and the number of events up to that time.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct HistoryPoint {
+    branch: usize,
+    at: Time,
+    events: usize,
+}
+
+impl HistoryPoint {
+    fn of(backend: &Backend) -> Self {
+        Self { branch: current(backend), at: backend.now(), events: backend.event_count() }
+    }
+}
+
+impl ActiveQuestion {
+    pub fn is_right(&self) -> bool {
+        let Ok(question) = &self.question else { return false };
+        self.draft.reply(question.kind).is_some_and(|reply| question.is_right(&reply))
+    }
+}
+
+impl Course {
+    /// Returns the random seed used to generate the current quiz question. It is derived from the simulation's seed and
+    /// the number of questions asked so far.
+    fn seed(&self, backend: &Backend) -> u64 {
+        backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
+    }
+
+    /// Generates a quiz question from `template` for the cluster's current state, and puts it on screen. If the
+    /// question cannot be asked now, the reason is shown instead.
+    pub(super) fn ask(&mut self, backend: &Backend, template: &Template) {
+        self.count += 1;
+        let facts = self.progress.variables(&self.lesson);
+        let asked =
+            backend.compute_question(&self.lesson, template, &facts, &self.progress.evidence, self.seed(backend));
+        let (question, instead) = match asked {
+            Ok((question, instead)) => (Ok(question), instead),
+            Err(QuestionError::NotNow(why)) => (Err(QuestionDelay { why, over: false, again: None }), None),
+            Err(QuestionError::Unclear(_)) => {
+                let why = "This question has no clear answer in the cluster's current state. Let the cluster settle, then try again.";
+                (Err(QuestionDelay { why: why.into(), over: true, again: None }), None)
+            }
+        };
+        let (name, of) = (template.name.clone(), HistoryPoint::of(backend));
+        let draft = question.as_ref().map(Draft::new).unwrap_or_default();
+        let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
+        self.asked = Some(ActiveQuestion {
+            name,
+            question,
+            draft,
+            locked: false,
+            cause: None,
+            instead,
+            about,
+            of,
+            has_premise: false,
+        });
+    }
+
+    /// Runs the actions that put the cluster into the situation that the current question assumes (its premise). Does
+    /// nothing if there is no premise.
+    pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
+        let Some(asked) = &mut self.asked else { return Ok(()) };
+        if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
+            perform(backend, &premise)?;
+            run_until(backend, backend.now().plus_ms(premise.then_ms));
+            (asked.of, asked.has_premise) = (HistoryPoint::of(backend), true);
+        }
+        Ok(())
+    }
+
+    /// Hides the unanswered quiz question while the simulation is playing, and recomputes it at the next pause. If the
+    /// cluster changes while paused, shows a notice until the learner requests the question again.
+    pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
+        let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
+        match &mut asked.question {
+            // Check `playing` too, because a short wait may finish within one frame.
+            Ok(question) if playing || asked.of != HistoryPoint::of(backend) => {
+                let why = if playing {
+                    "The question returns when the simulation pauses."
+                } else {
+                    "The cluster has changed since this question was asked."
+                };
+                let draft = std::mem::take(&mut asked.draft);
+                let chosen = draft.chosen.iter().map(|i| question.options[*i].text.clone()).collect();
+                let again = playing.then_some((question.stem.clone(), chosen, draft));
+                asked.question = Err(QuestionDelay { why: why.into(), over: !playing, again });
+            }
+            Ok(_) => {}
+            // Recompute the question for the current state. If its text is unchanged, restore the selection.
+            Err(QuestionDelay { again: Some(again), .. }) if !playing => {
+                let ((stem, chosen, draft), name) = (std::mem::take(again), asked.name.clone());
+                let lesson = self.lesson.clone();
+                let Some(template) = lesson.quiz(&name) else { return };
+                // The same count gives the same seed.
+                self.count -= 1;
+                self.ask(backend, template);
+                if let Some(ActiveQuestion { question: Ok(question), draft: now, .. }) = &mut self.asked
+                    && question.stem == stem
+                {
+                    let place = |text: &String| question.options.iter().position(|option| option.text == *text);
+                    // If a chosen option no longer exists, the selection is discarded.
+                    if let Some(chosen) = chosen.iter().map(place).collect() {
+                        *now = Draft { chosen, ..draft };
+                    }
+                }
+            }
+            Err(QuestionDelay { again: Some(_), .. }) => {}
+            Err(waits) => {
+                let Some(template) = self.lesson.quiz(&asked.name) else { return };
+                let facts = self.progress.variables(&self.lesson);
+                let not_now = backend.unmet_precondition(&self.lesson, template, &facts, &self.progress.evidence);
+                *waits = QuestionDelay {
+                    over: not_now.is_none(),
+                    why: not_now.unwrap_or_else(|| waits.why.clone()),
+                    again: None,
+                };
+            }
+        }
+    }
+
+    /// Returns the list of the lesson's quiz questions from which the learner can select. An entry includes the reason
+    /// if its question cannot be asked now.
+    pub(super) fn questions(&self, backend: &Backend) -> Vec<Offered> {
+        let facts = self.progress.variables(&self.lesson);
+        let offered = |template: &Template| Offered {
+            name: template.name.clone(),
+            concept: template.concept.clone(),
+            not_now: backend.unmet_precondition(&self.lesson, template, &facts, &self.progress.evidence),
+        };
+        self.lesson.quizzes.iter().map(offered).collect()
+    }
+
+    /// Puts the lesson's quiz question named `quiz` on screen. Returns `false` if the lesson has no such question.
+    pub(super) fn ask_by_name(&mut self, backend: &Backend, quiz: &str) -> bool {
+        let lesson = self.lesson.clone();
+        let Some(template) = lesson.quiz(quiz) else { return false };
+        self.ask(backend, template);
+        true
+    }
+
+    /// Applies `edit` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
+    /// has been submitted.
+    pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
+        if let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked) {
+            edit(&mut asked.draft);
+        }
+    }
+
+    /// Submits the learner's answer as final. Returns (answer text, whether it is correct), or `None` if the answer is
+    /// incomplete or already submitted.
+    pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
+        let asked = self.asked.as_mut().filter(|asked| !asked.locked)?;
+        let question = asked.question.as_ref().ok()?;
+        let text = match asked.draft.reply(question.kind)? {
+            Reply::Number(typed) => typed.to_string(),
+            Reply::Options(chosen) => {
+                chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
+            }
+        };
+        let right = asked.is_right();
+        asked.locked = true;
+        self.progress.answered(&asked.name, &text, right);
+        Some((text, right))
+    }
+
+    /// Prepares the bonus question that follows a correct quiz answer: which event decided the outcome? Stores it in
+    /// `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz question was asked.
+    pub(super) fn find_cause(&mut self, backend: &Backend) {
+        let seed = self.seed(backend);
+        let facts = self.progress.variables(&self.lesson);
+        let Some(asked) = self.asked.as_mut().filter(|asked| asked.locked && asked.cause.is_none()) else { return };
+        let Some(template) = self.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
+        // The search replays the question's lines, so it needs the cluster that they started from.
+        if asked.of == HistoryPoint::of(backend) && !asked.has_premise {
+            let evidence = &self.progress.evidence;
+            let find = |world| cause(&self.lesson, template, &facts, evidence, world, seed);
+            asked.cause = backend.world().and_then(find);
+        }
+    }
+
+    /// Demonstrates the answer to the current quiz question ("Show me"). Forks the simulation where the question was
+    /// asked, and performs the actions in question. Returns `false` if there is no question.
+    pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
+        let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
+        let here = (current(backend), backend.now());
+        if here.0 != of.branch {
+            backend.switch(of.branch)?;
+        }
+        backend.seek(of.at);
+        backend.fork()?;
+        self.back_to.get_or_insert(here);
+        perform(backend, &question.reveal)?;
+        Ok(true)
+    }
+}
+
+/// Returns the partition whose name appears in the question text `stem`, if any, so that the cluster diagram can
+/// enlarge it.
+fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
+    let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
+    names.into_iter().find(|name| {
+        stem.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)).any(|word| word == name.to_string())
+    })
+}
+
+/// Performs the actions that a quiz question asks about, which `reveal` lists. Before each action, advances the
+/// simulation by that action's delay. Returns the error of the first action that fails.
+fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
+    for (after_ms, action) in &reveal.actions {
+        run_until(backend, backend.now().plus_ms(*after_ms));
+        backend.act(action)?;
+    }
+    Ok(())
+}
+
+/// Runs the simulation until the time `to`, calling the backend repeatedly because one call may stop short. Returns
+/// early if time no longer advances.
+fn run_until(backend: &mut Backend, to: Time) {
+    let mut before = None;
+    while backend.now() < to && before != Some(backend.now()) {
+        before = Some(backend.now());
+        backend.run_until(to);
+    }
+}

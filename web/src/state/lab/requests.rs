@@ -1,0 +1,60 @@
+//! The user's recent requests to the cluster, kept so that the page can show their progress.
+
+use std::rc::Rc;
+
+use lab_core::{
+    seam::Time,
+    view::{Action, TerminalCommand},
+};
+
+use crate::state::{backend::Backend, model};
+
+#[derive(Default)]
+pub(super) struct Requests {
+    has_produced: bool,
+    /// Descriptions of the user's requests, such as producing a record, that take effect once simulated time advances.
+    /// Valid only while the time is still `pending_at`.
+    pending: Vec<String>,
+    pending_at: Time,
+    /// The latest Kafka CLI command typed in the page's console, with its output. Cached so that every render gets the
+    /// same `Rc` until the command or its output changes.
+    command: Option<Rc<TerminalCommand>>,
+}
+
+impl Requests {
+    /// Records a user action that the simulated or live cluster has accepted. If the action takes effect only when
+    /// simulated time advances, as producing a record does, it is listed as pending.
+    pub fn note(&mut self, backend: &Backend, action: &Action) {
+        self.has_produced |= matches!(action, Action::Produce { .. });
+        // A live cluster runs in real time, so no request waits for playback.
+        if backend.seed().is_none() {
+            return;
+        }
+        let now = backend.now();
+        if self.pending_at != now {
+            (self.pending_at, self.pending) = (now, Vec::new());
+        }
+        self.pending.extend(model::needs_time(action));
+    }
+
+    /// Whether the user has asked the cluster to produce a record.
+    pub fn has_produced(&self) -> bool {
+        self.has_produced
+    }
+
+    /// Describes the user's requests that are waiting for simulated time to advance before they take effect. The list
+    /// is empty unless they were made at exactly `now`.
+    pub fn pending(&self, now: Time) -> Vec<String> {
+        if self.pending_at == now { self.pending.clone() } else { Vec::new() }
+    }
+
+    /// Returns the command most recently typed in the page's console, which runs Kafka's command-line tools. Includes
+    /// the output so far.
+    pub fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
+        let command = backend.typed();
+        if self.command.as_deref() != command.as_ref() {
+            self.command = command.map(Rc::new);
+        }
+        self.command.clone()
+    }
+}

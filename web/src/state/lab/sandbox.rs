@@ -1,0 +1,136 @@
+//! The Sandbox's cluster. It stays in memory while the user visits other pages, together with the state of its panels.
+
+use std::cell::{RefCell, RefMut};
+
+use lab_core::seam::Time;
+
+use super::{Lab, autosave::Autosave, open::SEED, run_until::RunTarget};
+use crate::{
+    base::route::SANDBOX,
+    state::{
+        backend::{Backend, Session, Sim},
+        memory::run,
+        model::screen::Screen,
+        ui::{Dock, Layout},
+    },
+};
+
+thread_local! {
+    /// The cluster that the Sandbox page showed last. It is kept so that the user can visit another page and return to
+    /// the same run.
+    static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
+}
+
+/// UI state that belongs to one cluster, such as the console's scrollback and which panels are open. It is stored with
+/// the cluster, so it is not lost when the panels that show it are closed.
+#[derive(Default)]
+pub(crate) struct Workspace {
+    /// The key under which this run of the free-play Sandbox is saved: its starting URL fragment, such as
+    /// `scenario=groups`. `None` for lessons, practice interviews and live clusters.
+    pub address: Option<String>,
+    /// The simulated time at which a share link opened this run. `None` if no link was used, or if the link was created
+    /// in this browser tab.
+    pub shared_at: Option<Time>,
+    pub panels: Option<(Layout, Option<Dock>)>,
+    pub is_guide_open: Option<bool>,
+    pub console: Screen,
+    /// The user's unapplied edits to the scenario text in the Build dialog, where the user defines a cluster.
+    pub draft: Option<String>,
+}
+
+impl Lab {
+    pub(crate) fn workspace(&self) -> RefMut<'_, Workspace> {
+        self.0.workspace.borrow_mut()
+    }
+
+    /// Whether the cluster is a simulation of the default scenario, the one that the Sandbox page opens with.
+    pub(crate) fn is_default_scenario(&self) -> bool {
+        self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
+    }
+
+    /// Opens the Sandbox page at the URL fragment `address`, and starts the simulation that this fragment describes
+    /// from the beginning. Any run saved for that fragment is discarded.
+    pub(crate) fn restart_at(&self, address: &str) {
+        self.0.state.borrow_mut().autosave = None;
+        CURRENT.take();
+        run::remove(address);
+        run::set_current(address);
+        let location = gloo::utils::window().location();
+        if location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == address) {
+            run::mark_history(address);
+            let _ = location.reload();
+        } else {
+            let _ = location.set_hash(address);
+        }
+    }
+
+    /// Opens the Sandbox for a URL fragment: `sandbox` for the default or last shown run, `scenario=...` for a given
+    /// scenario, or `s=...` for a shared run. Returns the cluster, and an error or warning for the user if there is
+    /// one.
+    pub(super) fn open_sandbox(fragment: &str) -> (Self, Option<String>) {
+        let opened = match run::to_resume(fragment) {
+            Some(address) => Self::resume_run(&address),
+            None => Self::start_run(fragment),
+        };
+        let (lab, message) = opened.unwrap_or_else(|error| {
+            let fallback = Self::resume_run(&run::current()).or_else(|_| Self::start_run(SANDBOX));
+            (fallback.expect("the default scenario exists").0, Some(format!("{error}. Opened the sandbox instead.")))
+        });
+        let address = lab.workspace().address.clone().unwrap_or_default();
+        run::mark_history(&address);
+        run::set_current(&address);
+        CURRENT.set(Some(lab.clone()));
+        (lab, message)
+    }
+
+    /// Resumes the Sandbox simulation that was started from the URL fragment `address`. Looks in memory, then in
+    /// session storage, and otherwise starts it afresh. Also returns a warning for the user, if there is one.
+    fn resume_run(address: &str) -> Result<(Self, Option<String>), String> {
+        let in_memory = CURRENT.with_borrow(Clone::clone);
+        let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
+        let stored = || {
+            let (session, head) = run::load(address)?;
+            let mut sim = Sim::from_link(&session).ok()?;
+            sim.restore_head(head);
+            Some(Self::of_run(sim, address))
+        };
+        in_memory.or_else(stored).map_or_else(|| Self::start_run(address), |lab| Ok((lab, None)))
+    }
+
+    fn start_run(address: &str) -> Result<(Self, Option<String>), String> {
+        run::remove(address);
+        let (sim, warning) = match address.split_once('=') {
+            Some(("s", link)) => {
+                (Sim::from_link(link).map_err(|error| format!("This link cannot be opened: {error}"))?, None)
+            }
+            Some((_, scenario)) => {
+                let sim = Sim::scenario(scenario, SEED)
+                    .map_err(|error| format!("This scenario cannot be opened: {error}"))?;
+                let warning = sim.world().scenario().warnings().first().map(|text| format!("Warning: {text}"));
+                (sim, warning)
+            }
+            None => (Sim::sandbox(SEED)?, None),
+        };
+        Ok((Self::of_run(sim, address), warning))
+    }
+
+    /// Creates the page's handle to `sim`, a free-play (Sandbox) simulation. The simulation is saved automatically
+    /// under the URL fragment `address`.
+    fn of_run(sim: Sim, address: &str) -> Self {
+        let (session, unreached) = (sim.link(), sim.unreached());
+        let lab = Self::new(Backend::Sim(Box::new(sim)));
+        lab.0.state.borrow_mut().autosave = Some(Autosave::new(address, session));
+        if let Some(cursor) = unreached {
+            lab.0.state.borrow_mut().playback.run_to(RunTarget::at(cursor));
+        }
+        *lab.workspace() =
+            Workspace { address: Some(address.into()), shared_at: shared_at(address), ..Workspace::default() };
+        lab
+    }
+}
+
+fn shared_at(address: &str) -> Option<Time> {
+    let link = address.strip_prefix("s=").filter(|_| !run::is_own(address))?;
+    let link = link.split_once("&if=").map_or(link, |(link, _)| link);
+    Some(Session::from_link(link).ok()?.cursor)
+}

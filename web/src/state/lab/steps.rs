@@ -1,0 +1,218 @@
+//! The steps of a scene lesson: running a step's action, stopping time when its goal is met, and replaying it.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use lab_core::{id::NodeId, seam::Time, view::Action};
+use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
+
+use super::course::Course;
+use crate::state::backend::Backend;
+
+/// How long playback continues after a lesson step's goal is met, in simulated milliseconds: (normally, while the
+/// diagram shows a message in flight).
+const SETTLE_MS: (u64, u64) = (30, 200);
+
+/// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
+/// current step runs.
+#[derive(Default)]
+pub(super) struct Stepper {
+    /// The number of lesson steps that the learner has completed. Rewinding the simulation does not lower it.
+    completed: usize,
+    /// Whether the learner has started the current lesson step, by pressing one of its buttons or by acting on the
+    /// cluster.
+    has_started: bool,
+    /// The current lesson step's commands, such as `kill 1` or `wait 5s`, that have not run yet, in order.
+    queue: VecDeque<String>,
+    wait_until: Option<Time>,
+    /// The simulated time at which the current lesson step's goal was met. During playback, the step completes
+    /// `SETTLE_MS` later.
+    met_at: Option<Time>,
+    /// The simulated time at which each lesson step was first opened, by step index. Replaying a step rewinds to it.
+    starts: BTreeMap<usize, Time>,
+}
+
+impl Stepper {
+    /// Resumes a lesson at the step with index `step`. Set `is_fresh` if the learner has done nothing yet, so that the
+    /// step starts at `now`. Otherwise its start time is unknown, and it cannot be replayed.
+    pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
+        let starts = is_fresh.then_some((step, now)).into_iter().collect();
+        Self { completed: step, starts, ..Self::default() }
+    }
+
+    pub(super) fn open(&mut self, step: usize, now: Time) {
+        let mut starts = std::mem::take(&mut self.starts);
+        if step >= self.completed {
+            starts.entry(step).or_insert(now);
+        }
+        *self = Self { completed: self.completed.max(step), starts, ..Self::default() };
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StepPhase {
+    /// The lesson step has not started. It is waiting for the learner to press the step's main button, press a button
+    /// in the cluster diagram, or answer a question.
+    Ready,
+    Started,
+    Done,
+}
+
+/// The data needed to render the current lesson step: its kind of diagram, the diagram parts to highlight, its buttons,
+/// and whether it is ready, started or done.
+#[derive(Clone, PartialEq)]
+pub(crate) struct StepView {
+    pub scene: Scene,
+    pub highlights: Vec<Part>,
+    /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
+    pub verbs: Vec<&'static str>,
+    /// The nodes that the lesson step's commands act on, such as broker 1 for `kill 1`. Every node of the same kind
+    /// gets buttons in the diagram.
+    pub targets: Vec<NodeId>,
+    /// The action buttons in the lesson's text pane, each as (label, commands that it runs). The commands are separated
+    /// by semicolons.
+    pub offers: Vec<(String, String)>,
+    /// Whether the learner may switch between diagrams and use every button in them. True in a troubleshooting lesson,
+    /// and in a lesson whose steps specify no diagram.
+    pub is_free: bool,
+    pub phase: StepPhase,
+    pub can_replay: bool,
+}
+
+impl Course {
+    pub(super) fn scene_step(&self) -> &SceneStep {
+        self.lesson.steps.get(self.progress.step).and_then(|step| step.scene.as_ref()).unwrap_or(SceneStep::PLAIN)
+    }
+
+    fn kind(&self) -> Option<&StepKind> {
+        self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
+    }
+
+    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> StepView {
+        let (scene, step, stepper) = (self.scene_step(), self.progress.step, &self.stepper);
+        // After a reload it is not known whether the learner has acted, so the step can be continued either way.
+        let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
+        let phase = match () {
+            () if step < stepper.completed => StepPhase::Done,
+            () if stepper.has_started || may_have_acted => StepPhase::Started,
+            () => StepPhase::Ready,
+        };
+        let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
+        let is_free = self.lesson.boss || !self.lesson.has_scenes();
+        let (verbs, offers) = match () {
+            () if is_free => (SCENE_VERBS.to_vec(), self.offers(variables)),
+            () if is_learners => (scene.verbs(), self.offers(variables)),
+            () => Default::default(),
+        };
+        let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
+        let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
+        let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
+        StepView {
+            scene: scene.scene,
+            highlights: self.progress.highlights(&self.lesson, variables),
+            verbs,
+            targets: scene.lines.iter().filter_map(target).collect(),
+            offers,
+            is_free,
+            phase,
+            can_replay,
+        }
+    }
+
+    /// Returns the current lesson step's action buttons, each as (label, commands that it runs). Omits a button if its
+    /// label or commands use a lesson variable that has no value in `variables`.
+    fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
+        let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
+        let key = format!("step.{}", step.name);
+        let labels = self.lesson.words.items(&key).iter();
+        let offers = labels
+            .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))
+            .zip(&step.offer);
+        let known = offers.filter(|(label, lines)| variables.knows(label) && variables.knows(lines));
+        known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
+    }
+
+    /// Completes the current lesson step if its goal is met and its queued commands have run. Returns whether this call
+    /// completed it.
+    ///
+    /// During playback, completion is delayed briefly (`SETTLE_MS`), and for longer if the diagram shows a message in
+    /// flight (`is_flying`).
+    pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
+        let step = self.progress.step;
+        let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
+        if !is_open || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
+            return false;
+        }
+        let waited = now.ms_since(*self.stepper.met_at.get_or_insert(now));
+        let has_settled = !is_playing || waited >= if is_flying { SETTLE_MS.1 } else { SETTLE_MS.0 };
+        if has_settled {
+            self.stepper.completed = step + 1;
+        }
+        has_settled
+    }
+
+    /// Takes the next queued action of the lesson step, with a flag that is true if it may fail (a `try` command). An
+    /// invalid command gives an error.
+    ///
+    /// Returns `None` if the queue is empty, or is still held up by a `wait` or `until` command.
+    pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
+        loop {
+            let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
+            let is_waiting = match &line {
+                Ok(Line::Wait(ms)) => now < *self.stepper.wait_until.get_or_insert(now.plus_ms(*ms)),
+                Ok(Line::Until(condition)) => {
+                    !self.progress.variables(&self.lesson).holds(condition, &self.progress.evidence)
+                }
+                _ => false,
+            };
+            if is_waiting {
+                return None;
+            }
+            self.stepper.queue.pop_front();
+            self.stepper.wait_until = None;
+            match line {
+                Ok(Line::Act(action)) => return Some(Ok((action, false))),
+                Ok(Line::Try(action)) => return Some(Ok((action, true))),
+                Ok(Line::Alert(rule)) => self.test_alert(&rule),
+                Err(why) => return Some(Err(why)),
+                Ok(_) => {}
+            }
+        }
+    }
+
+    /// Notes that the learner has performed an action. This marks the current lesson step as started if it is one in
+    /// which the learner has to act.
+    pub(super) fn note_action(&mut self) {
+        self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
+    }
+
+    /// Marks the current lesson step as started. If `performs` accepts the step's kind, also queues its commands, such
+    /// as `kill 1`. Only a `StepKind::Act` step can queue them again once started.
+    pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
+        if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
+            self.stepper.queue = self.scene_step().lines.clone().into();
+        }
+        self.stepper.has_started = true;
+    }
+
+    /// Queues the commands of an action button that the learner pressed in the lesson's text pane. `lines` holds the
+    /// commands, separated by semicolons.
+    pub(super) fn queue_offer(&mut self, lines: &str) {
+        self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
+    }
+
+    /// Rewinds to the start of the current lesson step, so that the learner can try it again on a new branch of the
+    /// simulation's history. Returns `true` on success. Returns `false`, and does nothing, if the step's start time is
+    /// unknown.
+    pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
+        let step = self.progress.step;
+        let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };
+        // The step's first action happened exactly at its start, so fork just before that.
+        backend.seek(Time(start.0.saturating_sub(1)));
+        backend.fork()?;
+        backend.run_until(start);
+        self.stepper.starts.retain(|earlier, _| *earlier <= step);
+        self.stepper.completed = step;
+        self.stepper.open(step, start);
+        Ok(true)
+    }
+}

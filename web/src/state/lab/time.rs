@@ -1,0 +1,238 @@
+//! Playback: whether simulated time advances, how fast, and when it pauses by itself.
+
+use lab_core::{
+    seam::Time,
+    trace::{Event, EventKind},
+};
+
+use super::run_until::{RunOutcome, RunTarget};
+use crate::{
+    base::pace,
+    state::{
+        backend::{Backend, playback::Pace},
+        model::{self, subject::Subject},
+    },
+};
+
+/// The most simulated time that passes to let a Kafka CLI tool finish, when the user runs one while playback is paused.
+const TOOL_WAIT_MS: u64 = 1000;
+const TOOL_WAIT_PLAYING_MS: u64 = 100;
+
+/// The playback state of a simulation: whether it is playing, its speed, and any fast-forward in progress.
+pub(super) struct Playback {
+    playing: bool,
+    speed: f64,
+    /// The simulated time until which playback stays in slow motion, so that the user can follow the effects of an
+    /// action or of a notable event such as an election.
+    attention_until: Time,
+    /// The time of the last press of Play or the last event, ignoring background traffic such as heartbeats. Playback
+    /// pauses itself `IDLE_MS` after this, unless the cluster has pending work.
+    busy_at: Time,
+    idle_at: Option<Time>,
+    /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
+    for_tool: bool,
+    /// The condition or time that the simulation is fast-forwarding to.
+    target: Option<RunTarget>,
+    /// The lesson diagram on screen, if any. Playback slows down while that diagram shows a network message in flight.
+    scene: Option<Subject>,
+}
+
+impl Playback {
+    pub fn new() -> Self {
+        Self {
+            playing: false,
+            speed: 1.0,
+            attention_until: Time::ZERO,
+            busy_at: Time::ZERO,
+            idle_at: None,
+            for_tool: false,
+            target: None,
+            scene: None,
+        }
+    }
+
+    // Playing and pausing.
+
+    pub fn is_playing(&self) -> bool {
+        self.playing
+    }
+
+    /// Whether playback paused itself at the simulated time `now`, because the cluster was idle, and has not resumed.
+    pub fn is_idle(&self, now: Time) -> bool {
+        !self.playing && self.idle_at == Some(now)
+    }
+
+    pub fn set_playing(&mut self, playing: bool) {
+        self.playing = playing;
+    }
+
+    pub fn pause(&mut self) {
+        self.playing = false;
+    }
+
+    /// Handles a press of the Play button if `playing` is true, or of the Pause button if it is false. Either press
+    /// cancels any fast-forward. It also cancels the automatic pause that would follow when a running CLI tool
+    /// finishes.
+    pub fn press(&mut self, playing: bool, now: Time) {
+        (self.playing, self.for_tool, self.target) = (playing, false, None);
+        self.note_activity(now);
+        self.draw_attention(now);
+    }
+
+    /// Resumes playback of a simulation. For a live cluster, which runs by itself, playback stays off.
+    pub fn resume(&mut self, backend: &Backend) {
+        self.playing = backend.seed().is_some();
+        self.note_activity(backend.now());
+    }
+
+    pub fn stop_if_halted(&mut self, backend: &Backend) {
+        if backend.halted().is_some() {
+            (self.playing, self.for_tool, self.target) = (false, false, None);
+        }
+    }
+
+    /// Records activity at the time `now`. This restarts the timeout after which playback pauses itself because the
+    /// cluster is idle.
+    pub fn note_activity(&mut self, now: Time) {
+        self.busy_at = now;
+    }
+
+    /// Moves the playback position to the simulated time `to`, or to the latest time simulated so far if that is
+    /// earlier. Moving backwards pauses playback.
+    pub fn seek(&mut self, backend: &mut Backend, to: Time) {
+        let to = to.min(backend.head());
+        // Rewinding pauses playback, because the user wants to inspect that moment.
+        self.playing &= to >= backend.now();
+        backend.seek(to);
+    }
+
+    /// Lets the Kafka tool that is running in the console finish. First skips ahead by a limited amount of simulated
+    /// time. If that is not enough and playback is paused, plays until the tool finishes.
+    pub fn wait_for_tool(&mut self, backend: &mut Backend) {
+        if backend.seed().is_none() {
+            return;
+        }
+        let now = backend.now();
+        let most = now.plus_ms(if self.playing { TOOL_WAIT_PLAYING_MS } else { TOOL_WAIT_MS });
+        while is_tool_running(backend) && backend.now() < most {
+            if backend.halted().is_some() {
+                return;
+            }
+            backend.run_until(backend.now().plus_ms(1));
+        }
+        if !self.playing && is_tool_running(backend) {
+            (self.playing, self.for_tool, self.busy_at) = (true, true, now);
+        }
+    }
+
+    // Pace.
+
+    pub fn speed(&self) -> f64 {
+        self.speed
+    }
+
+    pub fn set_speed(&mut self, speed: f64) {
+        self.speed = speed;
+    }
+
+    /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
+    pub fn shift_speed(&mut self, by: isize) {
+        let at = pace::SPEEDS.iter().position(|s| (s - self.speed).abs() < 1e-9).unwrap_or(2);
+        self.speed = pace::SPEEDS[at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1)];
+    }
+
+    pub fn set_scene(&mut self, scene: Option<Subject>) {
+        self.scene = scene;
+    }
+
+    /// Slows playback for `ATTENTION_MS` of simulated time after `at`, so that the user can follow the effects of an
+    /// action or a notable event.
+    pub fn draw_attention(&mut self, at: Time) {
+        self.attention_until = at.plus_ms(pace::ATTENTION_MS);
+    }
+
+    /// Returns the playback speed while no message is in flight, as a multiple of real time. This is the user's speed
+    /// setting times the lesson step's `step_speed`, or 1 for a live cluster.
+    pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
+        if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
+    }
+
+    /// Returns the (send time, arrival time) of the next in-flight network message that the lesson's diagram animates
+    /// in slow motion. Returns `None` if there is no such message, or if no lesson diagram is on screen.
+    pub fn scene_flight(&self, backend: &mut Backend) -> Option<(Time, Time)> {
+        let (scene, brokers) = (self.scene.as_ref()?, backend.brokers());
+        backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
+    }
+
+    /// Advances the simulation by one animation frame, which took `elapsed_ms` of wall-clock time. Time slows down
+    /// while a visible message is in flight. `step_speed` is the lesson step's speed multiplier. `background` is
+    /// whether routine messages, such as heartbeats, are visible.
+    pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
+        let Some(scene) = &self.scene else {
+            let pace = Pace::of_stage(self.speed, self.attention_until);
+            return pace.advance(backend, elapsed_ms, &|frame| background || !frame.background);
+        };
+        let pace = Pace::of_scene(self.waiting_speed(backend, step_speed), scene.hop_ms());
+        let brokers = backend.brokers();
+        pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
+    }
+
+    /// Adjusts playback after an animation frame, during which the events in `new` occurred. Slows playback down after
+    /// a notable event. Pauses it if the cluster is idle, or if it was started only to let a CLI tool run and that tool
+    /// has finished.
+    pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
+        // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
+        let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
+        if let Some(event) = new.iter().rev().find(notable) {
+            self.draw_attention(event.at);
+        }
+        if self.for_tool && !is_tool_running(backend) {
+            (self.playing, self.for_tool) = (false, false);
+        }
+        let now = backend.now();
+        if new.iter().any(|event| !event.kind.is_background()) {
+            self.note_activity(now);
+        } else if now.ms_since(self.busy_at) > pace::IDLE_MS && model::is_quiescent(&backend.view()) {
+            // Pause when the cluster is idle, since there is nothing left to watch.
+            (self.playing, self.idle_at) = (false, Some(now));
+        }
+    }
+
+    // Fast-forwarding.
+
+    pub fn is_fast_forwarding(&self) -> bool {
+        self.target.is_some()
+    }
+
+    /// Whether the page is still fast-forwarding a saved or shared run to where it was left. A long run does not get
+    /// there while it is being opened.
+    pub fn is_replaying(&self, backend: &Backend) -> bool {
+        let Backend::Sim(sim) = backend else { return false };
+        self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
+    }
+
+    /// Starts fast-forwarding to `target`.
+    pub fn run_to(&mut self, target: RunTarget) {
+        (self.playing, self.target) = (true, Some(target));
+    }
+
+    /// Continues any fast-forward for at most `most_ms` of wall-clock time, and pauses playback if it finishes. Returns
+    /// an error if the fast-forward gave up waiting for its `until` condition.
+    pub fn fast_forward(&mut self, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
+        let Some(mut target) = self.target.take() else { return Ok(()) };
+        match target.run(backend, most_ms) {
+            RunOutcome::Unfinished => {
+                self.target = Some(target);
+                Ok(())
+            }
+            RunOutcome::Finished(result) => {
+                self.pause();
+                result
+            }
+        }
+    }
+}
+
+fn is_tool_running(backend: &Backend) -> bool {
+    backend.typed().is_some_and(|typed| typed.runs)
+}

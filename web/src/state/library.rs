@@ -1,0 +1,107 @@
+//! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/src/page.rs`), so that
+//! caching the page also caches the files.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_lessons::{
+    LIST,
+    answers::{self, Answer},
+    is_loaded, register,
+};
+use serde::{Deserialize, de::DeserializeOwned};
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::Response;
+use yew::prelude::*;
+
+use crate::state::memory::Memory;
+
+/// The id of the HTML element that lists the lesson files, which the page downloads on demand. Its content is JSON that
+/// maps each lesson name to a file name.
+const NAMES: &str = "lessons";
+/// The name of the file of model answers to interview questions, as listed in the page's index of downloadable files.
+const ANSWERS: &str = "asked.md";
+
+/// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.
+#[derive(Deserialize)]
+struct File {
+    lesson: String,
+    words: String,
+    quiz: String,
+    exercise: Option<String>,
+}
+
+/// Returns the names of the lessons that the URL fragment `address` needs and that have not been downloaded yet.
+pub fn missing(address: &str) -> Vec<&'static str> {
+    let address = address.trim_start_matches('#');
+    let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
+    let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
+    let mut names = BTreeSet::from([name.to_owned()]);
+    if address == "interview" {
+        // A stored interview resumes, so it needs the lessons of its questions.
+        let rounds = Memory::load().sitting.unwrap_or_default().rounds;
+        names.extend(rounds.into_iter().flat_map(|round| round.into_lessons()));
+    }
+    LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_loaded(known)).collect()
+}
+
+/// Downloads and registers the lessons listed in `names`, skipping those that are already loaded. Failures are ignored
+/// here; the user sees an error when opening such a lesson.
+pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
+    let files = files();
+    for name in names.into_iter().filter(|name| !is_loaded(name)) {
+        let Some(address) = files.get(name) else { continue };
+        if let Some(File { lesson, words, quiz, exercise }) = file(address).await {
+            if let Some(text) = exercise {
+                lab_lessons::exercise::register(name, text);
+            }
+            register(name, [lesson, words, quiz]);
+        }
+    }
+}
+
+/// Downloads the model answers for interview questions, unless they are loaded already. If that fails, `answers::all()`
+/// stays empty.
+pub(crate) async fn fetch_answers() {
+    if answers::all().is_empty()
+        && let Some(address) = files().get(ANSWERS)
+        && let Some(text) = file::<String>(address).await
+    {
+        let _ = answers::load(&text);
+    }
+}
+
+/// A hook that downloads the model answers to the job interview questions, and returns them. Returns `None` during the
+/// download, and an empty slice if the download failed.
+#[hook]
+pub(crate) fn use_answers() -> Option<&'static [Answer]> {
+    let is_settled = use_state_eq(|| !answers::all().is_empty());
+    let settle = is_settled.setter();
+    use_effect_with((), move |()| {
+        spawn_local(async move {
+            fetch_answers().await;
+            settle.set(true);
+        });
+    });
+    is_settled.then(answers::all)
+}
+
+/// Downloads and parses the JSON file listed as `name` in the page's HTML. Returns `None` if it is not listed or cannot
+/// be fetched or parsed.
+pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
+    file(files().get(name)?).await
+}
+
+fn files() -> BTreeMap<String, String> {
+    let document = web_sys::window().and_then(|window| window.document());
+    let names =
+        document.and_then(|document| document.get_element_by_id(NAMES)).and_then(|element| element.text_content());
+    names.and_then(|names| serde_json::from_str(&names).ok()).unwrap_or_default()
+}
+
+async fn file<T: DeserializeOwned>(address: &str) -> Option<T> {
+    let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
+    let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
+    let text = JsFuture::from(answer.text().ok()?).await.ok()?;
+    serde_json::from_str(&text.as_string()?).ok()
+}

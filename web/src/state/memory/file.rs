@@ -1,0 +1,122 @@
+//! Export and import of progress as a file, for backup or for another browser. An import is merged into the existing
+//! progress, so a file never removes progress.
+
+use serde::{Deserialize, Serialize};
+
+use super::{CHANGED, Memory, Unreadable, read::paths};
+
+/// The file format version. Other versions are rejected, since misreading them could corrupt existing progress.
+const FORMAT_VERSION: u32 = 1;
+
+#[derive(Serialize)]
+struct File {
+    kafka_lab_progress: u32,
+    #[serde(flatten)]
+    memory: Memory,
+}
+
+/// The version field of a progress file. It is parsed before the rest, so that an unrelated file or an unsupported
+/// version gets a precise error.
+#[derive(Deserialize)]
+struct Mark {
+    kafka_lab_progress: Option<u32>,
+}
+
+impl Memory {
+    pub fn to_file(&self) -> String {
+        let file = File { kafka_lab_progress: FORMAT_VERSION, memory: self.clone() };
+        serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
+    }
+
+    /// Parses the `text` of an exported progress file. Returns the learner's progress and the entries that were skipped
+    /// as unreadable or too large. Returns an error if it is not a progress file, has another format version, or has
+    /// only unreadable entries.
+    pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
+        let text = text.trim_start_matches('\u{feff}');
+        let mark: Mark =
+            serde_json::from_str(text).map_err(|why| format!("it is not a Kafka Lab progress file ({why})"))?;
+        match mark.kafka_lab_progress {
+            None => return Err("it is not a Kafka Lab progress file".into()),
+            Some(FORMAT_VERSION) => {}
+            Some(form) => {
+                return Err(format!(
+                    "it has format version {form}, but this page reads version {FORMAT_VERSION}: reload the page to update it"
+                ));
+            }
+        }
+        let (mut memory, unreadable) = Self::read(text);
+        memory.unknown.clear();
+        if memory == Self::default() && !unreadable.is_empty() {
+            return Err(format!("it is damaged or exceeds the limits: {} cannot be read", paths(&unreadable)));
+        }
+        Ok((memory, unreadable))
+    }
+
+    /// Merges an exported progress file, given as its `text`, into the progress stored in this browser. Returns a
+    /// summary for the user, or the reason why the file cannot be imported.
+    pub fn import(text: &str) -> Result<String, String> {
+        let (file, unreadable) = Self::from_file(text)?;
+        let mut memory = Self::load();
+        memory.add(file);
+        memory.store();
+        if let (Some(window), Ok(changed)) = (web_sys::window(), web_sys::Event::new(CHANGED)) {
+            let _ = window.dispatch_event(&changed);
+        }
+        if unreadable.is_empty() {
+            return Ok(memory.summary());
+        }
+        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", memory.summary(), paths(&unreadable)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::state::memory::{Answer, LessonProgress, SavedPosition};
+
+    fn answer(at_ms: f64) -> Answer {
+        let text = |text: &str| text.to_owned();
+        let (lesson, quiz, concept, level) = (text("keys"), text("dave"), text("keys"), text("B"));
+        Answer { at_ms, lesson, quiz, concept, level, follow: false, right: true, sure: false }
+    }
+
+    fn memory(lesson: &str, taken: LessonProgress, at_ms: f64) -> Memory {
+        let left = SavedPosition { at_ms, lesson: lesson.into(), ..SavedPosition::default() };
+        let places = [(lesson.into(), left)].into();
+        Memory { lessons: [(lesson.into(), taken)].into(), answers: vec![answer(at_ms)], places, ..Memory::default() }
+    }
+
+    #[test]
+    fn a_file_brings_back_what_was_written() {
+        let memory = memory("keys", LessonProgress { step: 2, passed: true }, 5.0);
+        assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory, Vec::new())));
+    }
+
+    #[test]
+    fn what_is_known_here_stays() {
+        let mut here = memory("keys", LessonProgress { step: 3, passed: false }, 9.0);
+        let there = memory("keys", LessonProgress { step: 1, passed: true }, 5.0);
+        here.add(there.clone());
+        here.add(there);
+        assert_eq!(here.lessons["keys"], LessonProgress { step: 3, passed: true });
+        assert_eq!(here.answers.iter().map(|a| a.at_ms).collect::<Vec<_>>(), [5.0, 9.0]);
+        assert_eq!(here.places["keys"].at_ms, 9.0);
+    }
+
+    #[test]
+    fn the_place_that_an_earlier_version_kept_is_found() {
+        let text = r#"{"kafka_lab_progress": 1, "left": {"at_ms": 3, "lesson": "keys", "session": "", "step": 2}}"#;
+        assert_eq!(Memory::from_file(text).map(|(memory, _)| memory.places["keys"].step), Ok(2));
+    }
+
+    #[test]
+    fn a_wrong_file_says_what_is_wrong() {
+        let says = |text: &str| Memory::from_file(text).expect_err("it is wrong");
+        assert!(says("").contains("not a Kafka Lab progress file ("), "{}", says(""));
+        assert!(says("{}").ends_with("progress file"), "{}", says("{}"));
+        assert!(says(r#"{"kafka_lab_progress": 7}"#).contains("version 7"));
+        assert!(says(r#"{"kafka_lab_progress": 1, "lessons": {"keys": 4}}"#).contains("damaged"));
+    }
+}

@@ -1,0 +1,270 @@
+//! The learner's progress between visits: one value in local storage, read and written only here. `file` exports and
+//! imports it, `read` parses it, `recall` schedules reviews, and `status` derives each lesson's state.
+
+mod file;
+mod read;
+mod recall;
+pub mod run;
+mod sitting;
+mod status;
+
+use std::{cell::Cell, collections::BTreeMap};
+
+use gloo::events::EventListener;
+use serde::{Deserialize, Serialize};
+use yew::prelude::*;
+
+pub(crate) use sitting::{Clock, Outcome, Sitting};
+pub(crate) use status::Status;
+
+use crate::base::{
+    lenient::{Object, to_json},
+    storage::Storage,
+};
+
+const KEY: &str = "kafka-lab.learner";
+/// The name of the DOM event that signals a change to the learner's stored progress. Browsers do not send it to the tab
+/// that made the change, so the page dispatches the event manually after importing a progress file.
+pub const CHANGED: &str = "storage";
+/// The maximum number of stored answers to interview questions. The oldest are evicted.
+const MAX_STORED_ANSWERS: usize = 400;
+/// The maximum number of lessons for which the page saves where the learner left off. Each saved position includes the
+/// simulation's scenario, seed and actions. Beyond this limit, the least recently saved position is dropped.
+const MAX_STORED_PLACES: usize = 12;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Memory {
+    /// Progress by lesson name.
+    pub lessons: BTreeMap<String, LessonProgress>,
+    /// The learner's answers to practice interview questions, oldest first. Reviews are scheduled from them.
+    pub answers: Vec<Answer>,
+    /// The saved position of each lesson, by lesson name.
+    pub places: BTreeMap<String, SavedPosition>,
+    /// The practice interview in progress, or else the last finished one with its results.
+    pub sitting: Option<Sitting>,
+    /// Entries of the stored progress that could not be parsed or were invalid. They stay in storage and in exported
+    /// progress files, so that they can be repaired.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<Unreadable>,
+    /// The stored JSON fields that this release of Kafka Lab does not recognize, for example because a newer release
+    /// wrote them. They are written back unchanged.
+    #[serde(flatten)]
+    unknown: Object,
+}
+
+/// An entry of the learner's stored progress that could not be parsed or was invalid, with its original text.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Unreadable {
+    /// The JSON path of the unreadable entry within the learner's stored progress, such as `lessons.keys` or
+    /// `answers[3]`.
+    pub path: String,
+    pub text: String,
+}
+
+/// The learner's progress in one lesson.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LessonProgress {
+    /// The 0-based index of the furthest step reached.
+    pub step: usize,
+    pub passed: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Answer {
+    /// The time at which the learner answered the quiz question, in Unix milliseconds.
+    pub at_ms: f64,
+    pub lesson: String,
+    pub quiz: String,
+    pub concept: String,
+    pub level: String,
+    /// Whether this answer was to a follow-up question in a practice interview. A follow-up repeats the previous
+    /// question with one cluster setting changed.
+    pub follow: bool,
+    pub right: bool,
+    pub sure: bool,
+}
+
+/// The learner's saved position in a lesson, from which the lesson resumes on the next visit.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SavedPosition {
+    /// The time at which the learner's position in the lesson was saved, in milliseconds since the Unix epoch.
+    pub at_ms: f64,
+    pub lesson: String,
+    /// The simulation's session (scenario, seed and all actions), encoded as in a share link.
+    pub session: String,
+    pub step: usize,
+    /// The name of the lesson step that the learner is on. `None` in a position saved by release 0.2.0, which stored
+    /// only the step's index.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step_name: Option<String>,
+    pub stepped: i64,
+    /// Maps each quiz question's name to the learner's answer and whether it was correct.
+    pub answers: BTreeMap<String, (String, bool)>,
+    /// Whether the learner has ever met all of the lesson's goals. It stays true even if the cluster changes
+    /// afterwards.
+    pub passed: bool,
+}
+
+impl SavedPosition {
+    pub fn load(lesson: &str) -> Option<Self> {
+        Memory::load().places.remove(lesson)
+    }
+
+    pub fn store(&self) {
+        let mut memory = Memory::load();
+        memory.places.insert(self.lesson.clone(), Self { at_ms: js_sys::Date::now(), ..self.clone() });
+        memory.evict_oldest();
+        memory.store();
+    }
+
+    pub fn remove(lesson: &str) {
+        let mut memory = Memory::load();
+        memory.places.remove(lesson);
+        memory.store();
+    }
+}
+
+impl Memory {
+    pub fn load() -> Self {
+        let (mut memory, mut unreadable) = Self::read_stored();
+        memory.unreadable.append(&mut unreadable);
+        memory
+    }
+
+    fn read_stored() -> (Self, Vec<Unreadable>) {
+        Storage::Local.get(KEY).map(|text| Self::read(&text)).unwrap_or_default()
+    }
+
+    /// Whether the browser can store the learner's progress in local storage. If it cannot, the progress is lost when
+    /// the user leaves the page.
+    pub fn persists() -> bool {
+        Storage::Local.persists(KEY)
+    }
+
+    /// Moves any invalid entries of the stored progress into its `unreadable` list, where they are kept for repair.
+    /// Returns a message that tells the user, or `None` if all entries are valid.
+    pub fn set_aside_unreadable() -> Option<String> {
+        let (_, unreadable) = Self::read_stored();
+        if unreadable.is_empty() {
+            return None;
+        }
+        Self::load().store();
+        Some(format!(
+            "Stored progress could not be read ({}). Nothing was deleted: \"Save as a file\" in Settings includes what is unreadable.",
+            read::paths(&unreadable)
+        ))
+    }
+
+    /// Returns a warning for the learner if the browser cannot store their progress. The warning is returned only once
+    /// per page load, and later calls return `None`.
+    pub fn warn_if_unsaved() -> Option<String> {
+        thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
+        let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \
+                       To keep it, use \"Save as a file\" in Settings (in a lesson, under Inspect).";
+        (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
+    }
+
+    /// Saves `sitting` to local storage as the current practice interview. `None` removes the stored interview.
+    pub fn save_sitting(sitting: Option<Sitting>) {
+        let memory = Self::load();
+        if memory.sitting != sitting {
+            Self { sitting, ..memory }.store();
+        }
+    }
+
+    fn store(&self) {
+        Storage::Local.set(KEY, to_json(self));
+    }
+
+    /// Merges in `other`, the learner's progress imported from a file. For each lesson, keeps the furthest step and the
+    /// most recently saved position. Answers to questions are combined without duplicates.
+    pub fn add(&mut self, other: Self) {
+        for (name, taken) in other.lessons {
+            let known = self.lessons.entry(name).or_default();
+            *known = LessonProgress { step: known.step.max(taken.step), passed: known.passed || taken.passed };
+        }
+        let new: Vec<Answer> = other.answers.into_iter().filter(|answer| !self.answers.contains(answer)).collect();
+        self.answers.extend(new);
+        self.answers.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
+        for (lesson, left) in other.places {
+            if self.places.get(&lesson).is_none_or(|known| known.at_ms < left.at_ms) {
+                self.places.insert(lesson, left);
+            }
+        }
+        self.sitting = self.sitting.take().or(other.sitting);
+        self.evict_oldest();
+    }
+
+    fn evict_oldest(&mut self) {
+        let surplus = self.answers.len().saturating_sub(MAX_STORED_ANSWERS);
+        self.answers.drain(..surplus);
+        while self.places.len() > MAX_STORED_PLACES {
+            let oldest = self.places.iter().min_by(|(_, a), (_, b)| a.at_ms.total_cmp(&b.at_ms));
+            let Some(lesson) = oldest.map(|(lesson, _)| lesson.clone()) else { break };
+            self.places.remove(&lesson);
+        }
+    }
+
+    /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers in
+    /// interviews`.
+    pub fn summary(&self) -> String {
+        let passed = self.lessons.values().filter(|taken| taken.passed).count();
+        let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
+        format!(
+            "{} done, {} started, {} in interviews",
+            count(passed, "lesson"),
+            self.lessons.len() - passed,
+            count(self.answers.len(), "answer")
+        )
+    }
+
+    pub fn lesson(name: &str, now: LessonProgress) {
+        let mut memory = Self::load();
+        let taken = memory.lessons.entry(name.into()).or_default();
+        let before = *taken;
+        *taken = LessonProgress { step: before.step.max(now.step), passed: before.passed || now.passed };
+        if *taken != before || before == LessonProgress::default() {
+            memory.store();
+        }
+    }
+
+    pub fn has_passed(&self, lesson: &str) -> bool {
+        self.lessons.get(lesson).is_some_and(|taken| taken.passed)
+    }
+
+    pub fn answered(answer: Answer) {
+        let mut memory = Self::load();
+        memory.answers.push(answer);
+        memory.evict_oldest();
+        memory.store();
+    }
+}
+
+/// Whether another browser tab has changed the stored state of the lesson or interview that is open in this tab.
+/// `changed` is the browser's storage event, and `address` is this tab's URL fragment.
+pub fn has_moved(changed: &Event, address: &str) -> bool {
+    let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
+    let place = |field| {
+        let (mut memory, _) = text(field).map(|text| Memory::read(&text)).unwrap_or_default();
+        let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
+        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
+    };
+    text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
+}
+
+/// A hook that returns the learner's stored progress, and re-renders when another tab or an import changes it.
+#[hook]
+pub fn use_memory() -> Memory {
+    let memory = use_state(Memory::load);
+    {
+        let set = memory.setter();
+        use_effect_with((), move |()| {
+            let window = web_sys::window().expect("a page has a window");
+            let listener = EventListener::new(&window, CHANGED, move |_| set.set(Memory::load()));
+            move || drop(listener)
+        });
+    }
+    (*memory).clone()
+}

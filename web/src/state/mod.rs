@@ -1,0 +1,12 @@
+//! The page's state: the cluster, the models derived from its views, and the learner's progress. Nothing here draws.
+
+pub(crate) mod backend;
+pub(crate) mod context;
+pub(crate) mod lab;
+pub(crate) mod library;
+pub(crate) mod memory;
+pub(crate) mod model;
+pub(crate) mod settings;
+pub(crate) mod story;
+pub(crate) mod ui;
+pub(crate) mod words;

@@ -1,0 +1,423 @@
+//! The cluster's health in one line: its most serious problem, and the cause.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::Names,
+    view::{ClusterView, GroupState, GroupType, GroupView, MemberView, NodeView, PartitionView, ProcessState},
+};
+
+use super::{application, brokers, controllers, headlines, is_internal, reconciliation, share};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Level {
+    Healthy,
+    /// Clients can still read and write, but the cluster has a problem, such as an under-replicated partition or a slow
+    /// network link.
+    Degraded,
+    /// Some reads or writes are not served.
+    Outage,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Health {
+    pub level: Level,
+    /// A short description of the problem's effect on clients, such as `orders-0 is unavailable`.
+    pub symptom: String,
+    pub cause: String,
+    /// The timeout that the page counts down beside the problem, as (label, milliseconds remaining). The label names
+    /// what happens at the timeout, such as `Election` or `Fencing`.
+    pub countdown: Option<(&'static str, u64)>,
+    /// A partition that the problem affects, preferably the one on screen. `None` if the problem is not tied to a
+    /// partition.
+    pub partition: Option<TopicPartition>,
+}
+
+impl Health {
+    /// Returns the cluster's most serious problem, or a healthy status if it has none. The partition on screen,
+    /// `focus`, has priority: its outage outranks other problems, and it is named first when several partitions are
+    /// affected.
+    pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
+        if view.nodes.is_empty() {
+            return Self::new(Level::Outage, "Not connected", "no node has reported its state");
+        }
+        let mut partitions: Vec<PartitionView> = headlines(view).into_iter().map(|h| h.partition).collect();
+        partitions.retain(|partition| !is_internal(partition));
+        partitions.sort_by_key(|partition| Some(&partition.name) != focus);
+        let cluster = Cluster { view, partitions };
+        let checks = [
+            Cluster::lost_majority,
+            Cluster::unavailable,
+            Cluster::stale_report,
+            Cluster::wrong_address,
+            Cluster::full_disk,
+            Cluster::under_min_isr,
+            Cluster::waiting_for_follower,
+            Cluster::no_active_controller,
+            Cluster::stalled_group,
+            Cluster::application_outage,
+            Cluster::network_fault,
+            Cluster::under_replicated,
+            Cluster::reassignment,
+            Cluster::node_down,
+            Cluster::unknown_broker,
+            Cluster::application_problem,
+        ];
+        // An outage of the partition on screen comes before a worse one elsewhere.
+        let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
+        let found = || checks.iter().filter_map(|check| check(&cluster));
+        focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next()).unwrap_or_else(|| {
+            let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
+            Self::new(Level::Healthy, "Healthy", cause)
+        })
+    }
+
+    pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
+        Self { level, symptom: symptom.into(), cause: cause.into(), countdown: None, partition: None }
+    }
+
+    fn about(self, partition: &PartitionView) -> Self {
+        Self { partition: Some(partition.name.clone()), ..self }
+    }
+}
+
+/// Returns the milliseconds until the active controller fences `broker` for missing heartbeats. Returns `None` if its
+/// heartbeats still arrive or it is already fenced.
+pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
+    let controller = view.active_controller().filter(|node| runs(node))?;
+    let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
+    let registration = registrations.iter().find(|it| it.id == broker && !it.fenced && it.fences_at.0 > 0)?;
+    let is_silent =
+        !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id) || is_unregistered(view, broker);
+    is_silent.then(|| registration.fences_at.ms_since(view.at))
+}
+
+/// Whether `broker` has restarted but cannot register yet, because the controller still holds the broker session from
+/// before the restart (KIP-631).
+pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
+    let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    let mut registrations = active.into_iter().flat_map(|active| &active.brokers);
+    process.is_some_and(|it| it.broker_epoch < 0)
+        && registrations.any(|it| it.id == broker && it.broker_epoch >= 0 && !it.fenced)
+}
+
+/// Whether `node` is a running broker of which the active controller has no registration at all.
+pub(crate) fn is_unknown(view: &ClusterView, node: &NodeView) -> bool {
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    runs(node) && node.broker.is_some() && active.is_some_and(|it| it.brokers.iter().all(|it| it.id != node.id))
+}
+
+/// Returns the voters according to the newest metadata log, because a controller that is down or behind may know an
+/// earlier voter set (KIP-853).
+pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
+    let known = controllers(view).filter_map(|node| node.controller.as_ref()).filter(|it| !it.voters.is_empty());
+    known.max_by_key(|it| (it.high_watermark, it.log_end_offset)).map_or(&[], |it| &it.voters)
+}
+
+/// Whether the link between two nodes is cut in either direction.
+pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
+    view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
+}
+
+/// Whether a node's process is running, which includes shutting down. False if it is paused or down.
+pub(crate) fn runs(node: &NodeView) -> bool {
+    matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
+}
+
+struct Cluster<'a> {
+    view: &'a ClusterView,
+    /// The partitions of user topics. Kafka's internal topics are excluded.
+    partitions: Vec<PartitionView>,
+}
+
+impl Cluster<'_> {
+    fn runs(&self, node: NodeId) -> bool {
+        self.view.node(node).is_some_and(runs) && !is_unregistered(self.view, node)
+    }
+
+    fn state(&self, node: NodeId) -> &'static str {
+        match self.view.node(node).map(|node| node.process) {
+            _ if is_unregistered(self.view, node) => "not registered",
+            Some(ProcessState::Paused) => "paused",
+            Some(ProcessState::Alive | ProcessState::Stopping) => "unreachable",
+            _ => "down",
+        }
+    }
+
+    fn affected(&self, is_affected: impl Fn(&PartitionView) -> bool) -> Option<(&PartitionView, usize)> {
+        let mut affected = self.partitions.iter().filter(|partition| is_affected(partition));
+        Some((affected.next()?, affected.count()))
+    }
+
+    fn has_leader(&self, partition: &PartitionView) -> bool {
+        self.runs(NodeId(partition.leader))
+    }
+
+    /// Returns a member of the partition's ISR that cannot replicate, because its broker is not running or its link to
+    /// the leader is cut. Such a replica holds back the high watermark. Returns `None` if there is none.
+    fn silent_follower(&self, partition: &PartitionView) -> Option<NodeId> {
+        partition.isr.iter().copied().find(|id| !self.runs(*id) || is_cut(self.view, *id, NodeId(partition.leader)))
+    }
+
+    fn lost_majority(&self) -> Option<Health> {
+        let voters = Some(voters(self.view)).filter(|voters| !voters.is_empty())?;
+        let observes = |id| self.view.node(id).and_then(|it| it.controller.as_ref()).is_some_and(|it| it.is_observer);
+        let running = || voters.iter().filter(|id| self.runs(**id) && !observes(**id));
+        let reached = |from: &NodeId| running().filter(|to| !is_cut(self.view, *from, **to)).count();
+        let connected = running().map(reached).max().unwrap_or_default();
+        if connected > voters.len() / 2 {
+            return None;
+        }
+        let cause = format!("no controller majority ({connected} of {})", voters.len());
+        let is_stopped =
+            |p: &PartitionView| !self.has_leader(p) || self.silent_follower(p).is_some() || is_under_min(p);
+        Some(match self.affected(is_stopped) {
+            None => Health::new(Level::Degraded, "Failover and metadata changes stopped", cause),
+            Some((first, others)) if others + 1 == self.partitions.len() => {
+                Health::new(Level::Outage, "Writes stopped", cause).about(first)
+            }
+            Some((first, others)) => {
+                Health::new(Level::Outage, format!("Writes stopped on {}", names(first, others)), cause).about(first)
+            }
+        })
+    }
+
+    fn unavailable(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| !self.has_leader(partition))?;
+        let leader = NodeId(first.leader);
+        let symptom = format!("{} {} unavailable", names(first, others), if others == 0 { "is" } else { "are" });
+        let cause = match (first.leader, others) {
+            (..0, _) => "no in-sync replica is available to lead".to_owned(),
+            (_, 0) => format!("its leader, broker {leader}, is {}", self.state(leader)),
+            _ => format!("broker {leader} is {}", self.state(leader)),
+        };
+        let next = if first.isr.iter().any(|id| self.runs(*id)) { "Election" } else { "Fencing" };
+        let countdown = fenced_in_ms(self.view, leader).map(|ms| (next, ms));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    fn stale_report(&self) -> Option<Health> {
+        let node = self.view.nodes.iter().find(|node| node.is_stale && runs(node))?;
+        let cause = format!("{} has stopped reporting", self.view.name(node.id));
+        Some(Health::new(Level::Degraded, "The state shown is out of date", cause))
+    }
+
+    fn wrong_address(&self) -> Option<Health> {
+        let address = |p: &PartitionView| self.view.node(NodeId(p.leader))?.wrong_address.as_ref();
+        let (first, others) = self.affected(|partition| address(partition).is_some())?;
+        let cause = format!("broker {} advertises {}", first.leader, address(first)?);
+        Some(Health::new(Level::Outage, format!("Clients cannot reach {}", names(first, others)), cause).about(first))
+    }
+
+    fn full_disk(&self) -> Option<Health> {
+        let failing = self.view.nodes.iter().filter(|node| runs(node)).find_map(|node| {
+            let of_broker = node.broker.as_ref().and_then(|broker| broker.storage_error.as_ref());
+            Some((node, of_broker.or(node.controller.as_ref().and_then(|it| it.storage_error.as_ref()))?))
+        });
+        let (node, error) = failing?;
+        let leads = self.partitions.iter().any(|partition| partition.leader == node.id.0);
+        let level = if leads { Level::Outage } else { Level::Degraded };
+        Some(Health::new(level, format!("Storage error on {}", self.view.name(node.id)), error))
+    }
+
+    fn under_min_isr(&self) -> Option<Health> {
+        let (first, others) = self.affected(is_under_min)?;
+        let symptom = format!("Writes with acks=all are rejected on {}", names(first, others));
+        let cause = format!("{} in sync, min.insync.replicas={}", first.isr.len(), first.min_insync_replicas);
+        Some(Health::new(Level::Outage, symptom, cause).about(first))
+    }
+
+    fn waiting_for_follower(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| self.silent_follower(partition).is_some())?;
+        let follower = self.silent_follower(first)?;
+        let symptom = format!("Writes with acks=all are waiting on {}", names(first, others));
+        let cause = format!("broker {follower} is {} but still in the ISR", self.state(follower));
+        let countdown = fenced_in_ms(self.view, follower).map(|ms| ("Fencing", ms));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    fn no_active_controller(&self) -> Option<Health> {
+        controllers(self.view).next()?;
+        let is_active = self.view.active_controller().is_some_and(runs);
+        let cause = "the quorum has to elect one. Brokers keep serving clients";
+        (!is_active).then(|| Health::new(Level::Degraded, "No active controller", cause))
+    }
+
+    fn stalled_group(&self) -> Option<Health> {
+        self.view.groups().iter().find_map(|group| match group.group_type {
+            GroupType::Classic => self.dead_member(group).or_else(|| self.rebalance(group)),
+            GroupType::Consumer => self.dead_member(group).or_else(|| self.reconciliation(group)),
+            GroupType::Share => self.dead_share_member(group),
+        })
+    }
+
+    /// A rebalance of a consumer group is no outage, because it pauses only the partitions that move (KIP-848).
+    fn reconciliation(&self, group: &GroupView) -> Option<Health> {
+        let cause = reconciliation::group_status(group, |member| member.client_id.clone())?;
+        Some(Health::new(Level::Degraded, format!("Group {} is rebalancing", group.id), cause))
+    }
+
+    /// A failed member of a share group holds up only the records that it has locked, and the partitions that it
+    /// shares with no running member (KIP-932).
+    fn dead_share_member(&self, group: &GroupView) -> Option<Health> {
+        let failed = |member: &MemberView| {
+            let consumer = self.view.consumers().find(|it| it.member_id.as_ref() == Some(&member.id));
+            consumer.filter(|it| matches!(it.process, ProcessState::Down | ProcessState::Paused))
+        };
+        let running = || group.members.iter().filter(|member| failed(member).is_none());
+        group.members.iter().find_map(|member| {
+            let consumer = failed(member)?;
+            let cause = format!("{} is {}", self.view.name(consumer.id), consumer.process.name());
+            let is_read =
+                |name: &TopicPartition| running().flat_map(|other| &other.partitions).any(|it| it.name == *name);
+            let unread = member.partitions.iter().filter(|it| !is_read(&it.name)).count();
+            if unread > 0 {
+                let symptom = format!("Group {} is not reading {}", group.id, count(unread, "partition"));
+                let countdown = member.session_ends.map(|ends| ("Session timeout", ends.ms_since(self.view.at)));
+                return Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause) });
+            }
+            let (records, left_ms) = share::held(&share::partitions(self.view, &group.id, Some(group)), &member.id)?;
+            let symptom = format!("Group {} is waiting for {}", group.id, count(records, "locked record"));
+            Some(Health { countdown: Some(("Lock timeout", left_ms)), ..Health::new(Level::Degraded, symptom, cause) })
+        })
+    }
+
+    fn dead_member(&self, group: &GroupView) -> Option<Health> {
+        let (member, consumer) =
+            group.members.iter().filter(|member| !member.partitions.is_empty()).find_map(|member| {
+                let consumer = self.view.consumers().find(|it| it.member_id.as_ref() == Some(&member.id))?;
+                matches!(consumer.process, ProcessState::Down | ProcessState::Paused).then_some((member, consumer))
+            })?;
+        let symptom = format!("Group {} is not reading {}", group.id, count(member.partitions.len(), "partition"));
+        let cause = format!("{} is {}", self.view.name(consumer.id), consumer.process.name());
+        let countdown = member.session_ends.map(|ends| ("Session timeout", ends.ms_since(self.view.at)));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause) })
+    }
+
+    fn rebalance(&self, group: &GroupView) -> Option<Health> {
+        let late = group.members.iter().filter(|member| !member.awaiting_join).map(|member| member.client_id.as_str());
+        let cause = match (group.state, &late.collect::<Vec<_>>()[..]) {
+            (GroupState::PreparingRebalance, []) => "the coordinator is waiting for more members".to_owned(),
+            (GroupState::PreparingRebalance, [one]) => format!("waiting for consumer {one} to rejoin"),
+            (GroupState::PreparingRebalance, many) => format!("waiting for {} members to rejoin", many.len()),
+            (GroupState::CompletingRebalance, _) => "the group leader is assigning partitions".to_owned(),
+            _ => return None,
+        };
+        Some(Health::new(Level::Outage, format!("Group {} is rebalancing", group.id), cause))
+    }
+
+    fn application_outage(&self) -> Option<Health> {
+        self.application_problem().filter(|health| health.level == Level::Outage)
+    }
+
+    fn application_problem(&self) -> Option<Health> {
+        // The home page has no applications, and does not load their code.
+        let has_any = self.view.applications().next().is_some() || !self.view.externals.is_empty();
+        has_any.then(|| application::problem(self.view)).flatten()
+    }
+
+    fn network_fault(&self) -> Option<Health> {
+        let link = self.view.links.iter().filter(|link| link.cut || link.extra_ms > 0).max_by_key(|link| link.cut)?;
+        let (a, b) = (self.view.name(link.a), self.view.name(link.b));
+        let is_client = [link.a, link.b].iter().any(|id| self.view.node(*id).is_none());
+        let level = if link.cut && is_client { Level::Outage } else { Level::Degraded };
+        Some(match link.cut {
+            true => Health::new(level, "Network partition", format!("{a} cannot reach {b}")),
+            false => Health::new(level, "Slow network", format!("{} ms extra between {a} and {b}", link.extra_ms)),
+        })
+    }
+
+    fn under_replicated(&self) -> Option<Health> {
+        let (first, others) = self.affected(PartitionView::is_under_replicated)?;
+        let broker = first.replicas.iter().copied().find(|id| !first.isr.contains(id) && !first.adding.contains(id))?;
+        let symptom = format!("{} {} under-replicated", names(first, others), if others == 0 { "is" } else { "are" });
+        let state = match self.view.node(broker).map(|node| node.process) {
+            Some(ProcessState::Stopping) => "shutting down",
+            _ if self.runs(broker) => "not in sync yet",
+            _ => self.state(broker),
+        };
+        Some(Health::new(Level::Degraded, symptom, format!("broker {broker} is {state}")).about(first))
+    }
+
+    fn reassignment(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| !partition.adding.is_empty())?;
+        let broker = first.adding.iter().find(|id| !self.runs(**id)).unwrap_or(&first.adding[0]);
+        let health = if self.runs(*broker) {
+            let symptom = format!("Reassigning {}", names(first, others));
+            Health::new(Level::Healthy, symptom, format!("the new replica on broker {broker} is catching up"))
+        } else {
+            let cause = format!("broker {broker} is {}", self.state(*broker));
+            Health::new(Level::Degraded, format!("Reassignment of {} is stalled", first.name), cause)
+        };
+        Some(health.about(first))
+    }
+
+    fn node_down(&self) -> Option<Health> {
+        let voters = voters(self.view);
+        let controllers = controllers(self.view).filter(|node| voters.is_empty() || voters.contains(&node.id));
+        let node = brokers(self.view).map(|(node, _)| node).chain(controllers).find(|node| !runs(node))?;
+        let cause = format!("{} is {}", self.view.name(node.id), self.state(node.id));
+        Some(Health::new(Level::Degraded, "Serving with less redundancy", cause))
+    }
+
+    fn unknown_broker(&self) -> Option<Health> {
+        let node =
+            self.view.nodes.iter().find(|node| is_unknown(self.view, node) || is_unregistered(self.view, node.id))?;
+        Some(Health::new(Level::Degraded, format!("Broker {} is not serving", node.id), "it has not registered"))
+    }
+}
+
+fn is_under_min(partition: &PartitionView) -> bool {
+    (partition.isr.len() as i32) < partition.min_insync_replicas
+}
+
+/// Returns a label for a set of affected partitions, such as `orders-0` or `orders-0 and 2 more`. `first` is the
+/// partition to name, and `others` is the number of further partitions.
+fn names(first: &PartitionView, others: usize) -> String {
+    if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
+}
+
+/// Formats a number with a singular or plural noun, as in `1 partition` or `2 partitions`.
+pub(crate) fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::state::backend::Sim;
+
+    fn after(scenario: &str, lines: &[&str], wait_ms: u64) -> Health {
+        let mut sim = Sim::after(scenario, lines);
+        sim.seek(sim.now().plus_ms(wait_ms));
+        Health::of(&sim.view(), None)
+    }
+
+    #[test]
+    fn each_fault_is_named_with_its_cause() {
+        for (scenario, lines, wait_ms, level, text) in [
+            ("sandbox", &[][..], 0, Level::Healthy, "Healthy: all replicas are in sync"),
+            ("two-racks", &["lose-rack a"], 20_000, Level::Outage, "Writes stopped: no controller majority (1 of 3)"),
+            ("two-racks", &["lose-rack b"], 20_000, Level::Outage, "more: 1 in sync, min.insync.replicas=2"),
+            ("sandbox", &["kill 1"], 0, Level::Outage, "is unavailable: its leader, broker 1, is down"),
+            ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
+            ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
+            ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
+            ("groups", &["kill A"], 0, Level::Outage, "consumer A is down"),
+            ("brokers=3, broker 3 cluster.id=other", &[], 5000, Level::Degraded, "Broker 3 is not serving"),
+        ] {
+            let health = after(scenario, lines, wait_ms);
+            let line = format!("{}: {}", health.symptom, health.cause);
+            assert!(health.level == level && line.contains(text), "{scenario} {lines:?}: {health:?}");
+        }
+    }
+
+    #[test]
+    fn the_countdown_ends_at_the_election() {
+        let (_, left_ms) = after("sandbox", &["kill 1"], 0).countdown.expect("a countdown");
+        assert_eq!(after("sandbox", &["kill 1"], left_ms - 5).level, Level::Outage);
+        assert_eq!(after("sandbox", &["kill 1"], left_ms + 5).level, Level::Degraded);
+    }
+}

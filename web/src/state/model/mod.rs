@@ -1,0 +1,301 @@
+//! View models derived from a cluster view. They are small values that compare equal when nothing visible has changed,
+//! which avoids re-rendering.
+
+mod api;
+pub(crate) mod application;
+pub mod group;
+pub(crate) mod health;
+pub(crate) mod key;
+mod lifecycle;
+mod pending;
+pub(crate) mod rack;
+pub(crate) mod reassign;
+pub(crate) mod reconciliation;
+pub mod record;
+pub(crate) mod sample;
+pub(crate) mod screen;
+pub(crate) mod security;
+mod seen;
+pub(crate) mod share;
+mod strip;
+pub(crate) mod subject;
+mod transaction;
+
+use lab_core::{
+    id::NodeId,
+    trace::Names,
+    view::{
+        ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
+        NodeState, NodeView, PartitionView, ProcessState, TransactionPhase,
+    },
+};
+
+pub use self::{
+    api::{Family, api_mark, external_end},
+    lifecycle::lifecycle,
+    pending::{needs_time, summarize},
+    record::{Record, RecordId, transaction_description},
+    seen::is_seen,
+    strip::{Pin, Role, Strip, strip},
+    transaction::{phase_label, state_label, transactional_label},
+};
+
+/// Whether the active controller has fenced this broker.
+pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
+    let active = view.active_controller().and_then(|n| n.controller.as_ref()?.active.as_ref());
+    active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
+}
+
+/// Whether the cluster has no active fault: every node is alive and unfenced, every external system (such as a
+/// database) is running, and no network link is cut or slowed.
+pub fn is_fault_free(view: &ClusterView) -> bool {
+    let runs = |node: &NodeView| view.state_of(node) == NodeState::Alive;
+    view.nodes.iter().all(runs)
+        && view.externals.iter().all(|it| it.process == ProcessState::Alive)
+        && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
+}
+
+/// Whether the cluster has no pending work that would finish on its own.
+///
+/// There must be no active fault, no record waiting in a producer, and no open transaction. Applications must have
+/// nothing to process or retry, and every running group consumer must be in a stable group and hold no locks.
+pub fn is_quiescent(view: &ClusterView) -> bool {
+    let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
+    // A live producer with an open transaction will still commit or abort it.
+    let ends =
+        |phase| matches!(phase, TransactionPhase::Open | TransactionPhase::Committing | TransactionPhase::Aborting);
+    let nobody_waits =
+        view.producers().all(|p| p.waiting == 0 && !(p.process == ProcessState::Alive && ends(p.transaction)));
+    // A running consumer that has not joined its group yet will still join it.
+    let groups = view.groups();
+    let is_member = |c: &ConsumerView| {
+        let mut stable = groups.iter().filter(|group| group.state == GroupState::Stable);
+        stable.any(|group| group.members.iter().any(|member| Some(&member.id) == c.member_id.as_ref()))
+    };
+    let all_joined =
+        view.consumers().filter(|c| c.process == ProcessState::Alive && c.group_id.is_some()).all(is_member);
+    // An application leaves a record in a retry topic unread until it is due.
+    let is_busy = |it: &ApplicationView| {
+        let has_work = it.phase != ApplicationPhase::Polling
+            || it.consumer.positions.iter().any(|p| p.position < p.high_watermark);
+        it.topology.is_some() && it.consumer.process == ProcessState::Alive && has_work
+    };
+    // An acquired record is acknowledged, or its lock expires.
+    let mut ranges = groups.iter().flat_map(|group| &group.share_partitions).flat_map(|partition| &partition.ranges);
+    is_fault_free(view)
+        && ranges.all(|range| range.lock.is_none())
+        && !view.applications().any(is_busy)
+        && nobody_waits
+        && all_joined
+        && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
+}
+
+/// Returns the timing of a broker's session with the active controller, as three durations in milliseconds: the time
+/// until the session expires, the time since the last heartbeat, and the session timeout. Returns `None` if the broker
+/// is fenced or no active controller tracks it.
+pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
+    // Only an active controller tracks sessions.
+    let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;
+    let active = active.controller.as_ref()?.active.as_ref()?;
+    let registration = active.brokers.iter().find(|b| b.id == broker && !b.fenced)?;
+    let session = registration.session_ends.ms_since(registration.last_heartbeat);
+    (session > 0)
+        .then(|| (registration.session_ends.ms_since(view.at), view.at.ms_since(registration.last_heartbeat), session))
+}
+
+pub fn brokers(view: &ClusterView) -> impl Iterator<Item = (&NodeView, &BrokerView)> {
+    view.nodes.iter().filter_map(|node| Some((node, node.broker.as_ref()?)))
+}
+
+pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
+    view.nodes.iter().filter(|node| node.controller.is_some())
+}
+
+/// Returns a summary of each partition (leader, ISR, high watermark and log end offset), with internal topics last.
+/// Without an active controller, the summaries are derived from the brokers' own state.
+pub fn headlines(view: &ClusterView) -> Vec<Headline> {
+    let mut headlines = view.headline();
+    if headlines.is_empty() {
+        headlines = headlines_from_brokers(view);
+    }
+    // Internal topics come after user topics.
+    headlines.sort_by_key(|h| is_internal(&h.partition));
+    headlines
+}
+
+/// Whether the partition belongs to an internal topic, such as `__consumer_offsets`.
+pub fn is_internal(partition: &PartitionView) -> bool {
+    partition.name.topic.starts_with("__")
+}
+
+fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
+    let mut found: Vec<Headline> = Vec::new();
+    for (node, broker) in brokers(view) {
+        for r in &broker.replicas {
+            let known = found.iter().position(|h| h.partition.name == r.name);
+            let at = known.unwrap_or_else(|| {
+                let partition =
+                    PartitionView { name: r.name.clone(), leader: -1, leader_epoch: -1, ..Default::default() };
+                found.push(Headline { partition, high_watermark: -1, log_end_offset: -1 });
+                found.len() - 1
+            });
+            let headline = &mut found[at];
+            headline.partition.replicas.push(node.id);
+            if r.is_leader && r.leader_epoch > headline.partition.leader_epoch {
+                headline.partition.leader = node.id.0;
+                headline.partition.leader_epoch = r.leader_epoch;
+                headline.partition.isr = r.isr.clone();
+                headline.high_watermark = r.high_watermark;
+                headline.log_end_offset = r.log_end_offset;
+            }
+        }
+    }
+    found.sort_by(|a, b| a.partition.name.cmp(&b.partition.name));
+    found
+}
+
+/// Returns the consumers that are not in a group. A consumer that is down or part of an application is included only if
+/// it has a position in some partition. Applications that read no topics are therefore left out.
+pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
+    let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
+    let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();
+    let alone = |c: &&ConsumerView| c.group_id.is_none() && ran(c);
+    view.consumers().filter(alone).cloned().collect()
+}
+
+/// Returns (node id, display name) for each client and each simulated external system, such as a database. A name is
+/// one word, such as `A` or `queue-broker`, so that console commands can use it.
+pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
+    let clients = view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned()));
+    clients.chain(view.externals.iter().map(|it| (it.id, it.kind.name().replace(' ', "-")))).collect()
+}
+
+/// Replaces client ids in `text` with their names: `remove-consumer 1102` becomes `remove-consumer B`.
+pub fn with_names(view: &ClusterView, text: &str) -> String {
+    let names = client_names(view);
+    let named = |word: &str| {
+        let client = names.iter().find(|(id, _)| word.parse() == Ok(id.0));
+        client.map_or(word, |(_, name)| name).to_owned()
+    };
+    text.split(' ').map(named).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns a label with the partition's ISR size, replica count and `min.insync.replicas`, such as `ISR 2/3 ≥ min 2`.
+/// The minimum is omitted if it is unknown, as it is without an active controller.
+pub fn isr_label(p: &PartitionView) -> String {
+    let (isr, all, min) = (p.isr.len(), p.replicas.len(), p.min_insync_replicas);
+    match min {
+        0 => format!("ISR {isr}/{all}"),
+        _ if (isr as i32) < min => format!("UNDER MIN {isr}/{all} < {min}"),
+        _ => format!("ISR {isr}/{all} ≥ min {min}"),
+    }
+}
+
+pub fn list(nodes: &[NodeId], between: &str) -> String {
+    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
+}
+
+/// Formats a number, or returns `unknown` if it is negative. A negative number stands for a value that the cluster does
+/// not report, as can happen when the page is attached to an external cluster.
+pub fn number_or_unknown(number: impl Into<i64>) -> String {
+    let number = number.into();
+    if number < 0 { "unknown".into() } else { number.to_string() }
+}
+
+/// Returns a partition's description for screen readers, in the fixed format `leader broker 1, epoch 3, in-sync 1 2 3,
+/// high watermark 41, log end 42`.
+pub fn partition_description(h: &Headline) -> String {
+    let leader = if h.partition.leader < 0 { "none".into() } else { format!("broker {}", h.partition.leader) };
+    format!(
+        "leader {leader}, epoch {}, in-sync {}, high watermark {}, log end {}",
+        h.partition.leader_epoch,
+        list(&h.partition.isr, " "),
+        h.high_watermark,
+        h.log_end_offset
+    )
+}
+
+/// Returns a broker's accessible description: `alive, rack b, leads orders-0, follows orders-1 (in sync)`.
+pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
+    let condition = view.state_of(node);
+    let mut words = vec![condition.name().to_string()];
+    if condition != NodeState::Fenced && fenced(view, node.id) {
+        words.push("fenced".into());
+    }
+    words.extend(node.rack.as_ref().map(|rack| format!("rack {rack}")));
+    for h in headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)) {
+        let name = &h.partition.name;
+        words.push(match () {
+            () if h.partition.leader == node.id.0 => format!("leads {name}"),
+            () if h.partition.isr.contains(&node.id) => format!("follows {name} (in sync)"),
+            () => format!("holds {name} (out of sync)"),
+        });
+    }
+    words.extend(group::coordinated_by(view, node.id).into_iter().map(|id| format!("coordinates group {id}")));
+    words.join(", ")
+}
+
+/// Returns a one-paragraph text description of the cluster: how many nodes are up, and the state of each broker and
+/// partition.
+pub fn describe(view: &ClusterView) -> String {
+    let headlines = headlines(view);
+    let brokers = brokers(view)
+        .map(|(node, _)| format!("{}: {}", view.name(node.id), broker_description(view, node, &headlines)));
+    let partitions = headlines.iter().map(|h| format!("{}: {}", h.partition.name, partition_description(h)));
+    let all: Vec<String> = brokers.chain(partitions).collect();
+    format!("{}. {}.", nodes_up_summary(view), all.join(". "))
+}
+
+/// Returns a summary such as `2 of 3 brokers up, 3 of 3 controllers`.
+pub fn nodes_up_summary(view: &ClusterView) -> String {
+    let up = |node: &&NodeView| node.process != ProcessState::Down;
+    let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
+    let (brokers, controllers) =
+        (brokers(view).map(|(n, _)| n).filter(up).count(), controllers(view).filter(up).count());
+    let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
+    let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
+    format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::state::backend::Sim;
+
+    #[test]
+    fn time_runs_on_for_a_producer_that_has_a_transaction_to_end() {
+        let producers =
+            "producer P1 transactional.id=shop transaction=40000,P2.transactional.id=shop,P2.transaction=100";
+        let mut sim = Sim::after(&format!("sandbox,quiet,{producers}"), &[]);
+        for producer in [1001, 1002].map(|id| Some(NodeId(id))) {
+            let (topic, value) = ("orders".into(), "coffee".into());
+            sim.act(&lab_core::view::Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
+            sim.seek(sim.now().plus_ms(5000));
+        }
+        assert!(!is_quiescent(&sim.view()), "P1 does not know yet that it was replaced");
+        sim.seek(sim.now().plus_ms(40_000));
+        assert!(is_quiescent(&sim.view()));
+    }
+
+    #[test]
+    fn time_runs_on_for_a_consumer_that_has_to_join() {
+        let mut sim = Sim::after("groups,quiet", &["kill A", "start A"]);
+        assert!(!is_quiescent(&sim.view()));
+        sim.seek(sim.now().plus_ms(60_000));
+        assert!(is_quiescent(&sim.view()));
+    }
+
+    #[test]
+    fn one_thing_is_not_many_and_clients_have_names() {
+        let sim = Sim::after("fan-out", &["topics create shop 2 3", "add-consumer", "kill A", "stop 1"]);
+        let view = sim.view();
+        for text in sim.events_since(0).iter().map(|event| event.text(&view)) {
+            for wrong in [" 1 partitions", " 1 bytes", " 1 records", " 1 members", "Broker 1000", "its disk stays"] {
+                assert!(!text.contains(wrong), "{text}");
+            }
+        }
+        assert_eq!(with_names(&view, "fork 1: kill 1104"), "fork 1: kill D");
+    }
+}

@@ -1,0 +1,112 @@
+//! The page's model of a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
+
+use lab_core::{
+    id::NodeId,
+    trace::{Event, EventKind, SecurityEvent},
+    view::{AccessView, AclView, ClientView, ClusterView, ProcessState, QuotaView},
+    wire::api::ApiKey,
+};
+
+/// The period over which a client's byte rate is averaged, which is close to a broker's default quota window.
+const RATE_WINDOW_MS: u64 = 10_000;
+
+pub(crate) fn access(client: &ClientView) -> &AccessView {
+    match client {
+        ClientView::Producer(producer) => &producer.access,
+        ClientView::Consumer(consumer) => &consumer.access,
+        ClientView::Application(application) => &application.consumer.access,
+    }
+}
+
+/// Returns the principal as which a client tries to connect.
+pub(crate) fn principal(access: &AccessView) -> &str {
+    if access.principal.is_empty() { "User:ANONYMOUS" } else { &access.principal }
+}
+
+/// Returns a running client's authentication or authorization error, or else its latest failed TLS handshake.
+pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
+    let who = Some(client.who()).filter(|who| who.process != ProcessState::Down)?;
+    let errors = match client {
+        ClientView::Producer(producer) => [&producer.last_error, &None],
+        ClientView::Consumer(consumer) => [&consumer.last_error, &None],
+        ClientView::Application(application) => [&application.consumer.last_error, &application.producer.last_error],
+    };
+    let is_about_access = |error: &&String| error.contains("Authentication") || error.contains("Authorization");
+    // Only the server reports a failed handshake, with the address that the simulator gives the client.
+    let host = format!("client-{}:", who.id);
+    let handshake = |event: &Event| match &event.kind {
+        EventKind::Started | EventKind::BatchAcked { .. } | EventKind::RecordsRead { .. } if event.node == who.id => {
+            Some(None)
+        }
+        EventKind::Security(change) if let SecurityEvent::TlsFailed { remote, why } = &**change => {
+            remote.starts_with(&host).then(|| Some(format!("TLS handshake failed: {why}")))
+        }
+        _ => None,
+    };
+    let failed_handshake = || events.iter().rev().find_map(handshake).flatten();
+    errors.into_iter().flatten().find(is_about_access).cloned().or_else(failed_handshake)
+}
+
+/// Returns the bytes per second of a client's recent Produce requests and of the Fetch responses with its records.
+pub(crate) fn byte_rate(view: &ClusterView, events: &[Event], client: NodeId) -> u64 {
+    let recent = events.iter().rev().take_while(|event| view.at.ms_since(event.at) < RATE_WINDOW_MS);
+    let bytes = recent.filter_map(|event| {
+        let EventKind::Sent(frame) = &event.kind else { return None };
+        let end = if frame.api_key == ApiKey::Produce.code() { frame.from } else { frame.to };
+        (end == client && frame.records > 0).then_some(u64::from(frame.bytes))
+    });
+    bytes.sum::<u64>() * 1000 / RATE_WINDOW_MS
+}
+
+pub(crate) fn rate_text(bytes_per_second: u64) -> String {
+    match bytes_per_second {
+        bytes @ ..1000 => format!("{bytes} B/s"),
+        bytes => format!("{}.{} kB/s", bytes / 1000, bytes % 1000 / 100),
+    }
+}
+
+/// Describes an ACL as its permission, principal, operation and resource.
+pub(crate) fn acl_cells(acl: &AclView) -> [String; 4] {
+    let kind = acl.resource_type.to_lowercase().replace('_', " ");
+    let resource = match acl.name.as_str() {
+        _ if kind == "cluster" => "the cluster".to_owned(),
+        prefix if acl.prefixed => format!("{kind} prefix {prefix}"),
+        "*" => format!("every {kind}"),
+        name => format!("{kind} {name}"),
+    };
+    let principal =
+        if acl.host == "*" { acl.principal.clone() } else { format!("{} from {}", acl.principal, acl.host) };
+    [if acl.allow { "Allow" } else { "Deny" }.into(), principal, acl.operation.clone(), resource]
+}
+
+pub(crate) fn quota_cells(quota: &QuotaView) -> [String; 2] {
+    [quota.entity.clone(), format!("{}={}", quota.key, quota.value)]
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::state::backend::Sim;
+
+    const SCENARIO: &str = "controllers=1,brokers=1,listener CLEAR protocol=SASL_PLAINTEXT mechanisms=PLAIN,user ana,\
+        authorizer=on,acl ana allow=write topic=open,topic open rf=1,topic closed rf=1,producer P1 user=ana";
+
+    #[test]
+    fn only_a_denied_producer_has_an_error() {
+        let error_after = |line| {
+            let sim = Sim::after(SCENARIO, &[line]);
+            error(&sim.events_since(0), &sim.view().clients[0])
+        };
+        assert!(error_after("produce closed ana tea").is_some_and(|it| it.starts_with("TopicAuthorizationException")));
+        assert_eq!(error_after("produce open ana tea"), None);
+    }
+
+    #[test]
+    fn a_client_that_speaks_tls_to_a_plaintext_listener_has_an_error() {
+        let sim = Sim::after(&format!("{SCENARIO} security.protocol=SASL_SSL"), &["produce open ana tea"]);
+        let shown = error(&sim.events_since(0), &sim.view().clients[0]);
+        assert!(shown.is_some_and(|it| it.starts_with("TLS handshake failed")));
+    }
+}

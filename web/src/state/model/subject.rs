@@ -1,0 +1,130 @@
+//! The subject of a scene, and the kinds of message that it animates.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::FrameFacts,
+    view::ExternalKind,
+    wire::api::ApiKey,
+};
+use lab_lessons::Scene;
+
+const METADATA_TOPIC: &str = "__cluster_metadata";
+
+/// Specifies a lesson diagram: its kind (`scene`), such as replication or consumer group, and the partition that it
+/// shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Subject {
+    pub scene: Scene,
+    /// The partition that the diagram shows. A diagram of a whole topic shows this partition's topic.
+    pub partition: TopicPartition,
+    /// Whether to draw the home page's simplified replication diagram, which shows a producer, the replicas and a
+    /// consumer.
+    pub is_overview: bool,
+    /// Whether this is the flow scene of a cluster with security settings, whose messages do not slow the playback.
+    pub is_secured: bool,
+    /// Whether this is a replication scene that also shows which replica a consumer fetches from.
+    pub shows_reads: bool,
+}
+
+impl Subject {
+    pub(crate) fn new(scene: Scene, partition: TopicPartition) -> Self {
+        Self { scene, partition, is_overview: false, is_secured: false, shows_reads: false }
+    }
+
+    /// Returns the kinds of message that this diagram animates, grouped into stages. The stages play in order, such as
+    /// produce, then replicate, then acknowledge. The kinds within one stage (an inner slice) play at the same time.
+    fn hops(&self) -> &'static [&'static [Hop]] {
+        match self.scene {
+            Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
+            Scene::Replication if self.shows_reads => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack, Hop::Consume]],
+            Scene::Replication => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
+            Scene::Flow => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],
+            Scene::Group => &[&[Hop::Consume, Hop::Membership, Hop::Acknowledge]],
+            Scene::Quorum => &[&[Hop::Metadata, Hop::Election]],
+            Scene::Log => &[&[Hop::Produce], &[Hop::Consume]],
+            Scene::Pipeline => &[&[Hop::Produce, Hop::Commit, Hop::External], &[Hop::Consume]],
+            Scene::Dashboard => &[],
+        }
+    }
+
+    pub(crate) fn shows(&self, partition: &TopicPartition) -> bool {
+        match self.scene {
+            Scene::Replication | Scene::Log => *partition == self.partition,
+            Scene::Flow | Scene::Group => partition.topic == self.partition.topic,
+            Scene::Quorum => partition.topic == METADATA_TOPIC,
+            Scene::Pipeline => !partition.topic.starts_with("__"),
+            Scene::Dashboard => false,
+        }
+    }
+
+    /// Returns the kind of message in `frame` and its place in the animation order, `hops`, or `None` if this diagram
+    /// does not animate it. `brokers` is needed to tell follower fetches from consumer fetches.
+    pub(crate) fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
+        let hop = Hop::of(frame, brokers)?;
+        let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
+        let is_shown = frame.payloads.is_empty() || frame.payloads.iter().any(|payload| self.shows(&payload.name));
+        is_shown.then_some((hop, stage))
+    }
+
+    pub(crate) fn is_slowed(&self, hop: Hop) -> bool {
+        !self.is_secured && !matches!((self.scene, hop), (Scene::Group, Hop::Consume | Hop::Acknowledge))
+    }
+
+    /// Whether playback of the simulation must slow down while the message `frame` is in flight, so that this diagram
+    /// can animate the message. `brokers` holds the broker ids, which distinguish follower fetches from consumer
+    /// fetches.
+    pub(crate) fn slows_for(&self, frame: &FrameFacts, brokers: &[NodeId]) -> bool {
+        self.drawn(frame, brokers).is_some_and(|(hop, _)| self.is_slowed(hop))
+    }
+
+    /// Returns the wall-clock milliseconds that a message takes to cross this diagram at normal playback speed.
+    pub(crate) fn hop_ms(&self) -> f64 {
+        match self.scene {
+            // Two hops in one: through the partitioner, and on to the log.
+            Scene::Flow if !self.is_secured => 1000.0,
+            Scene::Log => 450.0,
+            _ => 600.0,
+        }
+    }
+}
+
+/// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
+/// follower.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hop {
+    Produce,
+    Ack,
+    Replicate,
+    Consume,
+    Metadata,
+    Election,
+    Membership,
+    /// A ShareFetch or ShareAcknowledge request that acknowledges records.
+    Acknowledge,
+    Commit,
+    /// A message between a simulated application and a system outside Kafka, such as a database.
+    External,
+}
+
+impl Hop {
+    fn of(frame: &FrameFacts, brokers: &[NodeId]) -> Option<Self> {
+        if ExternalKind::ALL.iter().any(|kind| [frame.from, frame.to].contains(&kind.id())) {
+            // A plain confirmation is left out, because the new row or message already shows it.
+            return (!frame.background && frame.label != "OK").then_some(Self::External);
+        }
+        Some(match (ApiKey::from_code(frame.api_key)?, frame.response) {
+            (ApiKey::Produce, false) => Self::Produce,
+            (ApiKey::Produce, true) => Self::Ack,
+            (ApiKey::Fetch, true) if frame.payloads.first()?.name.topic == METADATA_TOPIC => Self::Metadata,
+            (ApiKey::Fetch, true) if brokers.contains(&frame.to) => Self::Replicate,
+            (ApiKey::Fetch, true) => Self::Consume,
+            (ApiKey::Vote, _) | (ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch, false) => Self::Election,
+            (ApiKey::JoinGroup | ApiKey::LeaveGroup, false) | (ApiKey::SyncGroup, _) => Self::Membership,
+            (ApiKey::ConsumerGroupHeartbeat | ApiKey::ShareGroupHeartbeat, _) if !frame.background => Self::Membership,
+            (ApiKey::ShareFetch, true) if !frame.payloads.is_empty() => Self::Consume,
+            (ApiKey::ShareFetch | ApiKey::ShareAcknowledge, false) if !frame.payloads.is_empty() => Self::Acknowledge,
+            (ApiKey::TxnOffsetCommit | ApiKey::EndTxn | ApiKey::OffsetCommit, false) => Self::Commit,
+            _ => return None,
+        })
+    }
+}

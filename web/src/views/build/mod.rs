@@ -1,0 +1,213 @@
+//! The cluster builder: a form with a field for each scenario key, next to the scenario text. A scenario is validated
+//! with a trial run before it is shown, and gets its own URL.
+
+mod mistake;
+mod part;
+mod processors;
+
+use gloo::timers::callback::Timeout;
+use web_sys::HtmlTextAreaElement;
+use yew::prelude::*;
+
+use self::part::{LineEdit, Part};
+use crate::{
+    base::{hooks::use_is_phone, icon::Icon},
+    state::{
+        backend::{Draft, begin, starts},
+        context::{use_choose, use_lab},
+        lab::Lab,
+        memory::run,
+        ui::{Dialog, Dock, UiAction},
+    },
+};
+
+/// The sections of the cluster builder's form, as (kinds shown, title, kinds with an Add button).
+///
+/// A kind is a type of scenario line, such as `topic`. The empty kind is the line of cluster-wide settings.
+const SECTIONS: [(&[&str], &str, &[&str]); 8] = [
+    (&["", "broker"], "Cluster", &[]),
+    (&["topic"], "Topics", &["topic"]),
+    (&["table", "queue"], "Tables and queues", &["table", "queue"]),
+    (&["producer"], "Producers", &["producer"]),
+    (&["consumer", "group"], "Consumers", &["consumer", "group"]),
+    (&["application"], "Applications", &["application"]),
+    (&["traffic", "load"], "Traffic", &["traffic", "load"]),
+    (&["accident"], "Injected faults", &["accident"]),
+];
+
+#[derive(Properties, PartialEq)]
+pub struct BuilderProps {
+    pub seed: u64,
+}
+
+#[component]
+pub fn Builder(props: &BuilderProps) -> Html {
+    let lab = use_lab();
+    let draft = use_state(|| Draft::new(&opening_text(&lab)));
+    let (is_phone, textarea) = (use_is_phone(), use_node_ref());
+    let (trying, refused) = (use_state_eq(|| false), use_state_eq(|| None::<String>));
+    let change = {
+        let (lab, draft, refused) = (lab.clone(), draft.clone(), refused.setter());
+        Callback::from(move |change: Box<dyn Fn(&mut Draft)>| {
+            let mut changed = (*draft).clone();
+            change(&mut changed);
+            lab.workspace().draft = Some(changed.text().to_owned());
+            refused.set(None);
+            draft.set(changed);
+        })
+    };
+    // Validates the scenario, then shows it alone or next to the current cluster.
+    let try_out = |show: Callback<(String, String), Result<(), String>>| {
+        let (text, seed) = (draft.text().to_owned(), props.seed);
+        let (trying, refused) = (trying.setter(), refused.setter());
+        Callback::from(move |_: MouseEvent| {
+            trying.set(true);
+            let (text, trying, refused, show) = (text.clone(), trying.clone(), refused.clone(), show.clone());
+            // Let the status message render first, because the trial run briefly blocks the browser.
+            Timeout::new(30, move || {
+                if let Err(why) = begin(&text, seed).and_then(|address| show.emit((text, address))) {
+                    refused.set(Some(why));
+                }
+                trying.set(false);
+            })
+            .forget();
+        })
+    };
+    let onstart = try_out(starter(&lab));
+    let oncompare = {
+        let (lab, choose) = (lab.clone(), use_choose());
+        try_out(Callback::from(move |(text, _): (String, String)| {
+            lab.rebuild(&text)?;
+            lab.workspace().draft = None;
+            choose.dispatch(UiAction::Dialog(is_phone.then_some(Dialog::Compare)));
+            choose.dispatch(UiAction::Dock(Some(Dock::Compare)));
+            Ok(())
+        }))
+    };
+    let wrong = draft.wrong().map(str::to_owned).or_else(|| (*refused).clone());
+    html! {
+        <div class="build">
+            <Starts text={draft.text().to_owned()} onpick={change.clone()} />
+            <fieldset class="parts" disabled={draft.is_behind()} aria-label="Components">
+                { for SECTIONS.iter().map(|section| self::section(&draft, section, &change)) }
+            </fieldset>
+            <Text text={draft.text().to_owned()} change={change} textarea={textarea.clone()} />
+            <div class="foot">
+                if let Some(why) = wrong { <p class="warn" role="alert">{ why }</p> } else {
+                    <p class="mid" role="status">{ if *trying { "Checking the cluster …" } else { "Your edits are kept when you close this dialog. Compare replays your actions on the new cluster." } }</p>
+                }
+                { mistake::show_button(&draft, &textarea) }
+                if lab.scenario().is_some() {
+                    <button class="btn tall" disabled={draft.wrong().is_some() || *trying} onclick={oncompare}>{ "Compare with current cluster" }</button>
+                }
+                <button class="btn main tall" disabled={draft.wrong().is_some() || *trying} onclick={onstart}>{ "Start this cluster" }</button>
+            </div>
+        </div>
+    }
+}
+
+/// Returns the scenario text that the cluster builder opens with: the user's last draft, or else the running scenario,
+/// or else the `sandbox` preset.
+fn opening_text(lab: &Lab) -> String {
+    let edits = lab.workspace().draft.clone();
+    edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
+}
+
+/// Returns the callback for the "Start this cluster" button. The callback receives (scenario text, URL fragment), and
+/// starts a new simulation by opening that fragment.
+fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
+    let lab = lab.clone();
+    Callback::from(move |(_, address): (String, String)| {
+        run::mark_own(&address);
+        lab.restart_at(&address);
+        Ok(())
+    })
+}
+
+/// A callback that applies an edit to the scenario being written in the cluster builder.
+type Change = Callback<Box<dyn Fn(&mut Draft)>>;
+
+fn section(
+    draft: &Draft,
+    (kinds, title, addable): &(&[&str], &'static str, &'static [&'static str]),
+    change: &Change,
+) -> Html {
+    let put = |line: usize| {
+        let change = change.clone();
+        Callback::from(move |put: LineEdit| {
+            change.emit(Box::new(move |draft| match &put {
+                LineEdit::Choice(key, value) => draft.choose(line, key, value.as_deref()),
+                LineEdit::Name(name) => draft.rename(line, name),
+                LineEdit::Nothing => draft.remove(line),
+            }));
+        })
+    };
+    let add = |kind: &'static str| {
+        let change = change.clone();
+        let onclick = Callback::from(move |_: MouseEvent| change.emit(Box::new(move |draft| draft.add(kind))));
+        html! { <button key={kind} type="button" class="btn low" {onclick}><Icon name="plus" class="s" />{ format!("Add {kind}") }</button> }
+    };
+    let lines = draft.lines().iter().enumerate().filter(|(_, line)| kinds.contains(&line.kind));
+    let invalid = mistake::component(draft);
+    let error = |line: usize| draft.wrong().filter(|_| invalid == Some(line)).map(str::to_owned);
+    html! {
+        <section key={*title} aria-label={*title}>
+            <h2>{ *title }</h2>
+            { for lines.map(|(i, line)| html! { <Part key={format!("{i} {}", line.kind)} line={line.clone()} put={put(i)} error={error(i)} /> }) }
+            { for addable.iter().copied().map(add) }
+            if kinds.contains(&"application") { { processors::help() } }
+        </section>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct StartsProps {
+    text: String,
+    onpick: Change,
+}
+
+/// Renders a button for each preset scenario, which loads that preset into the cluster builder.
+#[component]
+fn Starts(props: &StartsProps) -> Html {
+    let start = |(name, text): (&'static str, &'static str)| {
+        let (onpick, chosen) = (props.onpick.clone(), props.text == text);
+        let onclick = Callback::from(move |_: MouseEvent| onpick.emit(Box::new(move |draft| draft.write(text.into()))));
+        let mut title = name.replace('-', " ");
+        title[..1].make_ascii_uppercase();
+        html! { <button key={name} type="button" class="btn low" aria-pressed={chosen.to_string()} {onclick}>{ title }</button> }
+    };
+    // The description applies only to an unedited preset.
+    let is_start = starts().any(|(_, text)| text == props.text);
+    let about = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_start);
+    html! {
+        <div class="begin">
+            <div class="starts" role="group" aria-label="Start from">
+                <span class="small dim">{ "Start from" }</span>
+                { for starts().map(start) }
+            </div>
+            <p class="mid">{ about.unwrap_or("A custom cluster.") }</p>
+        </div>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct TextProps {
+    text: String,
+    change: Change,
+    textarea: NodeRef,
+}
+
+#[component]
+fn Text(props: &TextProps) -> Html {
+    let change = props.change.clone();
+    let oninput = Callback::from(move |event: InputEvent| {
+        let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        change.emit(Box::new(move |draft| draft.write(text.clone())));
+    });
+    html! {
+        <label class="text">
+            <b>{ "Scenario text" }</b>
+            <textarea ref={props.textarea.clone()} class="mono" spellcheck="false" value={props.text.clone()} {oninput} />
+        </label>
+    }
+}

@@ -1,0 +1,69 @@
+//! The list of recent events. Selecting one seeks to it and opens the Why tab.
+
+use std::rc::Rc;
+
+use lab_core::trace::Event;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use crate::{
+    base::pace,
+    state::{
+        context::{use_choose, use_lab},
+        lab::Snapshot,
+        ui::UiAction,
+    },
+};
+
+const LISTED: usize = 120;
+
+#[derive(Properties, PartialEq)]
+pub struct EventListProps {
+    pub snapshot: Rc<Snapshot>,
+}
+
+#[component]
+pub fn EventList(props: &EventListProps) -> Html {
+    let (lab, choose) = (use_lab(), use_choose());
+    let wanted = use_state(String::new);
+    let oninput = {
+        let wanted = wanted.clone();
+        Callback::from(move |event: InputEvent| {
+            let input = event.target_dyn_into::<HtmlInputElement>();
+            wanted.set(input.map(|input| input.value().trim().to_lowercase()).unwrap_or_default());
+        })
+    };
+    let view = props.snapshot.view.as_ref();
+    let is_wanted = |event: &&Event| wanted.is_empty() || event.text(view).to_lowercase().contains(&**wanted);
+    let (events, all) = lab.story(|story| {
+        let until = story.until(props.snapshot.now);
+        (until.iter().rev().filter(is_wanted).take(LISTED).cloned().collect::<Vec<_>>(), until.len())
+    });
+    let more = match (events.len() == LISTED, wanted.is_empty()) {
+        (true, _) => {
+            format!("Showing the newest {LISTED}. To find older events, search or rewind.")
+        }
+        (false, false) => format!("{} of {all} events.", events.len()),
+        (false, true) => String::new(),
+    };
+    html! {
+        <div class="eventlist" role="group" aria-label="Events, newest first" data-roving="vertical">
+            <input class="field find" type="search" aria-label="Find events" placeholder="Find: lost, min.insync, Broker 2 leads" {oninput} />
+            { for events.into_iter().enumerate().map(|(i, event)| {
+                let (lab, choose, id, at) = (lab.clone(), choose.clone(), event.id, event.at);
+                let onclick = Callback::from(move |_| {
+                    if lab.no_rewind().is_none() {
+                        lab.seek(at);
+                    }
+                    choose.dispatch(UiAction::Why(id));
+                });
+                html! {
+                    <button key={id.0} {onclick} aria-current={(i == 0).then_some("true")} tabindex={if i == 0 { "0" } else { "-1" }}>
+                        <span class="mono dim">{ pace::seconds(at) }</span><span>{ event.text(props.snapshot.view.as_ref()) }</span><span class="dim micro">{ event.kind.rule() }</span>
+                    </button>
+                }
+            }) }
+            if !more.is_empty() { <p class="small dim">{ more }</p> }
+        </div>
+    }
+}

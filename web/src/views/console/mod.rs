@@ -1,0 +1,79 @@
+//! The dock at the lower edge: the console, the list of events, charts, and the comparison of branches.
+
+mod compare;
+mod completion;
+mod events;
+mod seeds;
+mod terminal;
+mod vary;
+
+use std::rc::Rc;
+
+use lab_core::id::TopicPartition;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
+use yew::prelude::*;
+
+use crate::{
+    base::icon::{Hotkey, Icon},
+    state::{
+        context::{use_choose, use_lab},
+        lab::Snapshot,
+        settings::Theme,
+        ui::{Dock, UiAction},
+    },
+    views::charts::Metrics,
+};
+pub use compare::Compare;
+pub use events::EventList;
+pub use terminal::Terminal;
+
+#[derive(Properties, PartialEq)]
+pub struct DockProps {
+    pub snapshot: Rc<Snapshot>,
+    pub dock: Option<Dock>,
+    pub partition: TopicPartition,
+    pub theme: Theme,
+}
+
+#[component]
+pub fn DockBar(props: &DockProps) -> Html {
+    let (choose, lab) = (use_choose(), use_lab());
+    // Focus the setting field, or typing a setting would trigger keyboard shortcuts.
+    use_effect_with(props.dock, |dock| {
+        let field = gloo::utils::document().get_element_by_id("setting").filter(|_| *dock == Some(Dock::Compare));
+        if let Some(field) = field.and_then(|field| field.dyn_into::<HtmlElement>().ok()) {
+            let _ = field.focus();
+        }
+    });
+    let button = |dock: Dock, label: Html| {
+        let open = props.dock == Some(dock);
+        let choose = choose.clone();
+        let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dock(if open { None } else { Some(dock) })));
+        html! { <button {onclick} aria-expanded={if open { "true" } else { "false" }}>{ label }</button> }
+    };
+    let last = lab.story(|story| {
+        let last = story.until(props.snapshot.now).iter().rev().find(|e| e.kind.is_action());
+        last.filter(|e| e.at >= props.snapshot.acts_from).map(|e| (e.at, e.text(props.snapshot.view.as_ref())))
+    });
+    html! {
+        <section class="dock" role="region" aria-label="Console">
+            <div class="head">
+                { button(Dock::Console, html! { <><Icon name={if props.dock == Some(Dock::Console) { "down" } else { "up" }} class="s" />{ "Console" } <Hotkey name="/" /></> }) }
+                { button(Dock::Events, html! { <>{ "Events " }<span class="dim">{ props.snapshot.position.0 }</span></> }) }
+                { button(Dock::Metrics, html! { <>{ "Metrics" } <Hotkey name="M" /></> }) }
+                { button(Dock::Compare, html! { <>{ "Compare" } <Hotkey name="C" /></> }) }
+                if !props.snapshot.view.violations.is_empty() {
+                    <span class="badge fault" title={props.snapshot.view.violations.join("; ")}>{ "A KAFKA INVARIANT IS VIOLATED" }</span>
+                }
+                if let Some((at, text)) = last {
+                    <span class="said mono small dim">{ format!("{}  {text}", crate::base::pace::seconds(at)) }</span>
+                }
+            </div>
+            if props.dock == Some(Dock::Console) { <div class="open sb-console"><Terminal typed={props.snapshot.typed.clone()} /></div> }
+            if props.dock == Some(Dock::Metrics) { <div class="open"><Metrics snapshot={props.snapshot.clone()} partition={props.partition.clone()} theme={props.theme} /></div> }
+            if props.dock == Some(Dock::Compare) { <div class="open"><Compare key={props.snapshot.branches.len()} snapshot={props.snapshot.clone()} /></div> }
+            if props.dock == Some(Dock::Events) { <div class="open"><EventList snapshot={props.snapshot.clone()} /></div> }
+        </section>
+    }
+}

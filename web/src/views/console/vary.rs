@@ -1,0 +1,76 @@
+//! The form that reruns the same seed with a different setting.
+
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use super::seeds::{SEEDS, Seeds};
+use crate::state::{backend::settings, context::use_lab};
+
+/// The example settings that appear as buttons in the form for rerunning the simulation with one setting changed. Each
+/// has a visible effect on the cluster within a minute.
+const SUGGESTIONS: [&str; 7] = [
+    "min.insync.replicas=1",
+    "acks=0",
+    "linger.ms=500",
+    "broker.session.timeout.ms=3000",
+    "replica.lag.time.max.ms=5000",
+    "unclean.leader.election.enable=true",
+    "unclean.leader.election.enable=false",
+];
+
+#[component]
+pub fn Vary() -> Html {
+    let lab = use_lab();
+    let (input, trouble) = (use_node_ref(), use_state(|| None::<String>));
+    let many = use_state(|| None::<(String, String)>);
+    let run = {
+        let trouble = trouble.clone();
+        let lab = lab.clone();
+        Callback::from(move |setting: String| match lab.vary(&setting) {
+            Ok(()) => {
+                trouble.set(None);
+                lab.notify(format!("Showing the same seed {}. Thin lines show the previous run.", lab.shown_run()));
+            }
+            Err(why) => trouble.set(Some(why)),
+        })
+    };
+    let onsubmit = {
+        let (run, input) = (run.clone(), input.clone());
+        Callback::from(move |event: SubmitEvent| {
+            event.prevent_default();
+            if let Some(input) = input.cast::<HtmlInputElement>() {
+                run.emit(input.value());
+            }
+        })
+    };
+    let on_many = {
+        let (input, many, trouble) = (input.clone(), many.clone(), trouble.clone());
+        Callback::from(move |_: MouseEvent| {
+            let setting = input.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
+            match lab.can_vary(&setting) {
+                Ok(session) => {
+                    trouble.set(None);
+                    many.set(Some((setting.trim().into(), session)));
+                }
+                Err(why) => trouble.set(Some(why)),
+            }
+        })
+    };
+    let example = |setting: &'static str| {
+        let run = run.clone();
+        let onclick = Callback::from(move |_: MouseEvent| run.emit(setting.into()));
+        html! { <button key={setting} type="button" class="btn low mono" {onclick}>{ setting }</button> }
+    };
+    html! {
+        <form class="vary" {onsubmit} aria-label="Rerun with a different setting">
+            <label for="setting">{ "Setting to change" }</label>
+            <input id="setting" ref={input} class="field mono" list="settings" placeholder="KEY=VALUE" autocomplete="off" spellcheck="false" />
+            <datalist id="settings">{ for settings().map(|name| html! { <option key={name} value={format!("{name}=")} /> }) }</datalist>
+            <button class="btn">{ "Rerun" }</button>
+            <button type="button" class="btn" onclick={on_many}>{ format!("Try {SEEDS} seeds") }</button>
+            if many.is_none() { <><span class="small dim">{ "or" }</span>{ for SUGGESTIONS.into_iter().map(example) }</> }
+            if let Some(why) = &*trouble { <p class="warn" role="alert">{ why }</p> }
+            if let Some((setting, session)) = &*many { <Seeds setting={setting.clone()} session={session.clone()} /> }
+        </form>
+    }
+}

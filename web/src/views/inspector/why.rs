@@ -1,0 +1,240 @@
+//! The Why tab: the causal chain behind the selection. It shows at most five events, and the whole chain on request.
+
+use std::rc::Rc;
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::{Event, EventKind, Names},
+};
+use yew::prelude::*;
+
+use super::{setter::setting_changes, state::high_watermark_conditions};
+use crate::{
+    base::pace,
+    state::{
+        context::{use_choose, use_lab},
+        lab::{Lab, Snapshot},
+        model,
+        ui::{Selection, UiAction},
+    },
+};
+
+/// The maximum number of events that the inspector's Why tab lists when it explains the causes of an event. The user
+/// can expand the list to see the rest.
+const CLAUSES: usize = 5;
+/// The maximum number of events to collect when tracing an event back to its cause, that event's cause, and so on.
+const MAX_CHAIN_LENGTH: usize = 60;
+
+#[derive(Properties, PartialEq)]
+pub struct WhyProps {
+    pub snapshot: Rc<Snapshot>,
+    pub selection: Selection,
+}
+
+#[component]
+pub fn Why(props: &WhyProps) -> Html {
+    let lab = use_lab();
+    let whole = use_state(|| false);
+    let Some((question, start)) = question(&lab, props) else {
+        return html! { <p class="why mid">{ "No events for this selection yet. Press Play, or select an event." }</p> };
+    };
+    let partition = match &props.selection {
+        Selection::Partition(partition) => Some(partition.clone()),
+        _ => start.kind.partition().cloned(),
+    };
+    let chain = causes(&lab, start, partition.as_ref());
+    let mut told: Vec<&Event> = chain.iter().filter(|event| is_clause(event, partition.as_ref())).collect();
+    // Every voter reports the same commit, so show it only once.
+    told.dedup_by(|a, b| [a, b].iter().all(|e| matches!(e.kind, EventKind::MetadataHighWatermark { .. })));
+    let short = !*whole && (told.len() > CLAUSES || told.len() < chain.len());
+    let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&told) };
+    let toggle = {
+        let whole = whole.clone();
+        Callback::from(move |_| whole.set(!*whole))
+    };
+    let headline = match &props.selection {
+        Selection::Partition(partition) => {
+            model::headlines(&props.snapshot.view).into_iter().find(|h| &h.partition.name == partition)
+        }
+        _ => None,
+    };
+    html! {
+        <>
+            <section class="why">
+                <h2>{ question }</h2>
+                <ol class="chain" aria-label="Causes, newest first">
+                    { for shown.iter().enumerate().map(|(i, event)| html! { <Clause key={event.id.0} event={(*event).clone()} text={event.text(props.snapshot.view.as_ref())} first={i == 0} /> }) }
+                </ol>
+                if short { <button class="btn low" onclick={toggle}>{ format!("Show all {} events", chain.len()) }</button> }
+                else if *whole { <button class="btn low" onclick={toggle}>{ "Show main causes" }</button> }
+            </section>
+            { for setting_changes(&lab, &chain).into_iter().map(|setter| setter.html(&props.snapshot)) }
+            if let Some(h) = headline {
+                { high_watermark_conditions(&h, props.snapshot.view.replica(NodeId(h.partition.leader), &h.partition.name)) }
+            }
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub struct ClauseProps {
+    pub event: Event,
+    pub text: String,
+    pub first: bool,
+    /// The event's label in the history of one record, such as `appended`, or `None` outside such a history. Clicking a
+    /// labelled event keeps the record selected.
+    #[prop_or_default]
+    pub what: Option<&'static str>,
+    /// Whether the event is later than the current playback position.
+    #[prop_or_default]
+    pub is_ahead: bool,
+}
+
+/// Renders one event as an item in a list of causes or in a record's history. Clicking the item moves a simulation's
+/// playback to the time of the event.
+#[component]
+pub fn Clause(props: &ClauseProps) -> Html {
+    let (choose, lab) = (use_choose(), use_lab());
+    let event = &props.event;
+    let you = event.kind.is_action();
+    let onclick = {
+        let (id, at, frame) = (event.id, event.at, matches!(event.kind, EventKind::Sent(_)));
+        let stays = props.what.is_some();
+        Callback::from(move |_| {
+            if lab.no_rewind().is_none() {
+                lab.seek(at);
+            }
+            if !stays {
+                choose.dispatch(if frame { UiAction::Frame(id) } else { UiAction::Why(id) });
+            }
+        })
+    };
+    let rules = event.kind.rule();
+    html! {
+        <li class={classes!(props.first.then_some("first"), you.then_some("you"), props.is_ahead.then_some("ahead"))}>
+            <button {onclick} title="Go to this event">
+                <p>if let Some(what) = props.what { <b>{ what }</b>{ ": " } }{ &props.text }</p>
+                <span class="rule"><span class="at">{ pace::seconds(event.at) }</span>
+                    { if you { html! { <span>{ "your action" }</span> } } else { rules.split(", ").filter(|r| !r.is_empty()).map(|r| html! { <span>{ r }</span> }).collect() } }
+                </span>
+            </button>
+        </li>
+    }
+}
+
+/// Returns the Why tab's heading for the selected item, such as "Why does broker 2 lead?", and the event whose causes
+/// the tab lists. Returns `None` if there is no relevant event yet.
+fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
+    let now = props.snapshot.now;
+    let newest = |wanted: &dyn Fn(&Event) -> bool| {
+        lab.story(|story| story.until(now).iter().rev().find(|event| wanted(event)).cloned())
+    };
+    match &props.selection {
+        Selection::Event(id) => lab.event(*id).map(|event| ("Why did this happen?".into(), event)),
+        Selection::Partition(partition) => of_partition(partition, &newest),
+        Selection::Record(id) => {
+            let stations = lab.story(|story| model::lifecycle(id, story.until(now), |event| lab.event(event)));
+            let appended = stations.into_iter().find(|station| station.what == "appended")?;
+            Some((format!("Why is there a record {}?", id.offset), appended.event))
+        }
+        Selection::Node(id) => {
+            let about = |event: &Event| match &event.kind {
+                EventKind::BrokerFenced { broker, .. } | EventKind::BrokerUnfenced { broker } => broker == id,
+                kind => event.node == *id && kind.is_interesting(),
+            };
+            newest(&about).map(|event| (format!("What last happened to {}?", props.snapshot.view.name(*id)), event))
+        }
+    }
+}
+
+type Newest<'a> = &'a dyn Fn(&dyn Fn(&Event) -> bool) -> Option<Event>;
+
+fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(String, Event)> {
+    let decided = newest(&|event| {
+        let same = event.kind.partition() == Some(partition);
+        same && matches!(event.kind, EventKind::BecameLeader { .. } | EventKind::PartitionChanged { .. })
+    })?;
+    let question = match &decided.kind {
+        EventKind::BecameLeader { .. } => format!("Why does broker {} lead?", decided.node),
+        EventKind::PartitionChanged { leader, .. } if *leader < 0 => "Why is there no leader?".into(),
+        EventKind::PartitionChanged { leader, previous_leader, .. } if leader != previous_leader => {
+            format!("Why does broker {leader} lead?")
+        }
+        _ => "Why does the ISR have these members?".into(),
+    };
+    Some((question, decided))
+}
+
+/// Returns the causal chain of the event `start`, newest first: the event itself, its cause, that event's cause, and so
+/// on.
+///
+/// A metadata log commit has no single cause. If `partition` is given, the controller's latest change to that partition
+/// is taken as the commit's cause.
+pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
+    let mut chain = vec![start];
+    while let Some(event) = chain.last()
+        && chain.len() < MAX_CHAIN_LENGTH
+    {
+        let cause = indirect_cause(lab, event, partition).or_else(|| lab.event(event.cause?));
+        match cause {
+            Some(cause) if chain.iter().all(|known| known.id != cause.id) => chain.push(cause),
+            _ => break,
+        }
+    }
+    chain
+}
+
+/// Infers and returns the cause of an `event` that no single protocol message triggered.
+///
+/// A metadata log commit is attributed to the controller's latest change to `partition`, or else to the latest metadata
+/// append. A broker's fencing is attributed to the fault that made the broker unreachable. Lost or truncated records
+/// are attributed to a leader election. Returns `None` for other events, or if no cause is found.
+fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
+    let before = |wanted: &dyn Fn(&Event) -> bool| {
+        lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
+    };
+    match &event.kind {
+        EventKind::MetadataHighWatermark { offset } => {
+            let decision = partition.and_then(|p| {
+                before(&|e| matches!(&e.kind, EventKind::PartitionChanged { partition, .. } if partition == p))
+            });
+            decision.or_else(|| {
+                before(&|e| matches!(&e.kind, EventKind::MetadataAppended { base_offset, .. } if base_offset < offset))
+            })
+        }
+        EventKind::BrokerFenced { broker, .. } => {
+            let befell = lab.story(|story| story.outage_cause(*broker, event.at).cloned());
+            befell.or_else(|| {
+                before(&|e| matches!(&e.kind, EventKind::LinkCut { a, b, .. } if a == broker || b == broker))
+            })
+        }
+        // The cause is the election of a leader that lacked the records.
+        EventKind::RecordsLost { partition: p, leader_epoch: epoch, .. } => before(
+            &|e| matches!(&e.kind, EventKind::PartitionChanged { partition, leader_epoch, .. } if partition == p && leader_epoch == epoch),
+        ),
+        EventKind::Truncated { partition: p, .. } => before(&|e| {
+            matches!(&e.kind, EventKind::PartitionChanged { partition, leader, previous_leader, .. }
+                if partition == p && leader != previous_leader && *leader >= 0 && *leader != event.node.0)
+        }),
+        _ => None,
+    }
+}
+
+/// Whether `event` belongs in the short list of causes that the inspector's Why tab shows by default. Sending a message
+/// and replaying metadata are omitted, because they only pass a change from one node to another. If `partition` is
+/// given, events about other partitions are omitted too.
+fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
+    match &event.kind {
+        EventKind::Sent(_) | EventKind::MetadataReplayed { .. } => false,
+        kind => partition.is_none_or(|partition| kind.partition().is_none_or(|p| partition == p)),
+    }
+}
+
+/// Shortens the causal chain `told` to at most [`CLAUSES`] events by dropping events from the middle. The chain runs
+/// from the newest event back to the root cause. The result keeps the newest events and the root cause.
+fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
+    if told.len() <= CLAUSES {
+        return told.to_vec();
+    }
+    told[..CLAUSES - 1].iter().chain(told.last()).copied().collect()
+}

@@ -1,0 +1,12 @@
+//! Components that draw one part of a page from the state.
+
+pub(crate) mod build;
+pub(crate) mod charts;
+pub(crate) mod console;
+pub(crate) mod inspector;
+pub(crate) mod lesson;
+pub(crate) mod quiz;
+pub(crate) mod scene;
+pub(crate) mod stage;
+pub(crate) mod timeline;
+pub(crate) mod widgets;

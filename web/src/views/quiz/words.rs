@@ -1,0 +1,34 @@
+//! A free-text answer, which the learner then compares with a list of key points and misconceptions.
+
+use web_sys::HtmlTextAreaElement;
+use yew::prelude::*;
+
+use super::{AnswerProps, choices::Choices};
+use crate::state::context::use_lab;
+
+#[component]
+pub(super) fn OwnWords(props: &AnswerProps) -> Html {
+    let lab = use_lab();
+    let draft = &props.asked.draft;
+    let oninput = {
+        let lab = lab.clone();
+        Callback::from(move |event: InputEvent| {
+            let typed = event.target_dyn_into::<HtmlTextAreaElement>().map(|area| area.value()).unwrap_or_default();
+            lab.draft(|draft| draft.typed = typed);
+        })
+    };
+    let compare = Callback::from(move |_: MouseEvent| lab.draft(|draft| draft.told = true));
+    html! {
+        <>
+            <label class="words"><span>{ "In your own words" }</span>
+                <textarea rows="4" maxlength="1000" value={draft.typed.clone()} readonly={draft.told} {oninput} />
+            </label>
+            if draft.told {
+                <p class="small dim" role="status">{ "Select the statements that your answer included. Some of them are misconceptions." }</p>
+                <Choices asked={props.asked.clone()} question={props.question.clone()} />
+            } else {
+                <button type="button" class="btn" disabled={draft.typed.trim().is_empty()} onclick={compare}>{ "Compare with the key points" }</button>
+            }
+        </>
+    }
+}

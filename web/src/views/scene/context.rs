@@ -1,0 +1,255 @@
+//! The input of a scene: the view, the events up to now, the flights, and the parts to highlight.
+
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::BTreeMap,
+};
+
+use lab_core::{
+    goal::ProcessingAnomaly,
+    id::{NodeId, TopicPartition},
+    trace::{Event, EventKind},
+    view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
+};
+use lab_lessons::{Part, Snippet};
+
+use super::{flight::Flight, history::History, record::Chip};
+use crate::state::{
+    lab::Lab,
+    model::{
+        self, RecordId,
+        health::is_cut,
+        key::split_window,
+        subject::{Hop, Subject},
+    },
+    settings::Theme,
+};
+
+pub(super) struct Cx<'a> {
+    pub subject: &'a Subject,
+    pub view: &'a ClusterView,
+    pub events: &'a [Event],
+    pub headlines: Vec<Headline>,
+    pub flights: Vec<Flight>,
+    pub width: f64,
+    /// The height available to the diagram, in CSS pixels. A diagram that needs more makes the page scroll.
+    pub height: f64,
+    pub highlights: &'a [Part],
+    pub pointed: Option<&'a Part>,
+    /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
+    pub verbs: &'a [&'static str],
+    /// The nodes that the lesson step asks the learner to act on. If there are any, buttons such as Kill appear only on
+    /// nodes of the same kind (broker, consumer and so on).
+    pub targets: &'a [NodeId],
+    pub picked: Option<&'a RecordId>,
+    /// The records that a consumer group skipped or processed twice. The consumer group diagram labels them `lost` or
+    /// `twice`.
+    pub mishaps: &'a [ProcessingAnomaly],
+    pub has_motion: bool,
+    pub lab: &'a Lab,
+    /// The Java code sample to show in the diagram for the current lesson step, if any.
+    pub code: Option<&'a Snippet>,
+    pub theme: Option<Theme>,
+    pub history: &'a RefCell<History>,
+    pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
+}
+
+/// The width, in CSS pixels, below which a diagram uses its narrow, vertical layout.
+const NARROW: f64 = 700.0;
+
+impl<'a> Cx<'a> {
+    pub(super) fn is_narrow(&self) -> bool {
+        self.width < NARROW
+    }
+
+    /// Selects a value by the diagram's width. Returns `narrow` if the diagram uses its layout for narrow screens, and
+    /// `wide` otherwise.
+    pub(super) fn pick<T>(&self, wide: T, narrow: T) -> T {
+        if self.is_narrow() { narrow } else { wide }
+    }
+
+    pub(super) fn is_lit(&self, part: &str) -> bool {
+        let part = Part::parse(part);
+        self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
+    }
+
+    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. Mouse hover
+    /// does not count, because hovering should not change what is drawn.
+    pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
+        self.highlights.iter().find(|part| part.kind == kind)
+    }
+
+    /// Returns the CSS class `is-lit` if the diagram element named `part`, such as `consumer:A`, is highlighted or
+    /// hovered.
+    pub(super) fn lit(&self, part: &str) -> Option<&'static str> {
+        self.is_lit(part).then_some("is-lit")
+    }
+
+    /// Styles `chip`, the box that represents a record, according to its key. The box is emphasized while the user
+    /// hovers over that key, and faded if the lesson step highlights only other keys.
+    pub(super) fn styled(&self, chip: Chip) -> Chip {
+        let key = chip.key.as_deref().map(|key| split_window(key).0);
+        let is_its = |part: &Part| part.kind == "key" && key.is_some() && part.name.as_deref() == key;
+        let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
+        let is_faded = chip.is_faded || keys.peek().is_some() && !keys.any(is_its);
+        Chip { is_faded, is_lit: self.pointed.is_some_and(is_its), ..chip }
+    }
+
+    pub(super) fn partition(&self, name: &TopicPartition) -> Option<&PartitionView> {
+        self.headlines.iter().map(|headline| &headline.partition).find(|partition| partition.name == *name)
+    }
+
+    pub(super) fn partitions_of(&self, topic: &str) -> Vec<TopicPartition> {
+        self.headlines.iter().map(|h| &h.partition.name).filter(|name| name.topic == topic).cloned().collect()
+    }
+
+    /// Returns the leader's replica of a partition, or the longest replica if there is no leader.
+    pub(super) fn log(&self, name: &TopicPartition) -> Option<&'a ReplicaView> {
+        let of_leader = self.partition(name).and_then(|partition| self.view.replica(NodeId(partition.leader), name));
+        let replicas = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(name));
+        of_leader.or_else(|| replicas.max_by_key(|replica| (replica.log_end_offset, replica.high_watermark)))
+    }
+
+    /// Returns the number of records in Produce requests that are on their way to the partition. The drawn log scrolls
+    /// as soon as they are sent, so that there is space for them on arrival.
+    pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
+        let arrives = |flight: &&Flight| !flight.is_past && !is_cut(self.view, flight.frame.from, flight.frame.to);
+        let flights = self.flying(Hop::Produce).filter(arrives).filter(|flight| flight.payload.name == *name);
+        flights.map(|flight| i64::from(flight.payload.count)).sum()
+    }
+
+    /// Returns the half-open offset range (start, end) to draw for partition `name`. The range covers the whole log,
+    /// the records in flight to it, and `free` further empty slots.
+    pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
+        self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
+    }
+
+    pub(super) fn record(&self, name: &TopicPartition, offset: i64) -> Option<&'a RecordView> {
+        let tail = &self.log(name)?.tail;
+        tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
+    }
+
+    /// Returns the tile to draw for the record at `offset` in partition `name`, or `None` if its contents are unknown.
+    /// The cluster view lists only a log's newest records, so an older one is looked up in the Produce request that
+    /// wrote it.
+    pub(super) fn chip_at(&self, name: &TopicPartition, offset: i64) -> Option<Chip> {
+        let produced =
+            || self.produced.get_or_init(|| produced(self.events)).get(&(name, offset)).map(|it| Chip::preview(it));
+        self.record(name, offset).map(Chip::of).or_else(produced).map(|chip| self.styled(chip))
+    }
+
+    /// Returns the animated messages of kind `hop`, such as Produce requests, omitting those whose animation has not
+    /// started yet.
+    pub(super) fn flying(&self, hop: Hop) -> impl Iterator<Item = &Flight> {
+        self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
+    }
+
+    /// Returns a small tile to draw for each record in `flight`, a message that is being animated between two nodes.
+    /// Returns one placeholder tile if the records' contents are unknown.
+    pub(super) fn cargo(&self, flight: &Flight) -> Vec<Chip> {
+        let payload = &flight.payload;
+        let chips: Vec<Chip> = match flight.hop {
+            Hop::Produce => payload.records.iter().map(Chip::preview).collect(),
+            _ => {
+                let tail = self.log(&payload.name).map_or(&[][..], |log| &log.tail);
+                let carried = tail.iter().filter(|record| flight.offsets().contains(&record.offset));
+                carried.take(RecordPreview::PER_BATCH).map(|record| Chip { tag: None, ..Chip::of(record) }).collect()
+            }
+        };
+        if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
+    }
+
+    /// Returns the offset at which the first record of the Produce request `flight` lands in the broker's log. Until
+    /// the record has been appended, this is the log end offset.
+    pub(super) fn destination(&self, flight: &Flight) -> i64 {
+        let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
+        let first = flight.payload.records.first().filter(|_| flight.is_past);
+        let stored = first.and_then(|first| log.tail.iter().rev().find(|record| is_preview_of(first, record)));
+        stored.map_or(log.log_end_offset, |record| record.offset)
+    }
+
+    /// Whether `node` has already received the record at `offset` in partition `name`, but the animation of its
+    /// delivery has not finished yet.
+    pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
+        let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
+        let carries = |flight: &Flight| match flight.hop {
+            Hop::Produce if flight.frame.to == node => {
+                let first = self.destination(flight);
+                (first..first + i64::from(flight.payload.count)).contains(&offset)
+            }
+            Hop::Replicate => flight.frame.to == node && flight.offsets().contains(&offset),
+            Hop::Consume => flight.offsets().contains(&offset) && is_consumer(),
+            _ => false,
+        };
+        self.has_motion
+            && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
+    }
+
+    /// Returns the index in `among` of the consumer that receives the Fetch response `flight`, or `None` if that
+    /// consumer is not in `among`. On a live cluster, the recipient's id may match no known consumer. In that case, the
+    /// first consumer in `among` that reads the partition is chosen.
+    pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
+        let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
+        let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
+        if is_known {
+            among.iter().position(|consumer| consumer.id == flight.frame.to)
+        } else {
+            among.iter().position(reads)
+        }
+    }
+
+    /// Returns (partition, offset) for the last `limit` records that `consumer` has received since it started, oldest
+    /// first. Only partitions that `is_wanted` accepts are included.
+    pub(super) fn received(
+        &self,
+        consumer: &'a ConsumerView,
+        is_wanted: impl Fn(&TopicPartition) -> bool,
+        limit: usize,
+    ) -> Vec<(&'a TopicPartition, i64)> {
+        let own = self.events.iter().rev().filter(|event| event.node == consumer.id);
+        let read = own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
+            EventKind::RecordsRead { partition, from, to } => Some((partition, *from, *to)),
+            _ => None,
+        });
+        // An external consumer emits no events, so infer its records from its fetch positions.
+        let positions = consumer.positions.iter().filter(|_| consumer.foreign);
+        let fetched = positions.map(|it| (&it.name, (it.position - 2).max(0), it.position - 1));
+        let ranges = read.chain(fetched).filter(|(partition, ..)| is_wanted(partition));
+        let records = ranges.flat_map(|(partition, from, to)| (from..=to).rev().map(move |offset| (partition, offset)));
+        let landed = records.filter(|(partition, offset)| !self.is_arriving(consumer.id, partition, *offset));
+        let mut received: Vec<_> = landed.take(limit).collect();
+        received.reverse();
+        received
+    }
+
+    /// Finds the newest event for which `find` returns a value. Returns (that value, the event's age in milliseconds).
+    pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
+        self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
+    }
+}
+
+fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
+    let starts = |whole: &str, start: &Option<String>| whole.starts_with(start.as_deref().unwrap_or_default());
+    starts(record.key.as_deref().unwrap_or_default(), &preview.key) && starts(&record.value, &preview.value)
+}
+
+/// Returns the key and value of each successfully produced record in `events`, by partition and offset. The offsets
+/// come from pairing each Produce request with its response.
+fn produced(events: &[Event]) -> BTreeMap<(&TopicPartition, i64), &RecordPreview> {
+    let (mut requests, mut records) = (BTreeMap::new(), BTreeMap::new());
+    for event in events {
+        let EventKind::Sent(frame) = &event.kind else { continue };
+        if frame.payloads.is_empty() {
+            continue;
+        }
+        if !frame.response {
+            requests.insert((frame.from, frame.to, frame.correlation_id), &frame.payloads);
+        } else if let Some(sent) = requests.remove(&(frame.to, frame.from, frame.correlation_id)) {
+            for stored in frame.payloads.iter().filter(|stored| stored.error == 0) {
+                let previews = sent.iter().filter(|sent| sent.name == stored.name).flat_map(|sent| &sent.records);
+                records.extend((stored.base_offset..).zip(previews).map(|(offset, it)| ((&stored.name, offset), it)));
+            }
+        }
+    }
+    records
+}

@@ -1,0 +1,64 @@
+//! The buttons on a scene's cards. A step allows only the verbs of its action; an incident and the Sandbox allow all.
+
+use lab_core::{
+    id::NodeId,
+    trace::Names,
+    view::{Action, ProcessState},
+};
+use yew::prelude::*;
+
+use super::context::Cx;
+use crate::base::icon::Glyph;
+
+/// Renders the buttons, such as Kill or Start, that the lesson step allows for `node` in its current `state`. `name`,
+/// such as `broker 1`, is appended to their labels. If there is only one button, the node's whole box is clickable.
+pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState) -> Html {
+    let runs = state != ProcessState::Down;
+    let buttons = [
+        (
+            "pause",
+            "Pause",
+            "pause",
+            matches!(state, ProcessState::Alive | ProcessState::Stopping),
+            Action::Pause { node },
+        ),
+        ("resume", "Resume", "play", state == ProcessState::Paused, Action::Resume { node }),
+        ("stop", "Stop", "power", runs && state != ProcessState::Stopping, Action::Stop { node }),
+        (
+            "remove-consumer",
+            "Remove",
+            "x",
+            state == ProcessState::Alive && name.starts_with("consumer"),
+            Action::RemoveConsumer { consumer: node },
+        ),
+        ("kill", "Kill", "bolt", runs, Action::Kill { node }),
+        ("start", "Start", "play", !runs, Action::Start { node }),
+    ];
+    let is_allowed = |verb: &str| {
+        cx.verbs.contains(&verb)
+            && !(verb == "stop" && name.starts_with("consumer") && cx.verbs.contains(&"remove-consumer"))
+    };
+    let shown: Vec<_> = buttons.into_iter().filter(|(verb, _, _, applies, _)| *applies && is_allowed(verb)).collect();
+    if shown.is_empty()
+        || !cx.targets.is_empty() && cx.targets.iter().all(|target| cx.view.kind(*target) != cx.view.kind(node))
+    {
+        return Html::default();
+    }
+    let is_single = shown.len() == 1;
+    let buttons = shown.into_iter().map(|(_, word, glyph, _, action)| {
+        button(cx, action, format!("{word} {name}"), glyph, is_single.then_some(word))
+    });
+    html! { <div class={classes!("sc-controls", is_single.then_some("is-single"))}>{ for buttons }</div> }
+}
+
+/// Renders the button that performs `action` to add a consumer to a group, or nothing if `action` is `None`. `label` is
+/// its accessible name.
+pub(super) fn add_consumer(cx: &Cx<'_>, action: Option<Action>, label: String) -> Html {
+    html! { if let Some(action) = action { <div class="sc-add">{ button(cx, action, label, "plus", Some(cx.pick("Add consumer", "Add"))) }</div> } }
+}
+
+fn button(cx: &Cx<'_>, action: Action, label: String, glyph: &'static str, text: Option<&'static str>) -> Html {
+    let lab = cx.lab.clone();
+    let onclick = Callback::from(move |_: MouseEvent| lab.act_on_scene(&action));
+    html! { <button class="sc-act" aria-label={label.clone()} title={label} {onclick}><Glyph name={glyph} />if let Some(text) = text { <span>{ text }</span> }</button> }
+}

@@ -1,0 +1,178 @@
+//! Scenes: large diagrams of one idea each, derived from the same view and events as the Sandbox's stage.
+//!
+//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, `flight`
+//! provides the messages in flight, and `record`, `widgets` and `controls` are shared components.
+
+mod canvas;
+mod context;
+mod controls;
+mod flight;
+mod geometry;
+mod history;
+mod links;
+mod mirror;
+mod producers;
+mod record;
+mod widgets;
+
+mod access;
+mod dashboard;
+mod flow;
+mod group;
+mod log;
+mod overview;
+mod pipeline;
+mod quorum;
+mod replicas;
+mod replication;
+
+use std::{cell::OnceCell, rc::Rc};
+
+use lab_core::id::NodeId;
+use lab_lessons::{Part, Scene, Snippet};
+use yew::prelude::*;
+
+use self::{canvas::Canvas, context::Cx, history::History};
+pub(crate) use self::{group::pauses, pipeline::java};
+use crate::{
+    base::hooks::{use_animation_frame, use_size},
+    state::{
+        context::{use_lab, use_marked},
+        lab::Snapshot,
+        model::{self, subject::Subject},
+        settings::{Theme, less_motion},
+    },
+    views::widgets::health::HealthLine,
+};
+
+/// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is
+/// magnified instead of spread out.
+const FULL_SIZE: (f64, f64) = (1100.0, 740.0);
+/// The minimum width, in CSS pixels, at which a lesson diagram is laid out. In less space the diagram is clipped.
+const MIN_WIDTH: f64 = 300.0;
+/// The space, in CSS pixels, left around a lesson diagram for outlines and shadows.
+const MARGIN: f64 = 8.0;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct SceneViewProps {
+    pub snapshot: Rc<Snapshot>,
+    pub subject: Subject,
+    #[prop_or_default]
+    pub highlights: Vec<Part>,
+    /// The diagram element that the user is hovering over or has focused, either directly or through a linked term in
+    /// the lesson text.
+    #[prop_or_default]
+    pub pointed: Option<Part>,
+    /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
+    /// A subset of [`lab_lessons::SCENE_VERBS`].
+    #[prop_or_default]
+    pub verbs: Vec<&'static str>,
+    /// The nodes on which the lesson step expects the learner to act. If any are listed, only nodes of the same kinds
+    /// get action buttons. For example, listing one broker gives buttons to all brokers.
+    #[prop_or_default]
+    pub targets: Vec<NodeId>,
+    /// The current lesson step's Java code sample, if any. It is shown only in the stream-processing diagram, and only
+    /// if it fits.
+    #[prop_or_default]
+    pub code: Option<Snippet>,
+    /// Whether the one-line summary of the cluster's health is shown above the diagram.
+    #[prop_or(true)]
+    pub has_status: bool,
+    /// The colour theme, on which the dashboard's charts depend.
+    #[prop_or_default]
+    pub theme: Option<Theme>,
+}
+
+#[component]
+pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
+    let (lab, marked, area) = (use_lab(), use_marked(), use_node_ref());
+    let (SceneViewProps { snapshot, subject, .. }, size) = (props, use_size(&area));
+    let is_secured = subject.scene == Scene::Flow && snapshot.view.security.is_some();
+    let shows_reads = subject.scene == Scene::Replication
+        && props.highlights.iter().any(|part| part.kind == "consumer")
+        && snapshot.view.nodes.iter().any(|node| node.rack.is_some());
+    let subject = &Subject { is_secured, shows_reads, ..subject.clone() };
+    use_effect_with((lab.clone(), subject.clone()), |(lab, subject)| {
+        lab.pace_for(Some(subject.clone()));
+        let lab = lab.clone();
+        move || lab.pace_for(None)
+    });
+    let history = use_mut_ref(History::default);
+    let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
+    let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
+    let (is_live, mut is_flying, mut note, mut event) = (snapshot.live.is_some(), false, None, None);
+    let picture = lab.story(|story| {
+        let (view, events) = (&*snapshot.view, story.until(snapshot.now));
+        let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
+        // A paused simulation shows the exact current state, so omit frames that have already arrived.
+        flights.retain(|flight| !flight.is_past || is_live || snapshot.playing);
+        let cx = Cx {
+            subject,
+            view,
+            events,
+            headlines: model::headlines(view),
+            flights,
+            width: (size.0 / zoom - 2.0 * MARGIN).floor().max(MIN_WIDTH),
+            height: (size.1 / zoom - 2.0 * MARGIN).floor(),
+            highlights: &props.highlights,
+            pointed: props.pointed.as_ref(),
+            verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
+            targets: &props.targets,
+            picked: marked.picked.as_ref(),
+            mishaps: &marked.mishaps,
+            has_motion: !less_motion(),
+            lab: &lab,
+            code: props.code.as_ref(),
+            theme: props.theme,
+            history: &history,
+            produced: OnceCell::new(),
+        };
+        is_flying = !cx.flights.is_empty() && cx.has_motion;
+        let mut canvas = Canvas::default();
+        let height = draw(&cx, &mut canvas);
+        (note, event) = (canvas.note.take(), canvas.event.take());
+        let width = canvas.width.unwrap_or(cx.width);
+        let mirror = (subject.scene != Scene::Dashboard).then(|| mirror::mirror(&cx, &canvas.nodes));
+        let style = format!("width:{width}px;height:{height}px;zoom:{zoom:.3}");
+        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
+    });
+    // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
+    let redraw = use_callback(lab, |_, lab| lab.redraw());
+    use_animation_frame(is_live && is_flying, redraw);
+    html! {
+        <>
+            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} {event} has_why=true /> }
+            <div class="sc-area" ref={area}>{ picture }</div>
+        </>
+    }
+}
+
+/// Draws the kind of lesson diagram that `cx.subject` selects onto `canvas`. Returns its height in CSS pixels.
+fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    if cx.subject.scene == Scene::Pipeline && pipeline::topology::applies(cx.view) {
+        return pipeline::topology::draw(cx, canvas);
+    }
+    let needs_partition = !matches!(cx.subject.scene, Scene::Quorum | Scene::Dashboard);
+    if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {
+        return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");
+    }
+    match cx.subject.scene {
+        Scene::Replication if cx.subject.is_overview => overview::draw(cx, canvas),
+        Scene::Replication => replication::draw(cx, canvas),
+        Scene::Flow if let Some(security) = &cx.view.security => access::draw(cx, canvas, security),
+        Scene::Flow => flow::draw(cx, canvas),
+        Scene::Group => group::draw(cx, canvas),
+        Scene::Quorum => quorum::draw(cx, canvas),
+        Scene::Log => log::draw(cx, canvas),
+        Scene::Pipeline => pipeline::draw(cx, canvas),
+        Scene::Dashboard => dashboard::draw(cx, canvas),
+    }
+}
+
+/// Draws a box with the explanation `why` in place of a diagram that has nothing to show. Returns the box's height in
+/// CSS pixels.
+fn empty(cx: &Cx<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
+    let card = canvas::Card::new("empty", geometry::rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
+    canvas.card(cx, card, html! { { why } });
+    120.0
+}

@@ -1,0 +1,229 @@
+//! A record drawn as a chip. Its colour and letter show the key, its outline shows the state, and its size determines
+//! how much text it has.
+
+use lab_core::view::{InTransaction, RecordPreview, RecordView};
+use yew::prelude::*;
+
+use super::geometry::Rect;
+use crate::state::{
+    context::use_choose,
+    model::{RecordId, key::KeyStyle},
+    ui::{Selection, UiAction},
+};
+
+/// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
+/// tile.
+const MAX_CHARS: usize = 32;
+/// The label for a record that an application failed to process. The diagram shows this label as an exclamation mark.
+pub(super) const FAILED: &str = "failed";
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Look {
+    #[default]
+    Solid,
+    /// The record is drawn as an outline, because it is not yet below the high watermark or not yet acknowledged to its
+    /// producer.
+    Hollow,
+    /// Drawn in grey, because the consumer group has already read the record.
+    Read,
+    Truncated,
+    /// The style of a tile that shows no key because it is not an ordinary record. Used for transaction markers, and as
+    /// a placeholder for a batch whose records are unknown.
+    Control,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Chip {
+    pub key: Option<String>,
+    pub value: String,
+    pub look: Look,
+    /// Whether the record is drawn dimmed, for example because it was aborted or the lesson step highlights other keys.
+    pub is_faded: bool,
+    pub is_lit: bool,
+    /// A label on the upper edge of the record's tile, such as `aborted` or `duplicate`.
+    pub tag: Option<&'static str>,
+    /// Text that follows the label, such as the names of the applications for which the record was late.
+    pub tag_detail: Option<String>,
+    /// The record's delivery state in a share group, for its accessible name and tooltip.
+    pub state: Option<String>,
+}
+
+impl Chip {
+    pub(super) fn of(record: &RecordView) -> Self {
+        let marker = |value: &str| Self { value: value.into(), look: Look::Control, ..Self::default() };
+        let tag = match record.transaction {
+            InTransaction::CommitMarker => return marker("commit"),
+            InTransaction::AbortMarker => return marker("abort"),
+            InTransaction::Open => Some("open"),
+            InTransaction::Aborted => Some("aborted"),
+            InTransaction::None | InTransaction::Committed => None,
+        };
+        let value = (!record.tombstone).then_some(record.value.as_str());
+        Self { tag, is_faded: record.transaction == InTransaction::Aborted, ..Self::new(record.key.as_deref(), value) }
+    }
+
+    pub(super) fn preview(record: &RecordPreview) -> Self {
+        Self::new(record.key.as_deref(), record.value.as_deref())
+    }
+
+    /// Creates the tile (the small box in a diagram) for a record with this key and value. A `value` of `None` is a
+    /// tombstone, shown as `null`. A value in the schema registry's wire format is shown by its schema id, as in
+    /// `schema 1`.
+    pub(super) fn new(key: Option<&str>, value: Option<&str>) -> Self {
+        let short = |text: &str| text.chars().take(MAX_CHARS).collect();
+        let value = value.unwrap_or("null");
+        let value = schema_id(value).map_or_else(|| short(value), |id| format!("schema {id}"));
+        Self { key: key.map(short), value, ..Self::default() }
+    }
+
+    /// Returns the approximate length, in characters, of the text that a record's tile displays for `value`.
+    pub(super) fn value_length(value: &str) -> usize {
+        if schema_id(value).is_some() { "schema 1".len() } else { value.len() }
+    }
+
+    /// Creates a placeholder tile that shows only the record `count`, for a batch that is too large to preview or is
+    /// compressed.
+    pub(super) fn opaque(count: u32) -> Self {
+        Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
+    }
+
+    pub(super) fn hollow(self, is_hollow: bool) -> Self {
+        if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
+    }
+
+    /// Describes the record for screen readers, as in `key ana, value tea, not committed`.
+    fn description(&self) -> String {
+        let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
+        let state = match self.look {
+            Look::Control => return format!("{} marker", self.value),
+            Look::Hollow => ", not committed",
+            Look::Truncated => ", truncated",
+            Look::Solid | Look::Read => "",
+        };
+        let tag = self.tag.map(|tag| format!(", {tag}")).unwrap_or_default();
+        let detail = self.tag_detail.as_ref().map(|detail| format!(": {detail}")).unwrap_or_default();
+        let delivery = self.state.as_ref().map(|state| format!(", {state}")).unwrap_or_default();
+        format!("{key}, value {}{state}{tag}{detail}{delivery}", self.value)
+    }
+
+    fn classes(&self, shape: Shape, key: &KeyStyle) -> Classes {
+        let look = match self.look {
+            Look::Solid => None,
+            Look::Hollow => Some("is-hollow"),
+            Look::Read => Some("is-read"),
+            Look::Truncated => Some("is-truncated"),
+            Look::Control => Some("is-control"),
+        };
+        classes!(
+            "sc-record",
+            key.class,
+            shape.class(),
+            look,
+            self.is_faded.then_some("is-faded"),
+            self.is_lit.then_some("is-lit")
+        )
+    }
+
+    /// Renders the key, value and label inside a record's tile, omitting what does not fit in `shape`. `is_named` means
+    /// that the enclosing button has its own accessible name, so this content is hidden from screen readers.
+    fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
+        let hidden = is_named.then_some("true");
+        let has_key =
+            self.look != Look::Control && (self.key.is_some() || matches!(shape, Shape::Letter | Shape::Badge));
+        let name = self.key.as_ref().filter(|_| matches!(shape, Shape::Tile | Shape::Row));
+        let value = match shape {
+            Shape::Letter if has_key => None,
+            Shape::Letter => Some(self.value.chars().take(if self.value.starts_with('×') { 3 } else { 1 }).collect()),
+            _ => Some(self.value.clone()),
+        };
+        html! {
+            <>
+                if has_key { <span class="sc-key" aria-hidden={hidden}><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
+                if let Some(value) = value { <b aria-hidden={hidden}>{ value }</b> }
+                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }if let Some(detail) = &self.tag_detail { { ": " }{ detail } }</em> }
+            </>
+        }
+    }
+
+    /// Renders the record as a small tile in the normal text flow, for use in a list. `shape` selects how much of the
+    /// key and value it shows.
+    pub(super) fn inline(&self, shape: Shape) -> Html {
+        let key = KeyStyle::of(self.key.as_deref());
+        let part = self.key.as_ref().map(|key| format!("key:{key}"));
+        html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key, false) }</span> }
+    }
+}
+
+/// Returns the schema id if `value` is in the schema registry's wire format: a zero byte, then the id in four bytes.
+/// Otherwise returns `None`. Only ids from 1 to 127 are recognized, because the cluster view holds values as text,
+/// which does not preserve larger bytes.
+fn schema_id(value: &str) -> Option<u8> {
+    if let [0, 0, 0, 0, id @ 1..128, ..] = value.as_bytes() { Some(*id) } else { None }
+}
+
+/// The layout of the tile that represents a record, which determines how much of its key and value is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// A two-line record tile. The first line shows the key's initial and the full key, and the second shows the value.
+    Tile,
+    /// A narrow two-line record tile. The first line shows only the key's initial, and the second shows the value.
+    Badge,
+    /// A one-line record tile that shows the key's initial, the full key and the value.
+    Row,
+    /// A short one-line record tile that shows only the key's initial and the value.
+    ShortRow,
+    Letter,
+}
+
+impl Shape {
+    pub(super) fn fitting(width: f64, height: f64) -> Self {
+        match (width, height) {
+            (76.0.., 48.0..) => Self::Tile,
+            (52.0.., 48.0..) => Self::Badge,
+            (128.0.., _) => Self::Row,
+            (72.0.., _) => Self::ShortRow,
+            _ => Self::Letter,
+        }
+    }
+
+    fn class(self) -> &'static str {
+        match self {
+            Self::Tile | Self::Badge => "is-tile",
+            Self::Row | Self::ShortRow => "is-row",
+            Self::Letter => "is-letter",
+        }
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct PlacedProps {
+    pub chip: Chip,
+    pub rect: Rect,
+    /// The record's partition, offset and leader epoch. If set, the tile is a button that shows the record's details in
+    /// the inspector panel.
+    #[prop_or_default]
+    pub id: Option<RecordId>,
+    /// Whether the Tab key stops at this record's tile. The arrow keys reach the other records of the same log.
+    #[prop_or_default]
+    pub is_tab_stop: bool,
+}
+
+/// Renders a record's tile at the position `props.rect` in a drawn log. If `props.id` is set, the tile is a button that
+/// opens the record in the inspector.
+#[component]
+pub(super) fn Placed(props: &PlacedProps) -> Html {
+    let (PlacedProps { chip, rect, id, is_tab_stop }, choose) = (props, use_choose());
+    let (shape, key) = (Shape::fitting(rect.w, rect.h), KeyStyle::of(chip.key.as_deref()));
+    let (class, style) = (classes!(chip.classes(shape, &key), "sc-placed"), rect.style());
+    let part = chip.key.as_ref().map(|key| format!("key:{key}"));
+    let Some(id) = id.clone() else {
+        return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key, false) }</span> };
+    };
+    let label = format!("Offset {}: {}", id.offset, chip.description());
+    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))));
+    html! {
+        <button {class} {style} {onclick} data-part={part} title={label.clone()} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
+            <span class="hide">{ label }</span>{ chip.content(shape, &key, true) }
+        </button>
+    }
+}

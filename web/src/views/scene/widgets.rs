@@ -1,0 +1,255 @@
+//! Pieces that several scenes use: titles, logs, timers, a producer's buffer and a consumer's list.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::EventKind,
+    view::{ConsumerView, NodeView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
+    wire::error::ErrorCode,
+};
+use yew::prelude::*;
+
+use super::{
+    canvas::{letters, message},
+    context::Cx,
+    flight::Flight,
+    geometry::{Axis, Rect},
+    record::{Chip, Look, Placed, Shape},
+};
+use crate::{
+    base::{icon::Glyph, pace},
+    state::model::RecordId,
+};
+
+/// How long the diagram keeps showing records after a replica has truncated them from its log, in simulated
+/// milliseconds.
+const TRUNCATED_MS: u64 = 3000;
+
+pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html) -> Html {
+    html! { <div class="sc-title"><Glyph name={glyph} /><b>{ text.into() }</b>{ aside }</div> }
+}
+
+/// Renders the badge that names a node's rack, or nothing if it has none.
+pub(super) fn rack(node: &NodeView) -> Html {
+    html! { if let Some(rack) = &node.rack { <span class="sc-rack">{ format!("Rack {rack}") }</span> } }
+}
+
+/// Returns the CSS class for the box of a node that is down or paused, or `None` if it is running.
+pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
+    match process {
+        ProcessState::Down => Some("is-down"),
+        ProcessState::Paused => Some("is-paused"),
+        ProcessState::Alive | ProcessState::Stopping => None,
+    }
+}
+
+/// Renders the log of `replica` on broker `node`. Each record, including recently truncated ones, is a small box at the
+/// position that `axis` gives for its offset. The `style` callback can restyle the box of each record that is still in
+/// the log.
+pub(super) fn log(
+    cx: &Cx<'_>,
+    node: NodeId,
+    replica: &ReplicaView,
+    axis: &Axis,
+    style: impl Fn(&RecordView, Chip) -> Chip,
+) -> Html {
+    let is_shown = |record: &&RecordView| {
+        axis.offsets().contains(&record.offset) && !cx.is_arriving(node, &replica.name, record.offset)
+    };
+    let shown: Vec<&RecordView> = replica.tail.iter().filter(is_shown).collect();
+    let place = |record: &RecordView| (record.offset, axis.slot(record.offset));
+    let records = shown.iter().map(|record| (*record, place(record).1, style(record, marked(cx, replica, record))));
+    let cut = replica.cut.iter().filter(|record| axis.offsets().contains(&record.offset));
+    let cut = cut.filter(|_| truncated(cx, node, &replica.name).is_some()).map(|record| {
+        let chip = Chip { look: Look::Truncated, ..Chip::of(record) };
+        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
+    });
+    html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
+}
+
+/// Renders a partition's records as small boxes (tiles). Each entry of `records` holds a record, its position and its
+/// tile. Clicking a tile shows the record's details in the inspector panel, except on the home page.
+pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
+    let last = records.last().map(|(record, ..)| record.offset);
+    let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
+        let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
+        let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
+        let id = Some(id).filter(|_| !cx.subject.is_overview);
+        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
+    };
+    html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
+}
+
+/// Returns the tile that shows `record` in a diagram. The tile is labelled `duplicate` if the record appears to come
+/// from a non-idempotent producer's retry. The evidence for that is an earlier record in `replica` with the same key,
+/// value and timestamp.
+pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
+    let is_original = |other: &RecordView| {
+        other.offset < record.offset
+            && (other.timestamp_ms, &other.key, &other.value) == (record.timestamp_ms, &record.key, &record.value)
+    };
+    let may_repeat = record.producer_id < 0 && cx.view.writers().any(|producer| producer.retries > 0);
+    let chip = cx.styled(Chip::of(record));
+    if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
+}
+
+/// Returns the number of records that `node` recently removed by truncating its log of partition `name`. Returns `None`
+/// if it has not truncated that log in the last `TRUNCATED_MS` milliseconds.
+pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
+    let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
+    recent.find_map(|event| match &event.kind {
+        EventKind::Truncated { partition, from, to, .. } if event.node == node && partition == name => {
+            Some((from - to).abs())
+        }
+        _ => None,
+    })
+}
+
+/// Renders an offset label for each record position on `axis`, stopping before the offset `end`. `shift` is the (x, y)
+/// distance from a record to its label, and `size` is a label's (width, height).
+pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
+    let label = |offset: i64| {
+        let slot = axis.slot(offset);
+        let rect = Rect { x: slot.x + shift.0, y: slot.y + shift.1, w: size.0, h: size.1 };
+        // Long offsets do not fit under small slots; their last digits still tell them apart.
+        let digits = offset.to_string();
+        let fitting = ((size.0 / 8.0) as usize).max(2);
+        let text =
+            if digits.len() > fitting { format!("…{}", &digits[digits.len() + 1 - fitting..]) } else { digits };
+        html! { <span key={offset} class="sc-placed sc-offset" style={rect.style()}>{ text }</span> }
+    };
+    html! { <div aria-hidden="true">{ for axis.offsets().filter(|offset| *offset < end).map(label) }</div> }
+}
+
+/// Renders a countdown as a ring that empties, with `left_ms` of `total_ms` remaining. `part` is the name by which
+/// lessons highlight this timer, such as `session-timer`.
+pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64, is_warning: bool) -> Html {
+    let percent = (100 * left_ms / total_ms.max(1)).min(100);
+    html! {
+        <div class={classes!("sc-timer", is_warning.then_some("is-warning"), cx.lit(part))} data-part={part} style={format!("--left:{percent}%")}>
+            <b>{ pace::tenths(left_ms) }</b>
+        </div>
+    }
+}
+
+/// Returns the producers' unacknowledged batches for the partitions that `is_wanted` accepts, oldest first.
+pub(super) fn pending<'a>(
+    producers: &[&'a ProducerView],
+    is_wanted: impl Fn(&TopicPartition) -> bool,
+) -> Vec<&'a PendingBatch> {
+    let running = producers.iter().filter(|producer| producer.process != ProcessState::Down);
+    let mut batches: Vec<&PendingBatch> =
+        running.flat_map(|producer| &producer.batches).filter(|batch| is_wanted(&batch.name)).collect();
+    batches.sort_by_key(|batch| batch.created);
+    batches
+}
+
+/// Returns a tile for each record in the producers' unacknowledged `batches`, drawn as an outline to show that it is
+/// pending. Records are omitted if the cluster view does not include their key and value.
+pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
+    batches
+        .iter()
+        .flat_map(|batch| &batch.records)
+        .map(|record| cx.styled(Chip::preview(record).hollow(true)))
+        .collect()
+}
+
+/// Renders a batch in the producer's buffer with its status, such as "Sent to partition 0". `shape` is the tile layout
+/// used if the batch has a single record.
+pub(super) fn batch(cx: &Cx<'_>, batch: &PendingBatch, shape: Shape) -> Html {
+    let chips = pending_chips(cx, &[batch]);
+    let state = match (batch.name.partition, batch.in_flight, batch.attempts) {
+        (..0, ..) => "Waiting for metadata".to_owned(),
+        (partition, false, 0) => format!("Batching for partition {partition}"),
+        (partition, true, ..=1) => format!("Sent to partition {partition}"),
+        (partition, true, attempts) => format!("Retry {} to partition {partition}", attempts - 1),
+        (partition, false, _) => format!("Will retry partition {partition}"),
+    };
+    html! {
+        <div class={classes!("sc-pending", (batch.attempts > u32::from(batch.in_flight)).then_some("is-retried"))}>
+            if let ([chip], 1) = (&chips[..], batch.count) { { chip.inline(shape) } } else { <div class="sc-batch">{ letters(&chips, batch.count, 4) }</div> }
+            <small>{ state }</small>
+        </div>
+    }
+}
+
+/// Returns the title of the diagram's producer box: `Producer`, or `Producers` if there are several.
+pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
+    if producers.len() > 1 { "Producers" } else { "Producer" }
+}
+
+/// Renders the producers' `acks` setting as a label, such as `acks=all`. Renders nothing if their settings differ or
+/// are unknown.
+pub(super) fn acks(producers: &[&ProducerView]) -> Html {
+    let shared = producers
+        .first()
+        .map(|first| &first.acks)
+        .filter(|acks| !acks.is_empty() && producers.iter().all(|it| it.acks == **acks));
+    html! { if let Some(acks) = shared { <code>{ format!("acks={acks}") }</code> } }
+}
+
+/// Renders the label of an animated Produce response: `ack` on success, and otherwise the name of the error code.
+pub(super) fn ack(flight: &Flight) -> Html {
+    match flight.payload.error {
+        0 => message("check", "ack", "is-ok"),
+        code => message("alert", ErrorCode::from_code(code).name(), "is-error"),
+    }
+}
+
+/// Renders the records that a consumer has received as a list of tiles, one per record. `records` holds (partition,
+/// offset) pairs, oldest first, and `shape` selects the tiles' layout. If `has_origin` is true, each tile gets a
+/// caption with its record's partition and offset.
+pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
+    received_from(cx, records, 0, shape, has_origin)
+}
+
+/// Renders a tile for each record that a consumer has received, from index `first` on. A repeated record is labelled
+/// "again". If `has_origin` is true, each tile is captioned with its partition and offset.
+pub(super) fn received_from(
+    cx: &Cx<'_>,
+    records: &[(&TopicPartition, i64)],
+    first: usize,
+    shape: Shape,
+    has_origin: bool,
+) -> Html {
+    let item = |(index, (partition, offset)): (usize, &(&TopicPartition, i64))| {
+        let chip = cx.chip_at(partition, *offset)?;
+        let is_repeat = records[..index].contains(&(partition, *offset));
+        let chip = Chip { tag: if is_repeat { Some("again") } else { chip.tag }, ..chip };
+        Some(html! {
+            <li key={format!("{partition} {offset} {}", if is_repeat { index } else { 0 })}>
+                { chip.inline(shape) }
+                if has_origin { <small>{ format!("{partition}, offset {offset}") }</small> }
+            </li>
+        })
+    };
+    html! { <ol class="sc-list">{ for records.iter().enumerate().skip(first).filter_map(item) }</ol> }
+}
+
+/// Returns the label "Down", "Not started" or "Paused" for a consumer in that state, or `None` if it is running.
+pub(super) fn consumer_state(consumer: &ConsumerView) -> Option<&'static str> {
+    match consumer.process {
+        ProcessState::Down if has_run(consumer) => Some("Down"),
+        ProcessState::Down => Some("Not started"),
+        ProcessState::Paused => Some("Paused"),
+        ProcessState::Alive | ProcessState::Stopping => None,
+    }
+}
+
+pub(super) fn has_run(consumer: &ConsumerView) -> bool {
+    consumer.process != ProcessState::Down || consumer.read > 0 || !consumer.positions.is_empty()
+}
+
+/// Returns the CSS class for a consumer's box if it is down, paused or not yet started, or `None` if it is running.
+pub(super) fn consumer_class(consumer: &ConsumerView) -> Option<&'static str> {
+    if has_run(consumer) { process_class(consumer.process) } else { Some("is-absent") }
+}
+
+/// Returns the consumers that read `topic` or have no partitions yet. Consumers that belong to a
+/// consume-transform-produce application are excluded.
+pub(super) fn consumers_of<'a>(cx: &Cx<'a>, topic: &str) -> Vec<&'a ConsumerView> {
+    let reads = |consumer: &&ConsumerView| {
+        consumer.positions.is_empty() || consumer.positions.iter().any(|it| it.name.topic == topic)
+    };
+    let is_application = |consumer: &&ConsumerView| cx.view.applications().any(|it| it.consumer.id == consumer.id);
+    cx.view.consumers().filter(reads).filter(|consumer| !is_application(consumer)).collect()
+}

@@ -1,0 +1,87 @@
+//! A rack as a group around its nodes, with its controllers and its power switch.
+
+use lab_core::view::Action;
+use yew::prelude::*;
+
+use super::edit::AddBroker;
+use crate::{
+    base::icon::{Glyph, Icon},
+    state::{
+        context::use_lab,
+        model::{self, rack::Rack},
+    },
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct RackGroupProps {
+    pub rack: Rack,
+    #[prop_or_default]
+    pub style: Option<String>,
+    #[prop_or_default]
+    pub children: Html,
+}
+
+/// Draws a rack's frame around its nodes. Nodes without a rack are rendered without a frame.
+#[component]
+pub(crate) fn RackGroup(props: &RackGroupProps) -> Html {
+    let RackGroupProps { rack, style, children } = props;
+    let Some(name) = &rack.name else {
+        return html! { <div class="sb-no-rack" style={style.clone()}>{ children.clone() }</div> };
+    };
+    let (role, ids) = (controllers_noun(rack), model::list(&rack.controllers, ", "));
+    let power = if rack.is_off { "off" } else { "on" };
+    let description = format!("{power}, {}, {role} {ids}", brokers_text(rack)).trim_end().to_owned();
+    html! {
+        <section class={classes!("sb-rack", rack.is_off.then_some("is-off"))} role="group" aria-label={format!("Rack {name}")}
+            aria-description={description} style={style.clone()}>
+            <header>
+                <b>{ format!("Rack {name}") }</b>
+                if rack.is_off { <span class="badge fault">{ "OFF" }</span> }
+                <span class="sb-rack-controllers" data-word="controller">
+                    <Glyph name="hex" /><span class={(!ids.is_empty()).then_some("sb-noun")}>{ format!("{role} ") }</span>{ ids }
+                </span>
+                <AddBroker rack={name.clone()} />
+                <PowerSwitch rack={rack.clone()} />
+            </header>
+            { children.clone() }
+        </section>
+    }
+}
+
+/// Formats a rack's brokers, such as `brokers 1, 3`.
+pub(super) fn brokers_text(rack: &Rack) -> String {
+    format!("broker{} {}", if rack.brokers.len() == 1 { "" } else { "s" }, model::list(&rack.brokers, ", "))
+}
+
+fn controllers_noun(rack: &Rack) -> &'static str {
+    match rack.controllers.len() {
+        0 => "no controller",
+        1 => "controller",
+        _ => "controllers",
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct PowerSwitchProps {
+    rack: Rack,
+}
+
+#[component]
+fn PowerSwitch(props: &PowerSwitchProps) -> Html {
+    let (lab, rack) = (use_lab(), props.rack.clone());
+    // All processes of a live cluster share one machine.
+    if lab.is_live() {
+        return Html::default();
+    }
+    let name = rack.name.clone().unwrap_or_default();
+    let (text, title) = match rack.is_off {
+        true => ("Switch on", "Start every broker and controller in this rack"),
+        false => ("Switch off", "Cut power to every broker and controller in this rack"),
+    };
+    let label = format!("{text} rack {name}");
+    let onclick = Callback::from(move |_: MouseEvent| match rack.is_off {
+        true => rack.nodes().into_iter().for_each(|node| lab.act_or_notify(&Action::Start { node })),
+        false => lab.act_or_notify(&Action::LoseRack { rack: name.clone() }),
+    });
+    html! { <button class="act sb-power" aria-label={label} {title} {onclick}><Icon name="power" class="s" /><span>{ text }</span></button> }
+}

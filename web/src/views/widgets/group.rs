@@ -1,0 +1,48 @@
+//! A group's lag status and accessible description.
+
+use lab_core::{metrics::LagStatus, view::GroupType};
+use yew::prelude::*;
+
+use crate::state::model::{self, group::Group};
+
+/// Renders a group's lag status, with the CSS class `warning` unless it is OK.
+pub fn status(status: LagStatus, class: &'static str, warning: &'static str) -> Html {
+    let title = match status {
+        LagStatus::Ok => "The lag is not growing",
+        LagStatus::Warning => "The group commits offsets, but its lag keeps growing",
+        LagStatus::Stalled => "Records are waiting, but the partition's owner commits no new offset",
+        LagStatus::Stopped => "Records are waiting, and no member owns the partition",
+    };
+    let class = classes!(class, (status != LagStatus::Ok).then_some(warning));
+    html! { <span {class} {title} data-lag-status={status.name()}>{ status.name() }</span> }
+}
+
+/// Returns a text such as `generation 7` or `group epoch 7`.
+pub(crate) fn epoch(group: &Group) -> String {
+    format!("{} {}", group.epoch_name(), model::number_or_unknown(group.generation))
+}
+
+/// Returns the group's accessible description, such as `Stable, generation 7, coordinator broker 3, lag 5, 2 members,
+/// no consumer reads orders-1`.
+pub fn description(group: &Group) -> String {
+    let mut words = vec![group.state.name().to_owned(), epoch(group)];
+    words.extend(group.assignment_epoch.map(|epoch| format!("assignment epoch {epoch}")));
+    words.extend(match group.group_type {
+        GroupType::Classic => None,
+        GroupType::Consumer => Some("consumer protocol".to_owned()),
+        GroupType::Share => Some("share group".to_owned()),
+    });
+    words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
+    words.extend((!group.protocol.is_empty()).then(|| format!("assignor {}", group.protocol)));
+    words.push(format!("lag {}", count(group.lag)));
+    words.extend(group.status.map(|status| format!("lag status {}", status.name())));
+    words.push(format!("{} {}", group.members.len(), if group.members.len() == 1 { "member" } else { "members" }));
+    words.extend((!group.step.is_empty()).then(|| group.step.clone()));
+    words.extend(group.unread.iter().map(|share| format!("no consumer reads {}", share.partition)));
+    words.join(", ")
+}
+
+/// Formats a consumer lag. `None` means that no offset is committed, and is shown as `–`, as in Kafka's tools.
+pub fn count(lag: Option<i64>) -> String {
+    lag.map_or_else(|| "–".into(), |lag| lag.to_string())
+}

@@ -1,0 +1,88 @@
+//! The status line above a scene and above the Sandbox's stage.
+
+use std::rc::Rc;
+
+use lab_core::id::TopicPartition;
+use yew::prelude::*;
+
+use crate::{
+    base::{icon::Glyph, pace},
+    state::{
+        context::use_choose,
+        lab::Snapshot,
+        model::health::{Health, Level},
+        ui::{Selection, Tab, UiAction},
+    },
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct HealthLineProps {
+    pub snapshot: Rc<Snapshot>,
+    /// The partition shown in the diagram. When a problem affects several partitions, the status line prefers to name
+    /// this one.
+    pub focus: TopicPartition,
+    /// A description of the animation now playing in the cluster diagram. It follows the health status, and is shown
+    /// only while the cluster is healthy.
+    #[prop_or_default]
+    pub note: Option<String>,
+    /// A sentence about a recent event of an application, such as a dropped record. It replaces a healthy status, which
+    /// would seem to contradict it, and is omitted during an outage.
+    #[prop_or_default]
+    pub event: Option<String>,
+    /// Whether the status line ends with a "Why?" button, which shows the chain of events that led to the partition's
+    /// state.
+    #[prop_or_default]
+    pub has_why: bool,
+}
+
+#[component]
+pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
+    let (snapshot, choose) = (&props.snapshot, use_choose());
+    // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
+    if snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
+        return html! {
+            <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
+        };
+    }
+    let mut health = Health::of(&snapshot.view, Some(&props.focus));
+    if snapshot.view.nodes.is_empty()
+        && let Some(trouble) = snapshot.live.as_ref().and_then(|live| live.trouble.as_deref())
+    {
+        health.cause = trouble.strip_suffix('.').unwrap_or(trouble).into();
+    }
+    let event = props.event.as_ref().filter(|_| health.level != Level::Outage);
+    let (class, glyph) = match health.level {
+        Level::Healthy if event.is_some() => ("is-event", "info"),
+        Level::Healthy => ("is-healthy", "check"),
+        Level::Degraded => ("is-degraded", "info"),
+        Level::Outage => ("is-outage", "alert"),
+    };
+    // In an incident, finding the cause is the exercise.
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed);
+    if is_exercise && health.level == Level::Healthy && !snapshot.view.externals.is_empty() {
+        // An application can hang without any sign that the health checks detect.
+        health.symptom = "Kafka is healthy".into();
+    }
+    let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
+    let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
+    let why = Callback::from(move |_: MouseEvent| {
+        choose.dispatch(UiAction::Select(Selection::Partition(partition.clone())));
+        choose.dispatch(UiAction::Tab(Tab::Why));
+    });
+    html! {
+        <div class={classes!("ui-health", class)}>
+            <Glyph name={glyph} />
+            <p role="status" aria-label="Cluster health">
+                if is_exercise || note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                    <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
+                }
+                // These change many times a second, which a screen reader must not announce.
+                <span aria-hidden="true">
+                    if let Some((next, ms)) = health.countdown.filter(|_| !is_exercise) { { format!(" {next} in {}.", pace::tenths(ms)) } }
+                    if let Some(note) = note { { format!(" {note}") } }
+                </span>
+            </p>
+            if props.has_why { <button onclick={why}>{ "Why?" }</button> }
+        </div>
+    }
+}
