@@ -439,5 +439,6 @@ fn json_logs_keep_a_clients_text_in_one_field() {
     }
     let warning = lines.iter().find(|line| line["message"].as_str().unwrap().contains("[2J")).unwrap();
     assert_eq!(warning["level"], "WARN");
+    assert!(lines.iter().any(|line| line["logger"] == "kafka_lab::node"), "{lines:?}");
     assert!(warning["message"].as_str().unwrap().contains("level"), "{warning}");
 }

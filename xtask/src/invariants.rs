@@ -42,11 +42,11 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
         invariant: "the page must not use simulator types outside backend/",
         dir: "web/src",
         words: &["lab_core::sim", "sim::World", "sim::timeline"],
-        allowed: |file| file.starts_with("web/src/backend"),
+        allowed: |file| file.starts_with("web/src/state/backend"),
     },
     ForbiddenWords {
         invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",
-        dir: "native/src/driver",
+        dir: "native/src/base/driver",
         words: &["lab_core::wire", "ApiKey", "Produce", "Fetch", "record batch"],
         allowed: |_| false,
     },

@@ -9,9 +9,11 @@ use tokio::{
 
 use super::{Bootstrap, print};
 use crate::{
-    attach::Attached,
-    failure::{Outcome, While},
-    http::{self, Access, Files},
+    base::failure::{Outcome, While},
+    cluster::{
+        attach::Attached,
+        http::{self, Access, Files},
+    },
 };
 
 #[derive(Debug, Args)]

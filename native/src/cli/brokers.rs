@@ -24,15 +24,15 @@ use serde_json::json;
 use self::plan::{Brokers, Move};
 use super::{Bootstrap, Dir, Running, duration_ms, faults::status_of, print};
 use crate::{
-    admin::{Client, Connections, Target, kafka_error},
-    failure::{Failure, Outcome},
-    node,
-    supervisor::{
+    base::failure::{Failure, Outcome},
+    client::admin::{Client, Connections, Target, kafka_error},
+    cluster::supervisor::{
         brokers::{BrokerChange, no_active_controller},
         control::{self, Request},
         layout,
         status::NodeStatus,
     },
+    server::node,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -297,7 +297,7 @@ impl Cluster {
         let mut brokers = Brokers::default();
         for NodeStatus { id, address, .. } in self.live_brokers(assignment)? {
             // The metadata may not list a broker that was just unfenced.
-            if let Some(endpoint) = crate::properties::address_of(&address) {
+            if let Some(endpoint) = crate::base::properties::address_of(&address) {
                 connections.add_broker(id.0, &endpoint.host, endpoint.port.into());
             }
             let dirs = connections.broker(id.0)?.call(&DescribeLogDirsRequest { topics: Some(Vec::new()) })?;

@@ -3,7 +3,7 @@
 use clap::CommandFactory;
 use clap_complete::Shell;
 
-use crate::failure::Outcome;
+use crate::base::failure::Outcome;
 
 pub(super) fn run(shell: Shell) -> Outcome {
     // `generate` panics on a write error, so it writes to memory.

@@ -10,8 +10,8 @@ use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{Connections, Target},
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::admin::{Connections, Target},
 };
 
 #[derive(Debug, Subcommand)]

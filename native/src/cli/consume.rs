@@ -30,9 +30,11 @@ use super::{
     signals::Signals,
 };
 use crate::{
-    admin::{Client, Target, kafka_error},
-    clients::{self, RunningConsumer},
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::{
+        admin::{Client, Target, kafka_error},
+        clients::{self, RunningConsumer},
+    },
 };
 
 /// The time for which `consume` retries after an error. If the error persists and no record arrives, the command fails.

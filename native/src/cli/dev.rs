@@ -13,8 +13,8 @@ use tokio::{
 
 use super::{DEV_BOOTSTRAP, DEV_DIR, pair, print, signals::Signals, up};
 use crate::{
-    failure::{Failure, Outcome, While},
-    node,
+    base::failure::{Failure, Outcome, While},
+    server::node,
     testing::TestCluster,
 };
 

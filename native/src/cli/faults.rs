@@ -8,8 +8,8 @@ use serde_json::json;
 
 use super::{OneNode, Running, duration_ms, print};
 use crate::{
-    failure::{Failure, Outcome},
-    supervisor::{
+    base::failure::{Failure, Outcome},
+    cluster::supervisor::{
         control::{self, Request},
         status::{Status, wait_until_alive},
     },

@@ -19,9 +19,12 @@ use lab_core::{
 
 use super::{initial_voters::QuorumArgs, scram};
 use crate::{
-    failure::{Failure, Outcome, While},
-    node,
-    properties::{ServerConfig, environment},
+    base::{
+        failure::{Failure, Outcome, While},
+        properties::{ServerConfig, environment},
+        random::random_uuid,
+    },
+    server::node,
 };
 
 #[derive(Debug, Args)]
@@ -63,7 +66,7 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
         return Err(Failure::usage("--no-initial-controllers needs the --cluster-id of the cluster to join")
             .next("`kafka-storage info` prints it on one of that cluster's nodes."));
     }
-    let id = args.cluster_id.clone().unwrap_or_else(|| node::random_uuid().to_string());
+    let id = args.cluster_id.clone().unwrap_or_else(|| random_uuid().to_string());
     let meta = node::format_with_voters(&config, &id, &features, &credentials, &voters)?;
     println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);
     if args.cluster_id.is_none() && !is_only_voter(&config) && voters.len() != 1 {

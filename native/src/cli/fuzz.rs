@@ -21,7 +21,7 @@ use lab_core::sim::{
 use serde_json::json;
 
 use super::print;
-use crate::failure::{Failure, Outcome};
+use crate::base::failure::{Failure, Outcome};
 
 /// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);

@@ -22,9 +22,11 @@ use serde_json::{Value, json};
 use self::trend::Window;
 use super::{Bootstrap, consume::offset, print};
 use crate::{
-    admin::{Connections, Target, kafka_error, no_result},
-    clock::Clock,
-    failure::{Failure, Outcome},
+    base::{
+        clock::Clock,
+        failure::{Failure, Outcome},
+    },
+    client::admin::{Connections, Target, kafka_error, no_result},
 };
 
 #[derive(Debug, Subcommand)]

@@ -11,10 +11,10 @@ use lab_core::{
 };
 
 use super::format::is_only_voter;
-use crate::{
+use crate::base::{
     failure::{Failure, Outcome},
-    node,
     properties::{ServerConfig, address_of},
+    random::random_uuid,
 };
 
 const OPTIONS: &str = "--standalone, --initial-controllers, or --no-initial-controllers";
@@ -58,7 +58,7 @@ impl QuorumArgs {
             }
             (Some(list), _) => parse_list(list, listener)?,
             (None, Some(endpoint)) if self.standalone => {
-                let key = ReplicaKey { id: config.node.node_id, directory_id: node::random_uuid() };
+                let key = ReplicaKey { id: config.node.node_id, directory_id: random_uuid() };
                 vec![VoterNode::new(key, listener, endpoint.clone())]
             }
             (None, None) if self.standalone => {

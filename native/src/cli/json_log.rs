@@ -29,10 +29,18 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>, N: for<'a> FormatFields<'a> + 'stat
         let mut line = Map::new();
         line.insert("timestamp".into(), timestamp.into());
         line.insert("level".into(), event.metadata().level().as_str().into());
-        line.insert("logger".into(), event.metadata().target().into());
+        line.insert("logger".into(), logger(event.metadata().target()).into());
         event.record(&mut |field: &Field, value: &dyn fmt::Debug| {
             line.insert(field.name().into(), format!("{value:?}").into());
         });
         writeln!(writer, "{}", print::to_json(&Value::Object(line)))
+    }
+}
+
+/// Returns the name of a `module`'s logger: its public path, which does not name its layer.
+fn logger(module: &str) -> String {
+    match module.splitn(3, "::").collect::<Vec<_>>()[..] {
+        ["kafka_lab", "base" | "client" | "server" | "cluster", rest] => format!("kafka_lab::{rest}"),
+        _ => module.into(),
     }
 }

@@ -11,8 +11,8 @@ use lab_lessons::{
 use serde::Serialize;
 
 use crate::{
-    failure::{Failure, Outcome},
-    lesson::check::Report,
+    base::failure::{Failure, Outcome},
+    cluster::lesson::check::Report,
 };
 
 #[derive(Debug, Subcommand)]
@@ -173,7 +173,7 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     };
     let mut report = Report { lesson: lesson.name.clone(), scripts: 0, goals: 0, seconds: 0, troubles: Vec::new() };
     if has_scripts {
-        report = crate::lesson::check::check(lesson)?;
+        report = crate::cluster::lesson::check::check(lesson)?;
         let Report { goals, scripts, seconds, troubles, .. } = &report;
         print(troubles, format!("on a real cluster: {goals} goals, {scripts} right scripts in {seconds} s"));
     }
@@ -181,7 +181,7 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     let (commands, troubles) = match exercise {
         Ok(None) => return Ok(Some(NativeReport { scripts: report, commands: 0 })),
         Ok(Some(exercise)) => {
-            let trouble = crate::lesson::exercise::run(&lesson.name, &exercise, args.transcript)?;
+            let trouble = crate::cluster::lesson::exercise::run(&lesson.name, &exercise, args.transcript)?;
             (exercise.steps.len(), Vec::from_iter(trouble))
         }
         Err(troubles) => (0, troubles),

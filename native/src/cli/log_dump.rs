@@ -11,7 +11,7 @@ use lab_core::{
 use serde_json::{Value, json};
 
 use super::print;
-use crate::failure::{Failure, Outcome, While};
+use crate::base::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LogCommand {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
-use crate::failure::{Outcome, While};
+use crate::base::failure::{Outcome, While};
 
 pub(super) fn run(dir: &Path) -> Outcome {
     let written = std::fs::create_dir_all(dir).and_then(|()| clap_mangen::generate_to(super::Cli::command(), dir));

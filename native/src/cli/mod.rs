@@ -39,10 +39,9 @@ use clap::{Args, CommandFactory, Parser, Subcommand};
 use lab_core::{id::NodeId, view::Action};
 
 use crate::{
-    admin::{Security, Target},
-    failure::{Failure, Outcome},
-    http::Files,
-    supervisor::layout,
+    base::failure::{Failure, Outcome},
+    client::admin::{Security, Target},
+    cluster::{http::Files, supervisor::layout},
 };
 
 /// Apache Kafka reimplemented in Rust: simulate it in the browser, or run a real cluster on this machine.

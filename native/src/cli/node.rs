@@ -11,9 +11,11 @@ use tracing::{info, warn};
 
 use super::format;
 use crate::{
-    failure::{Failure, Outcome},
-    http, node,
-    properties::{ServerConfig, environment},
+    base::{
+        failure::{Failure, Outcome},
+        properties::{ServerConfig, environment},
+    },
+    server::node::{self, endpoint},
 };
 
 /// The cluster ID used when none is given. It is the default of the `apache/kafka` Docker image, so compose files that
@@ -85,7 +87,7 @@ fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Out
     voters.map_err(|failure| failure.next("Run kafka-lab format with that option first."))?;
     node::check_ports(config)?;
     if let Some(port) = options.metrics_port {
-        http::bind_metrics_on(options.metrics_host.as_deref(), port)?;
+        endpoint::bind_metrics_on(options.metrics_host.as_deref(), port)?;
     }
     let id = options.cluster_id.as_deref().unwrap_or(IMAGE_CLUSTER_ID);
     if id.is_empty() || !id.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)) {

@@ -17,7 +17,7 @@ use tokio::{
     task::{JoinHandle, spawn_blocking},
 };
 
-use crate::failure::{Outcome, While};
+use crate::base::failure::{Outcome, While};
 
 /// The largest write that a pipe accepts atomically, that is, whole or not at all (`PIPE_BUF` on Linux).
 const ATOMIC_BYTES: usize = 4096;

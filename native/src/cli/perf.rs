@@ -19,9 +19,11 @@ use tokio::{select, time::timeout};
 
 use super::{Bootstrap, consume, duration_ms, print, produce, signals::Signals};
 use crate::{
-    admin::Target,
-    clients::{self, RunningConsumer, RunningProducer, Tally},
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::{
+        admin::Target,
+        clients::{self, RunningConsumer, RunningProducer, Tally},
+    },
 };
 
 /// The interval at which `kafka-lab perf` prints a line with the current throughput and latency.

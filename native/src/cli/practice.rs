@@ -12,11 +12,15 @@ use lab_lessons::exercise::contains;
 
 use super::{Cli, faults, pair};
 use crate::{
-    clients::block_on,
-    failure::{Failure, Outcome, While},
-    http::Files,
-    properties,
-    supervisor::{credentials, layout, practice, status::Status},
+    base::{
+        failure::{Failure, Outcome, While},
+        properties,
+    },
+    client::clients::block_on,
+    cluster::{
+        http::Files,
+        supervisor::{credentials, layout, practice, status::Status},
+    },
 };
 
 /// The `kafka-lab` subcommands that select their cluster with `--dir`: `status` and the fault injection commands. When

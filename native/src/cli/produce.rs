@@ -21,9 +21,11 @@ use super::{
     signals::Signals,
 };
 use crate::{
-    admin::Target,
-    clients::{self, RunningProducer, Tally},
-    failure::{Failure, Outcome, While},
+    base::failure::{Failure, Outcome, While},
+    client::{
+        admin::Target,
+        clients::{self, RunningProducer, Tally},
+    },
 };
 
 /// The number of unacknowledged records at which `produce` pauses reading standard input. Their total size is limited

@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::{Bootstrap, print};
 use crate::{
-    admin::{Connections, no_result},
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::admin::{Connections, no_result},
 };
 
 #[derive(Debug, Subcommand)]

@@ -11,7 +11,7 @@ use lab_core::{
 use serde_json::json;
 
 use super::{print, simulate};
-use crate::failure::{Failure, Outcome, While};
+use crate::base::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {

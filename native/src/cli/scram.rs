@@ -8,9 +8,9 @@ use lab_core::{
     wire::metadata_records::UserScramCredentialRecord,
 };
 
-use crate::{
+use crate::base::{
     failure::{Failure, Outcome},
-    node::random_secret,
+    random::random_secret,
 };
 
 const SYNTAX: &str = "expected SCRAM-SHA-256=[name=USER,password=PASSWORD] or the same for SCRAM-SHA-512";

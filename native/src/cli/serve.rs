@@ -7,8 +7,8 @@ use tokio::{
 };
 
 use crate::{
-    failure::{Outcome, While},
-    http::{self, Files},
+    base::failure::{Outcome, While},
+    cluster::http::{self, Files},
 };
 
 pub(super) fn run(address: &str, page: Files) -> Outcome {

@@ -5,7 +5,7 @@ use tokio::{
     signal::unix::{Signal, SignalKind, signal},
 };
 
-use crate::failure::{Outcome, While};
+use crate::base::failure::{Outcome, While};
 
 pub(super) struct Signals {
     hangup: Option<Signal>,

@@ -17,7 +17,7 @@ use lab_core::{
 use serde_json::json;
 
 use super::{duration_ms, print};
-use crate::failure::{Failure, Outcome, While};
+use crate::base::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Args)]
 pub(super) struct SimArgs {

@@ -12,8 +12,8 @@ use lab_core::{
 
 use super::Bootstrap;
 use crate::{
-    clients::block_on,
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::clients::block_on,
 };
 
 #[derive(Debug, Args)]

@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{self, Connections, Target, kafka_error},
-    failure::Outcome,
+    base::failure::Outcome,
+    client::admin::{self, Connections, Target, kafka_error},
 };
 
 #[derive(Debug, Subcommand)]

@@ -16,16 +16,20 @@ use tokio::{
 
 use super::{Dir, pair};
 use crate::{
-    failure::{Failure, Outcome, While},
-    http::{self, Access, Files},
-    node,
-    properties::{self, ServerConfig},
-    supervisor::{
-        Supervisor, control, credentials,
-        fresh::OldCluster,
-        layout::{self, ClusterSpec, Layout},
-        metrics_port,
+    base::{
+        failure::{Failure, Outcome, While},
+        properties::{self, ServerConfig},
     },
+    cluster::{
+        http::{self, Access, Files},
+        supervisor::{
+            Supervisor, control, credentials,
+            fresh::OldCluster,
+            layout::{self, ClusterSpec, Layout},
+            metrics_port,
+        },
+    },
+    server::node::{self, endpoint},
 };
 
 #[derive(Debug, Args)]
@@ -151,7 +155,7 @@ impl UpArgs {
     fn check_ports(&self, config: &ServerConfig) -> Outcome {
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
-        http::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
+        endpoint::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
     }
 }
 

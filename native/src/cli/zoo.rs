@@ -9,7 +9,7 @@ use lab_core::{
     zoo::{BUGS, IS_ENABLED},
 };
 
-use crate::failure::{Failure, Outcome};
+use crate::base::failure::{Failure, Outcome};
 
 /// The scenarios that mutation testing tries for most bugs: random clusters, the default cluster, and
 /// a cluster with a consumer group.

@@ -10,7 +10,7 @@ use std::{
 use rustix::process::geteuid;
 use tempfile::TempDir;
 
-use crate::failure::{Failure, Outcome};
+use crate::base::failure::{Failure, Outcome};
 
 const PREFIX: &str = "kafka-lab-dev-";
 /// The name of the lock file in a test cluster's temporary directory. It stays locked while the cluster runs, so an

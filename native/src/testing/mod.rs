@@ -26,14 +26,16 @@ use lab_core::{
 
 use self::directory::Directory;
 use crate::{
-    failure::{Failure, Outcome},
-    node::Ports,
-    properties::{self, ServerConfig},
-    supervisor::{
+    base::{
+        failure::{Failure, Outcome},
+        properties::{self, ServerConfig},
+    },
+    cluster::supervisor::{
         Message, layout,
         status::{self, Status},
         temporary::{Background, PlannedNode},
     },
+    server::node::Ports,
 };
 
 const HOST: &str = "127.0.0.1";

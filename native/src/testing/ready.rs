@@ -14,8 +14,8 @@ use lab_core::{
 };
 
 use crate::{
-    admin::{Client, kafka_error},
-    failure::{Failure, Outcome},
+    base::failure::{Failure, Outcome},
+    client::admin::{Client, kafka_error},
 };
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);

@@ -8,7 +8,7 @@ use lab_core::{
 };
 use serde::Serialize;
 
-use crate::failure::{Failure, Outcome};
+use crate::base::failure::{Failure, Outcome};
 
 #[derive(Debug, Default)]
 pub(super) struct Brokers {

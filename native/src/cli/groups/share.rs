@@ -9,7 +9,7 @@ use lab_core::{
 use serde_json::json;
 
 use super::{leaders, number, print_heading, to_json};
-use crate::{admin::Connections, cli::print, failure::Outcome};
+use crate::{base::failure::Outcome, cli::print, client::admin::Connections};
 
 pub(super) fn describe(
     cluster: &mut Connections,

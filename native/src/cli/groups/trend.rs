@@ -9,7 +9,7 @@ use lab_core::{
 };
 
 use super::leaders;
-use crate::{admin::Connections, failure::Outcome};
+use crate::{base::failure::Outcome, client::admin::Connections};
 
 /// The number of intervals into which the window is divided.
 const INTERVALS: u32 = 10;

@@ -4,7 +4,11 @@ use std::{cell::RefCell, fs::File, io::Read};
 
 use lab_core::{id::Endpoint, security::SecurityProtocol, tool::Host};
 
-use crate::{admin, cli::Bootstrap, properties, tls::Connector};
+use crate::{
+    base::{properties, tls::Connector},
+    cli::Bootstrap,
+    client::admin,
+};
 
 /// The size limit for a JSON or properties file that a tool reads, so that naming a device or a log segment by mistake
 /// does not exhaust memory.
@@ -56,7 +60,7 @@ impl Host for System<'_> {
         if !named.is_empty() && self.cluster.bootstrap.is_none() && self.cluster.dir.is_none() {
             return Ok(named);
         }
-        let describe = |failure: crate::failure::Failure| failure.to_string().replace("\n  ", ". ");
+        let describe = |failure: crate::base::failure::Failure| failure.to_string().replace("\n  ", ". ");
         let address = self.cluster.address().map_err(describe)?;
         let selected = admin::endpoints(&address).map_err(describe)?;
         match named.iter().find(|endpoint| !selected.contains(endpoint)) {

@@ -27,12 +27,12 @@ use tokio::{
 
 use super::host::System;
 use crate::{
-    admin::Security,
+    base::{clock::Clock, failure::Outcome, random::random_u64},
     cli::{Bootstrap, output, signals::Signals},
-    clients::{CLOSE_WITHIN, Running, drive},
-    clock::Clock,
-    failure::Outcome,
-    node::random_u64,
+    client::{
+        admin::Security,
+        clients::{CLOSE_WITHIN, Running, drive},
+    },
 };
 
 const READ_BYTES: usize = 64 << 10;

@@ -12,9 +12,12 @@ use lab_core::{
 };
 
 use crate::{
+    base::{
+        failure::{Failure, Outcome},
+        random::random_uuid,
+    },
     cli::{self, format::stored_identity, initial_voters::QuorumArgs, print},
-    failure::{Failure, Outcome},
-    node,
+    server::node,
 };
 
 /// The space-separated subcommands and options of Apache Kafka's `kafka-storage` that this implementation rejects.
@@ -64,7 +67,7 @@ pub(super) fn run(words: &[String]) -> Outcome {
     }
     let result = match Storage::try_parse_from(words) {
         Ok(Storage::RandomUuid) => {
-            print::line(&node::random_uuid().to_string());
+            print::line(&random_uuid().to_string());
             Ok(())
         }
         Ok(Storage::Info { config }) => info(&config),

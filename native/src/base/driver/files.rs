@@ -1,0 +1,119 @@
+//! The disk operations that a driver needs beyond reads and appends: handles for zero-copy sends, and syncs.
+
+use std::{fs::File, sync::Arc};
+
+use bytes::{Bytes, BytesMut};
+use lab_core::{
+    disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
+    seam::Part,
+};
+
+/// A `Disk` with the extra operations that the driver needs: zero-copy sends from its files, and fsyncs that run on
+/// another thread.
+pub trait Files: Disk {
+    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. The handle stays readable even
+    /// if the file is deleted. Returns `None` if the file is closed, or was truncated since the slice was created.
+    fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
+
+    /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
+    fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
+
+    /// Returns a closure that fsyncs `target`. The closure blocks, so the driver runs it on another thread.
+    fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
+}
+
+/// Copies up to `most` bytes from the start of an outgoing frame's `parts` into one buffer. File ranges are read from
+/// `disk`, and a read error cuts the result short.
+pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
+    let mut all = BytesMut::new();
+    for part in parts {
+        let room = most - all.len();
+        match part {
+            Part::Bytes(bytes) => all.extend_from_slice(&bytes[..bytes.len().min(room)]),
+            Part::File(slice) => {
+                let Ok(bytes) = disk.read_at(slice.file, slice.position, (slice.len as usize).min(room)) else { break };
+                all.extend_from_slice(&bytes);
+            }
+        }
+        if all.len() >= most {
+            break;
+        }
+    }
+    all.freeze()
+}
+
+/// A placeholder disk for clients, which have no files.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NoFiles;
+
+impl NoFiles {
+    fn no_disk<T>() -> DiskResult<T> {
+        Err(DiskError::Broken("a client has no disk".into()))
+    }
+}
+
+impl Disk for NoFiles {
+    fn open(&mut self, _: &str) -> DiskResult<FileId> {
+        Self::no_disk()
+    }
+    fn close(&mut self, _: FileId) {}
+    fn len(&self, _: FileId) -> DiskResult<u64> {
+        Self::no_disk()
+    }
+    fn append(&mut self, _: FileId, _: &[&[u8]]) -> DiskResult<u64> {
+        Self::no_disk()
+    }
+    fn read_at(&self, _: FileId, _: u64, _: usize) -> DiskResult<Bytes> {
+        Self::no_disk()
+    }
+    fn truncate(&mut self, _: FileId, _: u64) -> DiskResult<()> {
+        Self::no_disk()
+    }
+    fn generation(&self, _: FileId) -> u32 {
+        0
+    }
+    fn read(&self, _: &str) -> DiskResult<Bytes> {
+        Self::no_disk()
+    }
+    fn replace(&mut self, _: &str, _: &[u8], _: bool) -> DiskResult<()> {
+        Self::no_disk()
+    }
+    fn rename(&mut self, _: &str, _: &str) -> DiskResult<()> {
+        Self::no_disk()
+    }
+    fn remove(&mut self, _: &str) -> DiskResult<()> {
+        Self::no_disk()
+    }
+    fn list(&self, _: &str) -> DiskResult<Vec<String>> {
+        Ok(Vec::new())
+    }
+}
+
+impl Files for NoFiles {
+    fn pin(&self, _: &FileSlice) -> Option<Arc<File>> {
+        None
+    }
+
+    fn read_slice(&self, _: &FileSlice) -> DiskResult<Bytes> {
+        Self::no_disk()
+    }
+
+    fn durability(&self, _: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send> {
+        Box::new(Self::no_disk)
+    }
+}
+
+impl Files for crate::base::disk::FileDisk {
+    fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
+        Self::pin(self, slice)
+    }
+
+    fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
+        Self::read_slice(self, slice)
+    }
+
+    fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send> {
+        let handle = self.sync_handle(target);
+        Box::new(move || handle.run())
+    }
+}

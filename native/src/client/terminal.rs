@@ -1,0 +1,106 @@
+//! Runs core's implementation of Kafka's CLI tools ([`lab_core::tool`]) against a real cluster, for the live page's
+//! console.
+
+use lab_core::{
+    client::AdminConfig,
+    id::NodeId,
+    tool::{INTERRUPT, ToolConfig, is_tool},
+    view::TerminalCommand,
+};
+use tokio::{
+    select,
+    sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel},
+};
+
+use crate::{
+    base::{failure::Outcome, random::random_u64},
+    client::{
+        admin::{self, Target},
+        clients::{RunningTool, block_on},
+    },
+};
+
+/// A session of the web page's console, which runs Kafka command-line tools against a real cluster. If a tool is
+/// running, each input line is passed to it. Otherwise the line starts a new tool.
+#[derive(Debug, Default)]
+pub struct Terminal {
+    running: Option<UnboundedSender<String>>,
+    commands: usize,
+}
+
+impl Terminal {
+    /// Sends a typed `line` to the running Kafka tool, or else starts it as a command against the cluster at
+    /// `bootstrap`. `tell` is called whenever the new command's output or state changes. Fails if a new command does
+    /// not start with a tool's name.
+    pub fn type_line(
+        &mut self,
+        bootstrap: impl Into<Target>,
+        line: String,
+        tell: impl Fn(TerminalCommand) + Send + 'static,
+    ) -> Result<(), String> {
+        let line = match &self.running {
+            Some(running) => match running.send(line) {
+                Ok(()) => return Ok(()),
+                // The tool has already exited.
+                Err(unsent) => unsent.0,
+            },
+            None => line,
+        };
+        if !is_tool(&line) {
+            return Err(format!("{line:?} does not start with the name of a Kafka tool"));
+        }
+        let (lines, typed) = unbounded_channel();
+        self.running = Some(lines);
+        let (bootstrap, number) = (bootstrap.into(), self.commands);
+        self.commands += 1;
+        tokio::task::spawn_blocking(move || {
+            let said =
+                |said: &str, runs| tell(TerminalCommand { number, line: line.clone(), said: said.to_owned(), runs });
+            if let Err(failure) = run(&bootstrap, &line, typed, said) {
+                said(&failure.to_string(), false);
+            }
+        });
+        Ok(())
+    }
+}
+
+/// Runs a Kafka command-line tool against the cluster at `bootstrap`, and blocks until it exits. `line` is the whole
+/// command, such as `kafka-topics --list`.
+///
+/// The tool reads its input lines from the `typed` channel, and closing that channel interrupts it. On each change, the
+/// `tell` callback receives all output so far and whether the tool is still running.
+pub fn run(
+    bootstrap: impl Into<Target>,
+    line: &str,
+    mut typed: UnboundedReceiver<String>,
+    tell: impl Fn(&str, bool),
+) -> Outcome {
+    let Target { bootstrap, security } = bootstrap.into();
+    let client = AdminConfig {
+        id: NodeId(NodeId::FIRST_CLIENT),
+        bootstrap: admin::endpoints(&bootstrap)?,
+        seed: random_u64(),
+        ..AdminConfig::default()
+    };
+    block_on(async {
+        let tool = RunningTool::start_with(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, &security);
+        // Report a tool as running even before it prints anything, so that the next input line is routed to it.
+        let mut told = None;
+        loop {
+            let (said, runs) = tool.output();
+            if told.as_ref() != Some(&said) || !runs {
+                tell(&said, runs);
+                told = Some(said);
+            }
+            if !runs {
+                return Ok(());
+            }
+            select! {
+                line = typed.recv(), if !typed.is_closed() || !typed.is_empty() => {
+                    tool.type_line(line.unwrap_or_else(|| INTERRUPT.into()));
+                }
+                () = tool.wait_for_activity() => {}
+            }
+        }
+    })
+}

@@ -1,0 +1,164 @@
+//! `attach`: shows any Kafka cluster, including Apache Kafka, on the page. It polls the public client APIs once a
+//! second while a viewer is connected, and modifies the cluster only at a viewer's request.
+
+mod broker;
+mod events;
+mod groups;
+mod observer;
+
+use std::{sync::Arc, time::Duration};
+
+use lab_core::{
+    live::UnsupportedFeature,
+    view::{Action, ClusterView},
+};
+use tokio::{
+    sync::{broadcast, mpsc, watch},
+    time::{MissedTickBehavior, interval},
+};
+use tracing::warn;
+
+use crate::{
+    base::{
+        clock::Clock,
+        failure::{Failure, Outcome, While},
+    },
+    client::{admin::Target, clients},
+    cluster::supervisor::{Handle, Message, SecuritySource},
+};
+use events::EventInferrer;
+use observer::Observer;
+
+/// The interval between polls of the cluster.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The poller behind `kafka-lab attach`. It polls an externally managed Kafka cluster, and publishes the cluster's
+/// state and events to the connected browsers.
+pub struct Attached {
+    bootstrap: Target,
+    observer: Observer,
+    inbox: mpsc::UnboundedReceiver<Message>,
+    view: watch::Sender<Arc<ClusterView>>,
+    events: broadcast::Sender<Arc<Vec<lab_core::trace::Event>>>,
+}
+
+impl Attached {
+    /// Connects to the cluster at `bootstrap`. Returns the poller, and a handle through which browser connections read
+    /// its state and send actions. Polls once, so that an unreachable cluster fails immediately.
+    pub fn new(bootstrap: impl Into<Target>) -> Outcome<(Self, Handle)> {
+        let bootstrap = bootstrap.into();
+        let mut observer = Observer::new(&bootstrap, Clock::start());
+        let first = observer.poll()?;
+        let (messages, inbox) = mpsc::unbounded_channel();
+        let (view, seen) = watch::channel(Arc::new(first));
+        let (events, _) = broadcast::channel(64);
+        let handle = Handle {
+            messages,
+            view: seen,
+            events: events.clone(),
+            cluster_id: observer.cluster_id().to_owned(),
+            bootstrap: bootstrap.bootstrap.clone(),
+            current_bootstrap: watch::channel(bootstrap.bootstrap.clone()).1,
+            cannot: unsupported_features().into(),
+            ready: watch::channel(true).1,
+            security: SecuritySource::Fixed(bootstrap.security.clone()),
+        };
+        Ok((Self { bootstrap, observer, inbox, view, events }, handle))
+    }
+
+    /// Polls the cluster while browsers are connected, and performs the actions that the browsers request. Returns once
+    /// every `Handle` to this poller has been dropped.
+    pub async fn run(self) -> Outcome {
+        let Self { bootstrap, observer, mut inbox, view, events } = self;
+        let (watchers, watched) = watch::channel(0);
+        let looking = tokio::spawn(poll_cluster(observer, watched, view, events));
+        while let Some(message) = inbox.recv().await {
+            match message {
+                Message::Watchers(more) => watchers.send_modify(|watchers| *watchers += more),
+                Message::Act(action, reply) => {
+                    let bootstrap = bootstrap.clone();
+                    tokio::task::spawn_blocking(move || {
+                        let _ = reply.send(perform(&bootstrap, action).map_err(|failure| failure.to_string()));
+                    });
+                }
+                // Frames of an external cluster are not captured.
+                Message::Frame(_, reply) => drop(reply.send(None)),
+                _ => {}
+            }
+        }
+        drop(watchers);
+        looking.await.doing(|| "the task that polls the cluster failed".into())
+    }
+}
+
+/// Polls the cluster in a loop. Each poll's state is sent to the `view` channel, and the changes since the previous
+/// poll to the `events` channel. Polling pauses while the number of connected browsers, read from `watched`, is zero.
+async fn poll_cluster(
+    mut observer: Observer,
+    mut watched: watch::Receiver<i32>,
+    view: watch::Sender<Arc<ClusterView>>,
+    events: broadcast::Sender<Arc<Vec<lab_core::trace::Event>>>,
+) {
+    let mut every = interval(POLL_INTERVAL);
+    every.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut news = EventInferrer::default();
+    let mut trouble = String::new();
+    while watched.wait_for(|watchers| *watchers > 0).await.is_ok() {
+        every.tick().await;
+        // Polling blocks, and must not stall the HTTP server.
+        let asked = tokio::task::spawn_blocking(move || {
+            let seen = observer.poll();
+            (observer, seen)
+        });
+        let Ok((back, seen)) = asked.await else { return };
+        observer = back;
+        match seen {
+            Ok(seen) => {
+                trouble.clear();
+                let told = news.of(&view.borrow(), &seen);
+                view.send_replace(Arc::new(seen));
+                if !told.is_empty() {
+                    let _ = events.send(Arc::new(told));
+                }
+            }
+            Err(failure) if failure.cause() != trouble => {
+                failure.cause().clone_into(&mut trouble);
+                warn!("{}", failure.escaped());
+                view.send_modify(|view| Arc::make_mut(view).at = observer.now());
+                view.send_modify(|view| observer::mark_all_down(Arc::make_mut(view)));
+            }
+            Err(_) => {}
+        }
+    }
+}
+
+/// Performs an action that was requested on the web page. Only ordinary client operations are allowed, because this
+/// program does not manage the cluster's processes.
+fn perform(bootstrap: &Target, action: Action) -> Outcome {
+    match action {
+        Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => {
+            clients::perform(bootstrap, action)
+        }
+        _ => Err(Failure::new(FAULTS)),
+    }
+}
+
+const FAULTS: &str = "kafka-lab attach does not manage this cluster's processes; stop, kill or start them \
+    on the hosts where they run";
+
+/// Returns the web page features that are unavailable under `kafka-lab attach`, such as rewinding and fault injection.
+/// Each entry includes a reason to show to the user.
+fn unsupported_features() -> Vec<UnsupportedFeature> {
+    let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
+    vec![
+        cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
+        cannot("fork", "a real cluster cannot be copied while it runs"),
+        cannot("faults", FAULTS),
+        cannot("load", "load comes from a Kafka client, such as kafka-producer-perf-test"),
+        cannot("lesson", "a lesson starts clients and stops brokers: take it in the simulator or on `kafka-lab up`"),
+        cannot(
+            "flight",
+            "messages between an external cluster's nodes are not visible; the diagram shows polled state",
+        ),
+    ]
+}

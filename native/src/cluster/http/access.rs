@@ -1,0 +1,72 @@
+//! The token that lets a visitor view and control a cluster through the page.
+
+use std::net::SocketAddr;
+
+use lab_core::security::Secret;
+use subtle::ConstantTimeEq;
+
+use crate::base::random::random_secret;
+
+/// The token of one run of the web server, and whether visitors must already know it.
+#[derive(Clone, Debug)]
+pub struct Access {
+    address: SocketAddr,
+    token: Secret,
+    is_required: bool,
+}
+
+impl Access {
+    /// Generates the token for a page that is bound to `address`. Visitors must bring the token if other machines can
+    /// reach the page, or if the cluster is secured, because the page then acts with the owner's credentials.
+    pub fn new(address: SocketAddr, is_secured: bool) -> Self {
+        Self { address, token: random_secret(), is_required: is_secured || !address.ip().is_loopback() }
+    }
+
+    /// Returns the URL of the live page, with the token if visitors need it.
+    pub fn url(&self) -> String {
+        let query = if self.is_required { format!("?token={}", self.token.expose()) } else { String::new() };
+        format!("http://{}/{query}#live", self.address)
+    }
+
+    /// Returns the lines that announce the page in the terminal.
+    pub(crate) fn announcement(&self) -> String {
+        let (url, ip) = (self.url(), self.address.ip());
+        if ip.is_unspecified() {
+            return format!("page {url}\n{ip} stands for every address of this host: replace it with the host's name");
+        }
+        format!("page {url}")
+    }
+
+    pub(super) fn accepts(&self, token: &str) -> bool {
+        self.token.expose().as_bytes().ct_eq(token.as_bytes()).into()
+    }
+
+    /// Returns the token for a same-origin visitor that presented `token`, or `None` if the visitor may not have it.
+    pub(super) fn grant(&self, token: &str) -> Option<&str> {
+        (!self.is_required || self.accepts(token)).then(|| self.token.expose())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_unsecured_loopback_page_hands_out_its_token() {
+        let access = |address: &str, is_secured| Access::new(address.parse().unwrap(), is_secured);
+        assert!(access("127.0.0.1:80", false).grant("").is_some());
+        assert_eq!(access("[::1]:80", false).url(), "http://[::1]:80/#live");
+        for access in [access("127.0.0.1:80", true), access("0.0.0.0:80", false), access("192.0.2.1:80", false)] {
+            let token = access.token.expose();
+            assert_eq!((access.grant(""), access.grant(&token[1..])), (None, None));
+            assert_eq!(access.grant(token), Some(token));
+            assert!(access.url().ends_with(&format!("/?token={token}#live")));
+        }
+    }
+
+    #[test]
+    fn only_a_wildcard_address_is_explained() {
+        let lines = |address: &str| Access::new(address.parse().unwrap(), false).announcement().lines().count();
+        assert_eq!(["127.0.0.1:80", "0.0.0.0:80", "[::]:80"].map(lines), [1, 2, 2]);
+    }
+}

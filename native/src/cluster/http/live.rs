@@ -1,0 +1,182 @@
+//! `/api/live`: a WebSocket that sends views and events and receives actions. It can kill processes, so it requires the
+//! run's token.
+
+use std::time::Duration;
+
+use axum::{
+    extract::{
+        Query, State,
+        ws::{Message, Utf8Bytes, WebSocket, WebSocketUpgrade},
+    },
+    http::{HeaderMap, StatusCode},
+    response::{IntoResponse, Response},
+};
+use lab_core::{
+    live::{Changes, ClientMessage, LiveRequest, ServerMessage},
+    sim::Scenario,
+    view::{Action, TerminalCommand},
+};
+use serde::Deserialize;
+use tokio::{
+    select,
+    sync::{broadcast::error::RecvError, mpsc},
+    time::timeout,
+};
+
+use super::{Server, same_origin};
+use crate::{client::terminal::Terminal, cluster::supervisor::Handle};
+
+/// The time limit for sending a WebSocket message. A browser that accepts no data for this long is disconnected.
+const SEND_TIMEOUT: Duration = Duration::from_secs(10);
+/// The capacity of the queue of responses that are waiting to be sent to one browser over its WebSocket.
+const ACTIONS: usize = 32;
+
+#[derive(Deserialize)]
+pub(super) struct Key {
+    #[serde(default)]
+    pub(super) token: String,
+}
+
+pub(super) async fn upgrade(
+    State(server): State<Server>,
+    Query(key): Query<Key>,
+    headers: HeaderMap,
+    socket: WebSocketUpgrade,
+) -> Response {
+    let Some(cluster) = server.cluster else {
+        return (StatusCode::NOT_FOUND, "this page has no cluster: start one with `kafka-lab up`\n").into_response();
+    };
+    if !same_origin(&headers) || !server.access.accepts(&key.token) {
+        return (StatusCode::FORBIDDEN, "missing or outdated session token: reload the page\n").into_response();
+    }
+    socket.max_message_size(1 << 20).on_upgrade(move |socket| run_socket(socket, cluster))
+}
+
+async fn run_socket(mut socket: WebSocket, cluster: Handle) {
+    let _watching = cluster.watch();
+    let mut views = cluster.view.clone();
+    let mut events = cluster.events.subscribe();
+    let (done, mut answers) = mpsc::channel::<ServerMessage>(ACTIONS);
+    let mut bootstrap = cluster.current_bootstrap.clone();
+    let hello = ServerMessage::Hello {
+        cluster_id: cluster.cluster_id.clone(),
+        bootstrap: bootstrap.borrow_and_update().clone(),
+        cannot: cluster.cannot.to_vec(),
+    };
+    if !send(&mut socket, &hello).await {
+        return;
+    }
+    let mut sent = Changes::default();
+    let mut terminal = Terminal::default();
+    let (tell, mut typed) = mpsc::unbounded_channel();
+    loop {
+        let message = select! {
+            changed = views.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                let view = views.borrow_and_update().clone();
+                match sent.of(&view) {
+                    Some(update) => ServerMessage::Update(Box::new(update)),
+                    None => continue,
+                }
+            }
+            news = events.recv() => match news {
+                Ok(events) => ServerMessage::Events { events: (*events).clone(), dropped: 0 },
+                Err(RecvError::Lagged(dropped)) => ServerMessage::Events { events: Vec::new(), dropped },
+                Err(RecvError::Closed) => return,
+            },
+            Ok(()) = bootstrap.changed() => ServerMessage::Bootstrap { bootstrap: bootstrap.borrow().clone() },
+            Some(answer) = answers.recv() => answer,
+            Some(mut newest) = typed.recv() => {
+                while let Ok(newer) = typed.try_recv() {
+                    newest = newer;
+                }
+                ServerMessage::Typed(newest)
+            }
+            incoming = socket.recv() => match incoming {
+                Some(Ok(Message::Text(text))) => match handle_message(&text, &cluster, &mut terminal, &tell, &done) {
+                    Some(answer) => answer,
+                    None => continue,
+                },
+                Some(Ok(Message::Close(_)) | Err(_)) | None => return,
+                Some(Ok(_)) => continue,
+            },
+        };
+        if !send(&mut socket, &message).await {
+            return;
+        }
+    }
+}
+
+/// Handles `text`, a JSON request from the web page. Returns the response, or `None` if the response will be sent later
+/// through the channel `done`.
+///
+/// If the request is a command typed into the page's terminal, the command's output is sent separately through the
+/// channel `tell`.
+fn handle_message(
+    text: &str,
+    cluster: &Handle,
+    terminal: &mut Terminal,
+    tell: &mpsc::UnboundedSender<TerminalCommand>,
+    done: &mpsc::Sender<ServerMessage>,
+) -> Option<ServerMessage> {
+    match serde_json::from_str::<ClientMessage>(text) {
+        Ok(ClientMessage { id, ask: LiveRequest::Act(Action::Type { line }) }) => {
+            let tell = tell.clone();
+            let target = cluster.target();
+            let error =
+                target.and_then(|target| terminal.type_line(target, line, move |typed| drop(tell.send(typed)))).err();
+            Some(ServerMessage::Done { id, error })
+        }
+        Ok(ask) => {
+            spawn_request(cluster.clone(), ask, done.clone());
+            None
+        }
+        Err(error) => {
+            let id = serde_json::from_str::<serde_json::Value>(text).ok().and_then(|v| v["id"].as_u64());
+            let error = Some(format!("invalid request: {error}"));
+            Some(ServerMessage::Done { id: id.unwrap_or_default(), error })
+        }
+    }
+}
+
+fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc::Sender<ServerMessage>) {
+    tokio::spawn(async move {
+        let message = match ask {
+            LiveRequest::Act(action) => {
+                // The page shows the cause and the next step on one line.
+                let error = cluster.act(action).await.err().map(|why| why.replacen("\n  ", ". ", 1));
+                ServerMessage::Done { id, error }
+            }
+            LiveRequest::Lesson { lesson } => {
+                ServerMessage::Done { id, error: start_lesson(&cluster, &lesson).await.err() }
+            }
+            LiveRequest::Frame { frame } => match cluster.frame(frame).await {
+                Some(kept) => ServerMessage::Frame { id, frame, hex: kept.hex, len: kept.len },
+                None => {
+                    ServerMessage::Done { id, error: Some("the bytes of this message are no longer available".into()) }
+                }
+            },
+        };
+        let _ = done.send(message).await;
+    });
+}
+
+/// Prepares the real cluster for the lesson `name` by setting up its topics and clients. Fails if the lesson or the
+/// cluster does not support this.
+async fn start_lesson(cluster: &Handle, name: &str) -> Result<(), String> {
+    if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
+        return Err(cannot.why.clone());
+    }
+    let lesson = lab_lessons::lesson(name)?;
+    if !lesson.native {
+        return Err(format!("the lesson {name} needs features that a real cluster lacks: take it in the simulator"));
+    }
+    cluster.lesson(Scenario::parse(&lesson.scenario)?).await
+}
+
+async fn send(socket: &mut WebSocket, message: &ServerMessage) -> bool {
+    let text = serde_json::to_string(message).expect("plain data");
+    matches!(timeout(SEND_TIMEOUT, socket.send(Message::Text(Utf8Bytes::from(text)))).await, Ok(Ok(())))
+}

@@ -1,0 +1,172 @@
+//! The web server for a cluster, or for the page alone: `/`, `/healthz`, `/metrics`, `/api/session`, `/api/live`.
+
+mod access;
+mod live;
+mod page;
+
+pub use access::Access;
+pub use page::Files;
+
+use std::net::{SocketAddr, TcpListener as StdListener, ToSocketAddrs};
+
+use axum::{
+    Json, Router,
+    extract::{Query, Request, State},
+    http::{HeaderMap, StatusCode, Uri, header},
+    middleware::{self, Next},
+    response::{IntoResponse, Response},
+    routing::get,
+};
+use lab_core::live::SessionInfo;
+use tokio::net::TcpListener;
+
+use crate::{
+    base::failure::{Failure, Outcome, While},
+    cluster::supervisor::Handle,
+    server::node::{health, metrics},
+};
+
+/// The state shared by all of the web server's HTTP routes.
+#[derive(Clone)]
+pub(crate) struct Server {
+    /// The cluster that the page shows, if any.
+    cluster: Option<Handle>,
+    files: Files,
+    access: Access,
+}
+
+/// Binds the web server's listening socket to `address`, given as `HOST:PORT`. Returns the listener and the address
+/// that it is bound to.
+pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
+    let resolved = address.to_socket_addrs().ok().and_then(|mut all| all.next());
+    let Some(resolved) = resolved else {
+        return Err(Failure::usage(format!("invalid --http {address}: expected HOST:PORT, such as 127.0.0.1:8080")));
+    };
+    let listener = StdListener::bind(resolved).map_err(|error| match error.kind() {
+        std::io::ErrorKind::AddrInUse => {
+            Failure::new(format!("port {} of {} is in use", resolved.port(), resolved.ip()))
+                .next("Choose another address for the page with --http HOST:PORT.")
+        }
+        _ => Failure::new(format!("cannot listen on {resolved}: {error}")),
+    })?;
+    let address = listener.local_addr().doing(|| "cannot listen for the page".into())?;
+    listener.set_nonblocking(true).doing(|| "cannot listen for the page".into())?;
+    Ok((listener, address))
+}
+
+/// Serves the web page (`files`), `/healthz` and `/metrics` until the process ends. If `cluster` is given, the page can
+/// also view and control it through the API, provided that `listener` is on the loopback interface. Use [`serve_with`]
+/// to admit visitors elsewhere.
+pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files) -> Outcome {
+    let access = Access::new(listener.local_addr().doing(|| "cannot serve the page".into())?, false);
+    serve_with(listener, cluster, files, access).await
+}
+
+/// Like [`serve`], but admits the visitors that `access` admits.
+pub async fn serve_with(listener: StdListener, cluster: Option<Handle>, files: Files, access: Access) -> Outcome {
+    let server = Server { cluster, files, access };
+    let app = Router::new()
+        .route("/api/session", get(session))
+        .route("/api/live", get(live::upgrade))
+        .fallback(get(page))
+        .layer(middleware::from_fn(check_host))
+        // These routes skip the Host check, because probes and Prometheus use names such as host.docker.internal. They
+        // are read-only.
+        .route("/healthz", get(cluster_health))
+        .route("/metrics", get(cluster_metrics))
+        .with_state(server);
+    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the page".into())?;
+    axum::serve(listener, app).await.doing(|| "the web server failed".into())
+}
+
+async fn page(State(server): State<Server>, uri: Uri, headers: HeaderMap) -> Response {
+    page::respond(server.files, uri.path(), &headers)
+}
+
+/// Handles `/api/session`: returns the secret token that the page needs to open the cluster's WebSocket, or an empty
+/// token if [`Access`] does not admit the visitor. Other sites cannot read the token, because the response has no CORS
+/// header and the `Host` check rejects their domain names.
+async fn session(State(server): State<Server>, Query(key): Query<live::Key>, headers: HeaderMap) -> Response {
+    if !same_origin(&headers) {
+        return (StatusCode::FORBIDDEN, "another site's page may not use this cluster\n").into_response();
+    }
+    let live = server.cluster.is_some();
+    let token = server.access.grant(&key.token).filter(|_| live).unwrap_or_default().to_owned();
+    ([(header::CACHE_CONTROL, "no-store")], Json(SessionInfo { live, token })).into_response()
+}
+
+/// HTTP middleware that rejects a request unless its `Host` header is an IP address or `localhost`. This prevents DNS
+/// rebinding attacks.
+async fn check_host(request: Request, next: Next) -> Response {
+    let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    if is_own_host(host) {
+        return next.run(request).await;
+    }
+    let text = format!("this server is not {host}: open it by its IP address or as localhost\n");
+    (StatusCode::MISDIRECTED_REQUEST, text).into_response()
+}
+
+fn is_own_host(host: &str) -> bool {
+    let name = match host.strip_prefix('[') {
+        Some(rest) => rest.split(']').next().unwrap_or_default(),
+        None => host.split(':').next().unwrap_or_default(),
+    };
+    name.eq_ignore_ascii_case("localhost") || name.parse::<std::net::IpAddr>().is_ok()
+}
+
+/// Whether an HTTP request's `Origin` header matches its `Host` header, or is absent. Browsers send `Origin` with
+/// WebSocket and cross-site requests; other clients omit it.
+fn same_origin(headers: &HeaderMap) -> bool {
+    let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
+    match text(header::ORIGIN) {
+        None => true,
+        Some(origin) => origin.split_once("://").map(|(_, authority)| authority) == text(header::HOST),
+    }
+}
+
+async fn cluster_metrics(State(server): State<Server>) -> Response {
+    let figures = match server.cluster {
+        Some(cluster) => cluster.metrics().await,
+        None => Vec::new(),
+    };
+    metrics::response(&figures)
+}
+
+async fn cluster_health(State(server): State<Server>) -> health::Health {
+    match server.cluster {
+        Some(cluster) => health::of_cluster(&cluster.metrics().await),
+        None => health::of_cluster(&[]),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_numbers_and_localhost_are_our_names() {
+        for host in ["127.0.0.1:8080", "localhost:8080", "LOCALHOST", "[::1]:8080", "10.0.0.7"] {
+            assert!(is_own_host(host), "{host}");
+        }
+        for host in ["", "evil.example:8080", "127.0.0.1.evil.example", "localhost.evil.example"] {
+            assert!(!is_own_host(host), "{host}");
+        }
+    }
+
+    #[test]
+    fn another_origin_is_refused() {
+        let headers = |origin: Option<&str>| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::HOST, "127.0.0.1:8080".parse().unwrap());
+            if let Some(origin) = origin {
+                headers.insert(header::ORIGIN, origin.parse().unwrap());
+            }
+            headers
+        };
+        assert!(same_origin(&headers(None)));
+        assert!(same_origin(&headers(Some("http://127.0.0.1:8080"))));
+        for origin in ["http://127.0.0.1:9999", "http://evil.example", "null", "http://localhost:8080"] {
+            assert!(!same_origin(&headers(Some(origin))), "{origin}");
+        }
+    }
+}

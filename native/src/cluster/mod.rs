@@ -1,0 +1,6 @@
+//! Whole clusters: running one, observing one, and serving its page.
+
+pub mod attach;
+pub mod http;
+pub mod lesson;
+pub mod supervisor;

@@ -1,0 +1,161 @@
+//! The control socket in the cluster directory, through which the CLI reaches a running supervisor. Each request and
+//! reply is one JSON line.
+
+use std::{
+    fs::{self, Permissions},
+    io::{BufRead, BufReader, Write},
+    os::unix::{
+        fs::{MetadataExt, PermissionsExt},
+        net::UnixStream as StdUnixStream,
+    },
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use lab_core::{
+    id::NodeId,
+    view::{Action, ActiveView},
+};
+use serde::{Deserialize, Serialize};
+use tokio::net::UnixListener;
+
+pub use super::brokers::BrokerChange;
+use super::{Handle, status::Status};
+use crate::{
+    base::failure::{Failure, Outcome, While},
+    server::node::channel,
+};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(tag = "ask", rename_all = "snake_case")]
+pub enum Request {
+    Status,
+    Act {
+        act: Action,
+    },
+    /// Requests the brokers and partitions as the active controller has them now.
+    Assignment,
+    Brokers {
+        change: BrokerChange,
+    },
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Reply {
+    pub error: Option<String>,
+    pub status: Option<Status>,
+    /// The response to [`Request::Assignment`], or `None` if no active controller reported in time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub assignment: Option<ActiveView>,
+    /// The broker that a successful [`Request::Brokers`] concerned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broker: Option<NodeId>,
+}
+
+/// A request to a cluster's supervisor process, tagged with the cluster directory that it is meant for. A copied
+/// directory may still link to the original's control socket, so the supervisor ignores requests for other directories.
+#[derive(Debug, Serialize, Deserialize)]
+struct Addressed {
+    #[serde(flatten)]
+    request: Request,
+    /// The device and inode number of the cluster directory that the request is meant for. `None` in requests from
+    /// releases up to 0.2.0.
+    #[serde(default)]
+    dir: Option<DirId>,
+}
+
+/// Identifies a directory by its device and inode number.
+type DirId = (u64, u64);
+
+fn dir_id(dir: &Path) -> Option<DirId> {
+    fs::metadata(dir).ok().map(|metadata| (metadata.dev(), metadata.ino()))
+}
+
+/// Connects to the supervisor of the cluster in `dir`, if one is running.
+pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
+    let (path, _dir) = socket_path(dir).ok()?;
+    if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
+}
+
+/// Returns a path to the control socket of the cluster in `dir`. Socket paths are limited to 108 bytes, so on Linux a
+/// longer path is replaced by one under `/proc/self/fd`. In that case the result includes a directory handle, which
+/// must stay open while the path is used.
+fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
+    let path = dir.join("control.sock");
+    if path.as_os_str().len() < 100 {
+        return Ok((path, None));
+    }
+    if !cfg!(target_os = "linux") {
+        return Err(Failure::new(format!("{} is too long for a socket", path.display()))
+            .next("Choose a --dir of at most 86 bytes."));
+    }
+    let folder = fs::File::open(dir).doing(|| format!("cannot use the directory {}", dir.display()))?;
+    let fd = std::os::fd::AsRawFd::as_raw_fd(&folder);
+    Ok((PathBuf::from(format!("/proc/self/fd/{fd}/control.sock")), Some(folder)))
+}
+
+/// Creates the control socket in the cluster directory `dir`, and forwards status and action requests from the CLI to
+/// `handle` in a background task. Any existing socket is replaced, because the caller holds the directory's lock.
+pub fn serve(dir: &Path, handle: Handle) -> Outcome {
+    let (path, _folder) = socket_path(dir)?;
+    let _ = fs::remove_file(&path);
+    let listener = UnixListener::bind(&path).doing(|| format!("cannot create {}", path.display()))?;
+    // Access to the socket allows killing processes, so restrict it to the owner.
+    fs::set_permissions(&path, Permissions::from_mode(0o600))
+        .doing(|| format!("cannot set the permissions of {}", path.display()))?;
+    let own_id = dir_id(dir);
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let handle = handle.clone();
+            tokio::spawn(async move {
+                let (mut lines, mut writer) = channel::split(stream);
+                while let Some(request) = lines.next::<Addressed>().await {
+                    if request.as_ref().is_ok_and(|request| request.dir.is_some() && request.dir != own_id) {
+                        break;
+                    }
+                    let reply = match request {
+                        Ok(addressed) => respond(&handle, addressed.request).await,
+                        Err(error) => Reply { error: Some(error.to_string()), ..Reply::default() },
+                    };
+                    if writer.send(&reply).await.is_err() {
+                        break;
+                    }
+                }
+            });
+        }
+    });
+    Ok(())
+}
+
+async fn respond(handle: &Handle, request: Request) -> Reply {
+    let mut reply = Reply::default();
+    match request {
+        Request::Status => reply.status = handle.status().await,
+        Request::Act { act } => reply.error = handle.act(act).await.err(),
+        Request::Assignment => reply.assignment = handle.assignment().await,
+        Request::Brokers { change } => match handle.change_brokers(change).await {
+            Ok(broker) => reply.broker = Some(broker),
+            Err(error) => reply.error = Some(error),
+        },
+    }
+    reply
+}
+
+/// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
+pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
+    let none = || {
+        Failure::new(format!("no cluster is running in {}", dir.display()))
+            .next("Start one with `kafka-lab up`, or specify its directory with --dir.")
+    };
+    let mut stream = connect(dir).ok_or_else(none)?;
+    let what = || "the supervisor did not respond".to_owned();
+    stream.set_read_timeout(Some(Duration::from_secs(30))).doing(what)?;
+    let mut line = serde_json::to_vec(&Addressed { request: request.clone(), dir: dir_id(dir) }).expect("plain data");
+    line.push(b'\n');
+    stream.write_all(&line).doing(what)?;
+    let mut answer = String::new();
+    if BufReader::new(stream).read_line(&mut answer).doing(what)? == 0 {
+        return Err(none());
+    }
+    serde_json::from_str(&answer).doing(what)
+}

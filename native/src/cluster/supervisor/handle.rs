@@ -1,0 +1,198 @@
+//! The supervising task's interface: its messages, and the handle that sends them.
+
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+use lab_core::{
+    id::{EventId, NodeId},
+    live::UnsupportedFeature,
+    sim::Scenario,
+    trace::Event,
+    view::{Action, ActiveView, ClusterView},
+};
+use tokio::{
+    sync::{broadcast, mpsc, oneshot, watch},
+    time::Instant,
+};
+
+use super::{PUBLISH, brokers::BrokerChange, layout::Layout, status::Status};
+use crate::{
+    client::{
+        admin::{Security, Target},
+        workload::{clients, prepare},
+    },
+    server::node::{
+        channel::{CapturedFrame, NodeMessage},
+        metrics::NodeMetrics,
+    },
+};
+
+/// The timeout for creating a lesson's topics.
+const CREATE_TOPICS_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A message to the task that manages a cluster's node processes: a report from a node, or a request from the CLI or
+/// the web page.
+#[derive(Debug)]
+pub(crate) enum Message {
+    News(NodeId, u64, NodeMessage),
+    Ended(NodeId, u64, String),
+    Act(Action, oneshot::Sender<Result<(), String>>),
+    Status(oneshot::Sender<Status>),
+    Figures(oneshot::Sender<Vec<NodeMetrics>>),
+    /// Requests the active controller's brokers and partitions. The reply is `None` unless it sends a new report.
+    Assignment(oneshot::Sender<Option<ActiveView>>),
+    Brokers(BrokerChange, oneshot::Sender<Result<NodeId, String>>),
+    /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
+    Watchers(i32),
+    Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
+    /// Stops the clients of the current lesson, and starts the producers and consumers of this scenario instead. With
+    /// `None`, no new clients are started.
+    Lesson(Option<Box<(Scenario, Target)>>),
+    /// A report from a lesson's producers and consumers. The number identifies the lesson that started them, so that
+    /// late reports from an earlier lesson can be ignored.
+    Told(u64, clients::ClientsReport),
+}
+
+/// A handle to a running cluster, through which callers read its state and events and send it actions.
+#[derive(Clone, Debug)]
+pub struct Handle {
+    pub(crate) messages: mpsc::UnboundedSender<Message>,
+    pub view: watch::Receiver<Arc<ClusterView>>,
+    pub events: broadcast::Sender<Arc<Vec<Event>>>,
+    pub cluster_id: String,
+    /// The brokers' addresses when the cluster started.
+    pub bootstrap: String,
+    /// The brokers' addresses now, after any brokers were added or removed.
+    pub(crate) current_bootstrap: watch::Receiver<String>,
+    /// The simulator features that are unavailable on this cluster.
+    pub cannot: Arc<[UnsupportedFeature]>,
+    /// Whether every broker has been registered and unfenced.
+    pub(crate) ready: watch::Receiver<bool>,
+    pub(crate) security: SecuritySource,
+}
+
+/// The security settings of the clients that act for the page.
+#[derive(Clone, Debug)]
+pub(crate) enum SecuritySource {
+    Fixed(Security),
+    /// A client properties file. It is read for each new client, so that a new CA or password takes effect.
+    File(PathBuf),
+}
+
+impl SecuritySource {
+    pub(super) fn of(layout: &Layout) -> Self {
+        layout.file.admin_config(&layout.dir).map_or_else(|| Self::Fixed(Security::default()), Self::File)
+    }
+
+    /// Returns the cluster at `bootstrap` with these settings. The error is a message to show to the user.
+    pub(crate) fn target(&self, bootstrap: &str) -> Result<Target, String> {
+        let security = match self {
+            Self::Fixed(security) => Ok(security.clone()),
+            Self::File(path) => Security::from_file(path),
+        };
+        Ok(Target { bootstrap: bootstrap.into(), security: security.map_err(|failure| failure.to_string())? })
+    }
+}
+
+impl Handle {
+    /// Applies a user's `action`, such as killing a node, to the cluster, and waits for the result. The error is a
+    /// message to show to the user.
+    pub async fn act(&self, action: Action) -> Result<(), String> {
+        let (reply, answer) = oneshot::channel();
+        let gone = || "the cluster is being stopped".to_owned();
+        self.messages.send(Message::Act(action, reply)).map_err(|_| gone())?;
+        answer.await.unwrap_or_else(|_| Err(gone()))
+    }
+
+    /// Returns the cluster's current brokers, with the security settings of the clients that act for the page.
+    pub(crate) fn target(&self) -> Result<Target, String> {
+        self.security.target(&self.current_bootstrap.borrow())
+    }
+
+    pub(super) async fn change_brokers(&self, change: BrokerChange) -> Result<NodeId, String> {
+        let (reply, answer) = oneshot::channel();
+        let _ = self.messages.send(Message::Brokers(change, reply));
+        answer.await.unwrap_or_else(|_| Err("the cluster is being stopped".into()))
+    }
+
+    pub(super) async fn assignment(&self) -> Option<ActiveView> {
+        let (reply, answer) = oneshot::channel();
+        self.messages.send(Message::Assignment(reply)).ok()?;
+        answer.await.ok().flatten()
+    }
+
+    /// Returns the bytes of a request or response that a node captured for the web page. The parameter `frame` is the
+    /// ID of its `Sent` event. Returns `None` if the node no longer has the bytes.
+    pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
+        let (reply, answer) = oneshot::channel();
+        self.messages.send(Message::Frame(frame, reply)).ok()?;
+        answer.await.ok().flatten()
+    }
+
+    /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
+    /// deletes consumer groups left from its earlier runs, and starts its clients.
+    pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
+        let (bootstrap, topics) = (self.target()?, scenario.clone());
+        let gone = || "the cluster is being stopped".to_owned();
+        // Brokers that have just started respond slowly to topic requests, which may then time out.
+        self.ready.clone().wait_for(|ready| *ready).await.map_err(|_| gone())?;
+        self.messages.send(Message::Lesson(None)).map_err(|_| gone())?;
+        let began = Instant::now();
+        let lesson = Box::new((scenario, bootstrap.clone()));
+        let make = move || loop {
+            match prepare::create_topics(&bootstrap, &topics) {
+                // Retry, because a starting cluster cannot create topics yet.
+                Err(_) if began.elapsed() < CREATE_TOPICS_TIMEOUT => std::thread::park_timeout(PUBLISH),
+                result => return result.and_then(|()| prepare::delete_groups(&bootstrap, &topics)),
+            }
+        };
+        let made = tokio::task::spawn_blocking(make).await;
+        made.map_err(|error| error.to_string())?.map_err(|failure| failure.to_string())?;
+        self.messages.send(Message::Lesson(Some(lesson))).map_err(|_| gone())
+    }
+
+    pub async fn status(&self) -> Option<Status> {
+        let (reply, answer) = oneshot::channel();
+        self.messages.send(Message::Status(reply)).ok()?;
+        answer.await.ok()
+    }
+
+    /// Returns the metrics of all nodes, for `/metrics`.
+    pub async fn metrics(&self) -> Vec<NodeMetrics> {
+        let (reply, answer) = oneshot::channel();
+        let _ = self.messages.send(Message::Figures(reply));
+        answer.await.unwrap_or_default()
+    }
+
+    /// Registers the caller as a watcher of the cluster until the returned guard is dropped. The supervisor keeps its
+    /// published cluster state up to date, and the nodes send events, only while there is at least one watcher.
+    pub fn watch(&self) -> Watching {
+        let _ = self.messages.send(Message::Watchers(1));
+        Watching(self.messages.clone())
+    }
+}
+
+/// While this guard exists, the cluster keeps publishing its state and events, for example to a connected browser.
+#[derive(Debug)]
+pub struct Watching(mpsc::UnboundedSender<Message>);
+
+impl Drop for Watching {
+    fn drop(&mut self) {
+        let _ = self.0.send(Message::Watchers(-1));
+    }
+}
+
+/// Returns the features of the web page that need the simulator and so do not work on a real local cluster. Each comes
+/// with a reason to show to the user.
+pub(super) fn unsupported_features() -> Vec<UnsupportedFeature> {
+    let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
+    vec![
+        cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
+        cannot("fork", "a real cluster cannot be copied while it runs"),
+        cannot("power_loss", "it would have to cut the power of this machine"),
+        cannot("load", "load comes from a Kafka client, such as kafka-producer-perf-test"),
+        cannot(
+            "flight",
+            "messages between processes take microseconds: each is shown for longer than it was in flight",
+        ),
+    ]
+}

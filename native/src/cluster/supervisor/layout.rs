@@ -1,0 +1,587 @@
+//! The directory of a cluster: `cluster.json`, and for each node `node-ID/` with `server.properties`, `data/`, `node.log`.
+//!
+//! Every path is derived from the directory's current location, so that it can be copied or moved.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    net::IpAddr,
+    path::{Path, PathBuf},
+};
+
+use lab_core::{
+    id::{Endpoint, NodeId, NodeKind},
+    view::Preset,
+    wire::metadata_records::UserScramCredentialRecord,
+};
+use rustix::fs::{FlockOperation, flock};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use super::presets::presets;
+use super::{
+    confine, control,
+    credentials::{self, Credentials},
+    disks,
+    files::{replace_file, replace_private_file, replace_temporary_file},
+};
+use crate::{
+    base::{
+        failure::{Failure, Outcome, While},
+        properties::{self, ServerConfig},
+        random::random_uuid,
+    },
+    server::node::{
+        self,
+        config::{self, DATA, MADE_BY_UP},
+    },
+};
+
+pub(super) const CLUSTER_FILE: &str = "cluster.json";
+pub(super) const CONFIG_FILE: &str = "server.properties";
+/// The limit for brokers and for controllers, beyond which their IDs and ports would overlap.
+pub(super) const MAX_NODES: u16 = 99;
+
+/// The options of `kafka-lab up` that define a cluster: its node counts, ports, addresses and extra broker settings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterSpec {
+    pub brokers: u16,
+    pub controllers: u16,
+    pub combined: bool,
+    pub port: u16,
+    pub config: Vec<(String, String)>,
+    /// The host that brokers advertise. Defaults to 127.0.0.1 for a new cluster; an existing cluster keeps its host.
+    pub host: Option<String>,
+    /// The address that brokers bind. If `None`, it is derived from `host`.
+    pub bind: Option<String>,
+    /// Whether the cluster uses TLS, SASL and ACLs, with generated credentials.
+    pub secure: bool,
+}
+
+impl ClusterSpec {
+    /// Returns the specification that matches an existing cluster's `cluster.json`: its node counts, combined mode and
+    /// first port. The host and extra settings are left unset.
+    pub(crate) fn stored(file: &ClusterFile) -> Self {
+        let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
+        // Broker 1 may have been removed.
+        let port_of_first = |node: &NodeEntry| port_of(&node.address).wrapping_sub(broker_index(node));
+        Self {
+            brokers: count(NodeKind::Controller),
+            controllers: count(NodeKind::Broker),
+            combined: file.nodes.iter().any(|node| node.kind == NodeKind::Combined),
+            port: file.brokers().next().map_or(0, port_of_first),
+            config: Vec::new(),
+            host: None,
+            bind: None,
+            secure: file.secure,
+        }
+    }
+
+    /// Returns the name of the brokers' listener, which is also its security protocol.
+    const fn listener_name(&self) -> &'static str {
+        if self.secure { "SASL_SSL" } else { "PLAINTEXT" }
+    }
+
+    /// Returns the address that a broker advertises. If `host` is a wildcard address, this machine's name is used
+    /// instead.
+    fn advertised(&self, port: u16) -> Endpoint {
+        let host = self.host.as_deref().unwrap_or(HOST);
+        let is_wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+        properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
+    }
+
+    /// Returns the address that a broker binds for `port`. Uses the `--bind` option if it is set. Otherwise binds the
+    /// advertised host if that is an IP address or `localhost`, and all interfaces if not.
+    fn bound(&self, port: u16) -> Endpoint {
+        let advertised = self.advertised(port).host;
+        let is_address = advertised == "localhost" || advertised.parse::<IpAddr>().is_ok();
+        Endpoint { host: self.bind.clone().unwrap_or(if is_address { advertised } else { String::new() }), port }
+    }
+
+    /// Returns the value of the `listeners` setting for the node `entry`, such as `PLAINTEXT://127.0.0.1:9092`.
+    fn listeners(&self, entry: &NodeEntry) -> String {
+        let (name, port) = (self.listener_name(), port_of(&entry.address));
+        match entry.kind {
+            NodeKind::Controller => format!("CONTROLLER://{HOST}:{port}"),
+            NodeKind::Combined => {
+                format!(
+                    "{name}://{},CONTROLLER://{HOST}:{}",
+                    self.bound(port),
+                    controller_port(self, broker_index(entry))
+                )
+            }
+            _ => format!("{name}://{}", self.bound(port)),
+        }
+    }
+}
+
+/// The content of `cluster.json`, which lists a local cluster's ID, addresses and nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterFile {
+    pub cluster_id: String,
+    /// The `bootstrap.servers` value for Kafka clients: every broker's `HOST:PORT`, separated by commas.
+    pub bootstrap: String,
+    /// The URL of the cluster's web page, or `None` if the cluster is not running or serves no page.
+    pub http: Option<String>,
+    /// The process ID of the supervisor that manages the nodes, or `None` if the cluster is not running.
+    pub supervisor_pid: Option<u32>,
+    pub nodes: Vec<NodeEntry>,
+    pub presets: Vec<PresetEntry>,
+    /// Whether the cluster was created with `--secure`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub secure: bool,
+    /// The number of brokers with which the cluster was created, or `None` if none has been added or removed since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub initial_brokers: Option<u16>,
+    /// The IDs of the brokers that were removed, which are not used again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<NodeId>,
+}
+
+impl ClusterFile {
+    /// Returns the client properties with which to administer the cluster in `dir`, or `None` if it is not secured.
+    pub(crate) fn admin_config(&self, dir: &Path) -> Option<PathBuf> {
+        self.secure.then(|| credentials::admin_config(dir))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeEntry {
+    pub id: NodeId,
+    #[serde(rename = "roles", with = "process_roles")]
+    pub kind: NodeKind,
+    /// The node's address as `HOST:PORT`: the advertised address for a broker, or the controller listener for a
+    /// controller-only node.
+    pub address: String,
+    /// The node's directory, which is always `node-ID` in the cluster directory. `cluster.json` stores it as a relative
+    /// path.
+    pub dir: PathBuf,
+    /// The node's process ID, or `None` if the node is not running.
+    pub pid: Option<u32>,
+}
+
+/// Serde helpers that read and write a node's kind as a `process.roles` value, such as `broker,controller`.
+pub mod process_roles {
+    use super::{Deserialize, NodeKind};
+
+    pub const fn text(kind: NodeKind) -> &'static str {
+        match kind {
+            NodeKind::Controller => "controller",
+            NodeKind::Combined => "broker,controller",
+            _ => "broker",
+        }
+    }
+
+    pub fn serialize<S: serde::Serializer>(kind: &NodeKind, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(text(*kind))
+    }
+
+    pub fn deserialize<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<NodeKind, D::Error> {
+        let said = String::deserialize(deserializer)?;
+        let kinds = [NodeKind::Broker, NodeKind::Controller, NodeKind::Combined];
+        let wrong = || serde::de::Error::custom(format!("invalid node roles {said:?}"));
+        kinds.into_iter().find(|kind| text(*kind) == said).ok_or_else(wrong)
+    }
+}
+
+/// A broker setting that Kafka Lab changes from Kafka's default to suit a small local cluster, with both values.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PresetEntry {
+    pub key: String,
+    pub value: String,
+    pub kafka_default: String,
+}
+
+impl From<PresetEntry> for Preset {
+    fn from(entry: PresetEntry) -> Self {
+        Self { key: entry.key, value: entry.value, kafka_default: entry.kafka_default }
+    }
+}
+
+/// The directory of a local cluster, with the content of its `cluster.json`. The directory stays locked while this
+/// value exists, so that two supervisors never share it.
+#[derive(Debug)]
+pub struct Layout {
+    pub dir: PathBuf,
+    pub file: ClusterFile,
+    /// Whether the directory already held a cluster when it was opened, as opposed to a new cluster being created.
+    pub existed: bool,
+    /// Whether this is a test cluster, whose nodes run inside the supervisor's process and do not outlive it.
+    pub(super) is_temporary: bool,
+    pub(super) _lock: File,
+}
+
+const HOST: &str = "127.0.0.1";
+
+/// The default cluster directory: `kafka-lab` in the user's data directory.
+pub fn default_dir() -> PathBuf {
+    let base = directories::BaseDirs::new().map(|dirs| dirs.data_dir().to_owned());
+    base.unwrap_or_else(|| PathBuf::from(".")).join("kafka-lab")
+}
+
+/// Reads `cluster.json`, or returns `None` if there is no cluster in `dir`.
+///
+/// Process IDs and the page's address are cleared unless a supervisor is running in `dir`, because a copied directory
+/// still has the original's values.
+pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
+    let path = dir.join(CLUSTER_FILE);
+    if !path.exists() {
+        return Ok(None);
+    }
+    let bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+    let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
+    let mut file: ClusterFile = serde_json::from_slice(json).map_err(|error| {
+        Failure::new(format!("{} cannot be read: {error}", path.display()))
+            .next("Restore the file, or delete the cluster and its data with `kafka-lab up --fresh`.")
+    })?;
+    file.nodes.iter_mut().for_each(|node| node.dir = node_dir(dir, node.id));
+    if control::connect(dir).is_none() {
+        (file.supervisor_pid, file.http) = (None, None);
+        file.nodes.iter_mut().for_each(|node| node.pid = None);
+    }
+    Ok(Some(file))
+}
+
+pub(super) fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
+    dir.join(format!("node-{id}"))
+}
+
+impl Layout {
+    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates the one that `wish` specifies. An
+    /// existing cluster must match `wish` in nodes, roles and ports.
+    ///
+    /// Also writes each node's `server.properties`, but only if all of them are valid.
+    pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
+        if !dir.join(CLUSTER_FILE).exists() {
+            Self::check_spec(dir, wish)?;
+        }
+        fs::create_dir_all(dir).doing(|| format!("cannot create the directory {}", dir.display()))?;
+        let dir = dir.canonicalize().doing(|| format!("cannot use the directory {}", dir.display()))?;
+        let lock = lock(&dir)?;
+        let there = read(&dir)?;
+        let existed = there.is_some();
+        let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
+        let mut layout = Self { dir, file, existed, is_temporary: false, _lock: lock };
+        layout.check_topology(wish)?;
+        if wish.host.is_some() {
+            let ClusterFile { bootstrap, nodes, .. } = layout.plan_existing(wish)?;
+            (layout.file.bootstrap, layout.file.nodes) = (bootstrap, nodes);
+        }
+        let open_credentials =
+            || if existed { Credentials::read(&layout.dir) } else { Ok(Credentials::generate(&layout.dir)) };
+        let credentials = wish.secure.then(open_credentials).transpose()?;
+        let configs = layout.file.nodes.iter().map(|entry| {
+            let config = if existed {
+                edited_config(entry, wish)?
+            } else {
+                layout.first_config(entry, wish, credentials.as_ref())?
+            };
+            confine::check_links(&entry.dir, &layout.file.cluster_id)?;
+            Ok(config)
+        });
+        let mut configs = configs.collect::<Outcome<Vec<_>>>()?;
+        layout.add_share_presets(&mut configs, wish);
+        if let Some(credentials) = &credentials {
+            credentials.write(&layout, wish.host.is_some())?;
+        }
+        let replace = if wish.secure { replace_private_file } else { replace_file };
+        for (entry, config) in layout.file.nodes.iter().zip(configs) {
+            fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
+            confine::claim_linked_data(&entry.dir)?;
+            let path = entry.dir.join(CONFIG_FILE);
+            if fs::read(&path).ok().as_ref() != Some(&config) {
+                replace(&path, &config)?;
+            }
+        }
+        // Save `cluster.json` last, because its old node locations are needed to recognize the absolute paths replaced
+        // above.
+        layout.save()?;
+        Ok(layout)
+    }
+
+    /// Validates the options for a new cluster in `dir` without writing anything. Returns each node's configuration.
+    pub(crate) fn check_spec(dir: &Path, wish: &ClusterSpec) -> Outcome<Vec<ServerConfig>> {
+        let file = plan(dir, wish)?;
+        let credentials =
+            wish.secure.then(|| Credentials::check_vacant(dir).map(|()| Credentials::generate(dir))).transpose()?;
+        let check = |entry: &NodeEntry| {
+            let text = server_properties(&file, entry, wish, credentials.as_ref());
+            let pairs = properties::load(text.as_bytes()).expect("every key and value is escaped");
+            let mut config = properties::read(&pairs)
+                .map_err(|error| Failure::usage(format!("--config is not valid for node {}: {error}", entry.id)))?;
+            config.data_dir = entry.dir.join(&config.data_dir);
+            if config.data_dir != entry.dir.join(DATA) {
+                return Err(Failure::usage(
+                    "--config log.dirs is not allowed: each node keeps its data in DIR/node-ID/data",
+                )
+                .next("Choose the location with --dir."));
+            }
+            Ok(config)
+        };
+        file.nodes.iter().map(check).collect()
+    }
+
+    /// Checks, before a node starts, that neither `log.dirs` nor a symbolic or hard link lets it write outside its own
+    /// directory.
+    ///
+    /// The data directory itself may be a symbolic link. Its target is then marked as this node's, so that a copy of
+    /// the cluster cannot use the same data.
+    pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
+        confine::check_links(&entry.dir, &self.file.cluster_id)?;
+        confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
+        confine::claim_linked_data(&entry.dir)
+    }
+
+    /// Locks the cluster directory `dir` so that its files can be deleted safely. The lock is held until the returned
+    /// file is dropped. Fails if the cluster is still running.
+    pub fn lock_for_removal(dir: &Path) -> Outcome<File> {
+        lock(dir)
+    }
+
+    /// Writes `cluster.json` atomically and, unless the cluster is temporary, durably.
+    pub fn save(&self) -> Outcome {
+        let mut file = self.file.clone();
+        file.nodes.iter_mut().for_each(|node| node.dir = node_dir(Path::new(""), node.id));
+        let text = serde_json::to_string_pretty(&file).expect("plain data") + "\n";
+        let replace = if self.is_temporary { replace_temporary_file } else { replace_file };
+        replace(&self.dir.join(CLUSTER_FILE), text.as_bytes())
+    }
+
+    /// Fails if `wish`, the requested cluster specification, has different node IDs, roles, ports or security from the
+    /// existing cluster. These cannot be changed after a cluster is created.
+    fn check_topology(&self, wish: &ClusterSpec) -> Outcome {
+        if wish.secure != self.file.secure {
+            let was = if self.file.secure { "with" } else { "without" };
+            let cause = format!("{} holds a cluster that was created {was} --secure", self.dir.display());
+            return Err(Failure::new(cause)
+                .next("Nothing was changed. Use another --dir, or start over with --fresh, which deletes its data."));
+        }
+        let wanted = self.plan_existing(wish)?;
+        let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
+            file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
+        };
+        if shape(&wanted) != shape(&self.file) {
+            let list = |file: &ClusterFile| {
+                let nodes = shape(file).into_iter().map(|(id, roles, port)| format!("{id} ({roles}) on port {port}"));
+                nodes.collect::<Vec<_>>().join(", ")
+            };
+            let dir = self.dir.display();
+            return Err(Failure::new(format!(
+                "{dir} holds a cluster with a different topology\n  existing:  {}\n  requested: {}",
+                list(&self.file),
+                list(&wanted)
+            ))
+            .next(
+                "Omit the flags that differ, use another --dir, or start over with --fresh, which deletes its data.\n  \
+                 `kafka-lab add-broker` and `kafka-lab remove-broker` resize a running cluster.",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the nodes that `wish` specifies for this cluster. After brokers were added or removed, both the initial
+    /// and the current number of brokers specify the current ones, so the command that created the cluster still works.
+    fn plan_existing(&self, wish: &ClusterSpec) -> Outcome<ClusterFile> {
+        let current = self.file.brokers().count() as u16;
+        let Some(brokers) = self.file.initial_brokers.filter(|count| [*count, current].contains(&wish.brokers)) else {
+            return plan(&self.dir, wish);
+        };
+        let mut wanted = plan(&self.dir, &ClusterSpec { brokers, ..wish.clone() })?;
+        wanted.nodes.retain(|node| node.kind != NodeKind::Broker);
+        wanted.nodes.extend(self.file.nodes.iter().filter(|node| node.kind == NodeKind::Broker).map(|node| {
+            NodeEntry {
+                address: wish.advertised(wish.port.saturating_add(broker_index(node))).to_string(),
+                ..node.clone()
+            }
+        }));
+        wanted.update_bootstrap();
+        Ok(wanted)
+    }
+
+    /// Returns the initial `server.properties` for a node of a new cluster. Fails if the node's directory already holds
+    /// data.
+    fn first_config(
+        &self,
+        entry: &NodeEntry,
+        wish: &ClusterSpec,
+        credentials: Option<&Credentials>,
+    ) -> Outcome<Vec<u8>> {
+        if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
+            let (node, dir) = (entry.dir.display(), self.dir.display());
+            return Err(Failure::new(format!("{node} holds the data of a node, but {dir} has no {CLUSTER_FILE}")).next(
+                "Restore the file or give another --dir. If `up` created the node, --fresh deletes it and its data.",
+            ));
+        }
+        Ok(server_properties(&self.file, entry, wish, credentials).into_bytes())
+    }
+
+    /// Formats the data directories that are not formatted yet: all of a new cluster's, or those that a user has
+    /// emptied. A failed disk stays failed.
+    pub fn format_nodes(&self) -> Outcome {
+        let users = self.initial_users()?;
+        let mut working = self.file.nodes.iter().filter(|entry| !disks::has_failed(entry));
+        working.try_for_each(|entry| self.format_with(entry, &users))
+    }
+
+    pub(super) fn format_node(&self, entry: &NodeEntry) -> Outcome {
+        self.format_with(entry, &self.initial_users()?)
+    }
+
+    fn initial_users(&self) -> Outcome<Vec<UserScramCredentialRecord>> {
+        if self.file.secure { Credentials::read(&self.dir)?.scram_records() } else { Ok(Vec::new()) }
+    }
+
+    fn format_with(&self, entry: &NodeEntry, users: &[UserScramCredentialRecord]) -> Outcome {
+        let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
+        if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
+            node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), users)?;
+        }
+        Ok(())
+    }
+
+    /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.
+    pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
+        let mut endpoints = Vec::new();
+        for entry in &self.file.nodes {
+            if let Ok(config) = node::read_config(&entry.dir.join(CONFIG_FILE)) {
+                let all = config.broker_listeners.into_iter().chain(config.controller_listeners);
+                let advertised = config.node.advertised_listeners.into_iter().map(|listener| listener.endpoint);
+                endpoints.extend(all.chain(advertised).map(|endpoint| (endpoint, entry.id)));
+            }
+        }
+        endpoints
+    }
+}
+
+/// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options from
+/// `wish`, the requested cluster specification. The result is validated but not written to disk.
+fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
+    let path = entry.dir.join(CONFIG_FILE);
+    let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+    if let Some(recorded) = config::recorded_dir(&entry.dir) {
+        bytes = config::with_relative_log_dirs(bytes, &recorded);
+    }
+    if wish.secure {
+        bytes = credentials::relocate_stores(bytes, entry);
+    }
+    if wish.host.is_some() && entry.kind != NodeKind::Controller {
+        bytes = properties::set(&bytes, "listeners", &wish.listeners(entry));
+        bytes =
+            properties::set(&bytes, "advertised.listeners", &format!("{}://{}", wish.listener_name(), entry.address));
+    }
+    let bytes = wish.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
+    confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
+    Ok(bytes)
+}
+
+fn server_properties(
+    file: &ClusterFile,
+    entry: &NodeEntry,
+    wish: &ClusterSpec,
+    credentials: Option<&Credentials>,
+) -> String {
+    let voters = voters(wish);
+    let mut text = format!(
+        "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
+         process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
+         listeners={}\n",
+        entry.id,
+        process_roles::text(entry.kind),
+        entry.id,
+        wish.listeners(entry)
+    );
+    if entry.kind != NodeKind::Controller {
+        text.push_str(&format!("advertised.listeners={}://{}\n", wish.listener_name(), entry.address));
+    }
+    text.push_str(&format!(
+        "# relative to this file, so that the cluster directory can be copied or moved\nlog.dirs={DATA}\n"
+    ));
+    text.extend(credentials.map(|credentials| credentials.server_properties(file, entry)));
+    for preset in &file.presets {
+        text.push_str(&format!(
+            "# lab preset; Kafka's default is {}\n{}={}\n",
+            preset.kafka_default, preset.key, preset.value
+        ));
+    }
+    for (key, value) in &wish.config {
+        text.push_str(&format!("# given with --config\n{}\n", properties::line(key, value)));
+    }
+    text
+}
+
+pub(super) fn lock(dir: &Path) -> Outcome<File> {
+    let path = dir.join(".lock");
+    confine::reject_link(&path)?;
+    let file = File::options().create(true).truncate(false).write(true).open(&path);
+    let file = file.doing(|| format!("cannot use the directory {}", dir.display()))?;
+    flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
+        Failure::new(format!("a cluster is already running in {}", dir.display()))
+            .next("`kafka-lab status` shows it; stop it first, or give another --dir and --port.")
+    })?;
+    Ok(file)
+}
+
+fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
+    wish.port.saturating_add(100).saturating_add(index)
+}
+
+/// Returns the 0-based index of a broker, which selects its ports: its ID minus 1.
+fn broker_index(entry: &NodeEntry) -> u16 {
+    (entry.id.0 - 1) as u16
+}
+
+fn port_of(address: &str) -> u16 {
+    properties::address_of(address).map_or(0, |endpoint| endpoint.port)
+}
+
+fn voters(wish: &ClusterSpec) -> String {
+    let count = if wish.combined { wish.controllers.min(wish.brokers) } else { wish.controllers };
+    let first = if wish.combined { 1 } else { 101 };
+    let voters = (0..count).map(|i| format!("{}@{HOST}:{}", first + i, controller_port(wish, i)));
+    voters.collect::<Vec<_>>().join(",")
+}
+
+/// Builds the `cluster.json` for a new cluster as specified by `wish`, with a random cluster ID. Nothing is written.
+/// Fails if the node counts or the port are out of range.
+fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
+    if wish.brokers == 0 || wish.controllers == 0 {
+        return Err(Failure::usage("a cluster needs at least one broker and one controller"));
+    }
+    if wish.brokers > MAX_NODES || wish.controllers > MAX_NODES {
+        return Err(Failure::usage("at most 99 brokers and 99 controllers: their ids and ports would overlap"));
+    }
+    if u32::from(wish.port) + 100 + u32::from(wish.controllers.max(wish.brokers)) > 65_535 || wish.port == 0 {
+        return Err(Failure::usage(format!("--port {} is out of range: ports up to {0}+199 are used", wish.port))
+            .next("Choose a port from 1 to 65336. `kafka-lab dev --port 0` picks free ports."));
+    }
+    let entry = |id: u16, kind: NodeKind, port: u16| NodeEntry {
+        id: NodeId(i32::from(id)),
+        kind,
+        address: if kind == NodeKind::Controller {
+            format!("{HOST}:{port}")
+        } else {
+            wish.advertised(port).to_string()
+        },
+        dir: node_dir(dir, NodeId(i32::from(id))),
+        pid: None,
+    };
+    let mut nodes = Vec::new();
+    if !wish.combined {
+        nodes.extend((0..wish.controllers).map(|i| entry(101 + i, NodeKind::Controller, controller_port(wish, i))));
+    }
+    nodes.extend((0..wish.brokers).map(|i| {
+        let kind = if wish.combined && i < wish.controllers { NodeKind::Combined } else { NodeKind::Broker };
+        entry(1 + i, kind, wish.port + i)
+    }));
+    let bootstrap = (0..wish.brokers).map(|i| wish.advertised(wish.port + i).to_string()).collect::<Vec<_>>().join(",");
+    Ok(ClusterFile {
+        cluster_id: random_uuid().to_string(),
+        bootstrap,
+        http: None,
+        supervisor_pid: None,
+        nodes,
+        presets: presets(wish.brokers, &wish.config),
+        secure: wish.secure,
+        initial_brokers: None,
+        removed: Vec::new(),
+    })
+}

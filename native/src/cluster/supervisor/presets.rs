@@ -1,0 +1,40 @@
+//! The broker settings that `up` changes from Kafka's defaults to suit a small local cluster.
+
+use super::layout::{ClusterSpec, Layout, PresetEntry};
+use crate::base::properties;
+
+/// Returns the broker settings that Kafka Lab changes from Kafka's defaults to make a cluster of `brokers` brokers
+/// usable. Keys that the user has set in `config` are omitted.
+pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
+    let copies = brokers.min(3).to_string();
+    let mut wanted = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
+    if brokers < 3 {
+        wanted.push(("offsets.topic.replication.factor", copies.clone(), "3"));
+        wanted.push(("share.coordinator.state.topic.replication.factor", copies.clone(), "3"));
+        wanted.push(("share.coordinator.state.topic.min.isr", "1".to_owned(), "2"));
+        wanted.push(("transaction.state.log.replication.factor", copies, "3"));
+        wanted.push(("transaction.state.log.min.isr", "1".to_owned(), "2"));
+    }
+    wanted
+        .into_iter()
+        .filter(|(key, ..)| !config.iter().any(|(given, _)| given == key))
+        .map(|(key, value, kafka_default)| PresetEntry { key: key.into(), value, kafka_default: kafka_default.into() })
+        .collect()
+}
+
+impl Layout {
+    /// Adds the presets for `__share_group_state` to the nodes' `configs`, if the cluster was created before the lab had
+    /// share groups. A key that any node already sets is left alone.
+    pub(super) fn add_share_presets(&mut self, configs: &mut [Vec<u8>], wish: &ClusterSpec) {
+        for preset in presets(wish.brokers, &wish.config).into_iter().filter(|preset| preset.key.starts_with("share."))
+        {
+            let is_set = |config: &Vec<u8>| {
+                properties::load(config).is_ok_and(|all| all.iter().any(|(key, _)| *key == preset.key))
+            };
+            if !configs.iter().any(is_set) && self.file.presets.iter().all(|known| known.key != preset.key) {
+                configs.iter_mut().for_each(|config| *config = properties::set(config, &preset.key, &preset.value));
+                self.file.presets.push(preset);
+            }
+        }
+    }
+}

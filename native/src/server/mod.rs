@@ -1,0 +1,3 @@
+//! Kafka servers.
+
+pub mod node;

@@ -1,0 +1,49 @@
+//! A node's own HTTP server, with `/metrics` and `/healthz`.
+
+use std::net::{SocketAddr, TcpListener as StdListener};
+
+use axum::{Router, extract::State, routing::get};
+use lab_core::id::Endpoint;
+use tokio::{
+    net::TcpListener,
+    sync::{mpsc, oneshot},
+};
+
+use super::{
+    health,
+    metrics::{self, NodeMetrics},
+};
+use crate::base::failure::{Outcome, While};
+
+/// Binds `port` on 127.0.0.1 for a node's `/metrics` and `/healthz`. Returns the listener and its address.
+pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
+    bind_metrics_on(None, port)
+}
+
+/// Binds `port` for a node's `/metrics` and `/healthz` like [`bind_metrics`], but on `host` if one is given.
+pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdListener, SocketAddr)> {
+    let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
+    let listener = super::bind(&Endpoint { host, port })?;
+    let address = listener.local_addr().doing(|| "cannot listen for --metrics-port".into())?;
+    listener.set_nonblocking(true).doing(|| "cannot listen for --metrics-port".into())?;
+    Ok((listener, address))
+}
+
+/// Serves `/metrics` and `/healthz` for one node on `listener`. For each HTTP request, the server sends a one-shot
+/// reply channel through `reports`. The node must respond on that channel with its current metrics.
+pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
+    async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
+        let (reply, answer) = oneshot::channel();
+        reports.send(reply).await.ok()?;
+        answer.await.ok()
+    }
+    type Reports = State<mpsc::Sender<oneshot::Sender<NodeMetrics>>>;
+    let metrics_of = |State(reports): Reports| async move {
+        let figures: Vec<NodeMetrics> = request_metrics(&reports).await.into_iter().collect();
+        metrics::response(&figures)
+    };
+    let health = |State(reports): Reports| async move { health::of_node(request_metrics(&reports).await.as_ref()) };
+    let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
+    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the metrics".into())?;
+    axum::serve(listener, app).await.doing(|| "the metrics server failed".into())
+}

@@ -1,0 +1,38 @@
+//! Detects that a running node's data directory has failed as a whole.
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use lab_core::node::META_PROPERTIES;
+use rustix::{
+    fs::{Access, access},
+    io::Errno,
+};
+
+use crate::base::failure::Failure;
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Waits until `dir` is gone, unreadable or read-only, and returns the failure with which the node must halt. Kafka
+/// also halts when its last log directory fails (`LogManager.handleLogDirFailure`).
+pub(super) async fn failure(dir: PathBuf) -> Failure {
+    loop {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        let checked = dir.clone();
+        // A failing disk can block the call for a long time.
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || check(&checked)).await
+            && ![Errno::INTR, Errno::NOMEM].contains(&error)
+        {
+            return Failure::new(format!("halting, because the log directory {} has failed: {error}", dir.display()))
+                .next("Repair the disk, or replace it and format the new one. Then start the node again.");
+        }
+    }
+}
+
+/// Checks access without opening a file, so that running out of file descriptors is not taken for a disk failure.
+fn check(dir: &Path) -> Result<(), Errno> {
+    access(dir.join(META_PROPERTIES), Access::READ_OK)?;
+    access(dir, Access::WRITE_OK)
+}

@@ -1,0 +1,93 @@
+//! The parts of a node's security that need the operating system: TLS stores, file permissions and random bytes.
+
+use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc, time::Duration};
+
+use lab_core::{
+    config::NodeConfig,
+    id::NodeId,
+    job::{Job, JobResult},
+    metadata::image::ConfigResource,
+    seam::Listener,
+};
+use tokio::{
+    task::{spawn_blocking, spawn_local},
+    time::sleep,
+};
+use tracing::warn;
+
+use super::{Options, machine::Viewed, tape::Taped};
+use crate::base::{
+    disk::FileDisk,
+    driver::Driver,
+    failure::{Failure, Outcome},
+    properties::ServerConfig,
+    random::random_secret,
+    tls::NodeTls,
+};
+
+/// The interval between checks for changed TLS stores and dynamic `ssl.*` settings.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Removes the group's and other users' access to `path`, if it exists. Logs a warning if that is not possible, as on a
+/// volume that another user owns.
+pub(crate) fn restrict_to_owner(path: &Path) {
+    const OTHERS: u32 = 0o077;
+    const STICKY: u32 = 0o1000;
+    let Ok(mode) = path.metadata().map(|found| found.permissions().mode()) else { return };
+    if mode & OTHERS == 0 {
+        return;
+    }
+    // A sticky directory, such as /tmp, is shared on purpose.
+    if mode & STICKY != 0 || fs::set_permissions(path, fs::Permissions::from_mode(mode & !OTHERS)).is_err() {
+        warn!("{} holds credentials, and other users have access to it: restrict its permissions", path.display());
+    }
+}
+
+/// Gives `node` the key for its SCRAM nonces. Fails if the node would write secrets into a recording, which holds its
+/// configuration and every frame.
+pub(super) fn prepare(config: &ServerConfig, options: &Options, node: &mut NodeConfig) -> Outcome {
+    match (config.secret_source(), &options.record) {
+        (Some(source), Some(_)) => {
+            return Err(Failure::new(format!(
+                "cannot record this node: {source}, so the recording would hold secrets"
+            ))
+            .next("Start it without --record."));
+        }
+        (Some(_), None) => node.nonce_key = random_secret(),
+        (None, _) => {}
+    }
+    Ok(())
+}
+
+/// Reads the TLS stores of the node's broker or controller.
+pub(super) fn load_tls(config: &ServerConfig, kind: Listener) -> Outcome<Arc<NodeTls>> {
+    let tls = NodeTls::load(&config.node, kind == Listener::Broker, config.listener_names(kind));
+    tls.map(Arc::new).map_err(|why| Failure::new(why).escaped().next("Correct the ssl.* settings and start again."))
+}
+
+/// Encrypts the driver's outbound connections, lets it check proposed TLS stores, and starts a task that keeps the
+/// stores current.
+pub(super) fn enable_tls<M: Viewed>(driver: &Driver<Taped<M>, FileDisk>, id: NodeId, tls: Arc<NodeTls>) {
+    if !tls.is_used() {
+        return;
+    }
+    let (driver, outbound) = (driver.clone(), Arc::clone(&tls));
+    driver.set_tls(move |taped, conn| outbound.connector(taped.machine.is_to_controller(conn)));
+    let current = Arc::clone(&tls);
+    driver.set_job_runner(move |job| match job {
+        Job::CheckStores { dynamic } => {
+            let proposed = dynamic.into_iter().map(|(key, value)| (key, value.expose().to_owned())).collect();
+            JobResult::StoresChecked(current.validate(&proposed))
+        }
+        job => job.run(),
+    });
+    spawn_local(async move {
+        loop {
+            sleep(RELOAD_INTERVAL).await;
+            let dynamic =
+                driver.read(|taped, _, _| taped.machine.metadata().all_configs(&ConfigResource::broker(id)).clone());
+            let tls = Arc::clone(&tls);
+            spawn_blocking(move || tls.refresh(&dynamic)).await.expect("reloading must not panic");
+        }
+    });
+}
