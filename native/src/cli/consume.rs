@@ -1,12 +1,6 @@
-//! `consume`: writes records to standard output, with core's consumer.
-//!
-//! The consumer commits offsets only inside a poll and on close. All records of a poll are written before the next poll, and
-//! the rest is put back before the close, so a group never skips a record that was not written.
+//! `consume`: the flags, output formats and messages with which the console consumer's loop runs as a lab command.
 
-use std::{
-    borrow::Cow,
-    io::{ErrorKind, IsTerminal},
-};
+use std::{io::IsTerminal, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use clap::Args;
@@ -15,33 +9,28 @@ use lab_core::{
     command::OffsetReset,
     id::TopicPartition,
     printable::printable,
+    tool::{ConsumeCommand, ConsumeEvent, ConsumeOptions, Out, Polled, Tool},
     wire::error::ErrorCode,
 };
 use serde_json::json;
-use tokio::{
-    select,
-    time::{Duration, Instant, timeout},
-};
 
 use super::{
-    Bootstrap,
-    output::{self, Lines},
-    print,
-    signals::Signals,
+    Bootstrap, print,
+    program::{self, Limits},
 };
 use crate::{
-    base::failure::{Failure, Outcome},
+    base::{
+        failure::{Failure, Outcome},
+        random::random_u64,
+    },
     client::{
-        admin::{Client, Target, kafka_error},
-        clients::{self, RunningConsumer},
+        admin::{Client, Target, endpoints, kafka_error},
+        clients::{self},
     },
 };
 
 /// The time for which `consume` retries after an error. If the error persists and no record arrives, the command fails.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The maximum time that `consume` waits for a pending write to standard output after a termination signal, such as
-/// Ctrl-C.
-const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(super) struct ConsumeArgs {
@@ -130,122 +119,63 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         wait_for_topic(&bootstrap, &args.topic)?;
     }
     require(&bootstrap, &args.topic, &args.partition)?;
+    let Target { bootstrap, security } = bootstrap;
+    let config = ConsumerConfig {
+        name: "kafka-lab-consume".into(),
+        bootstrap: endpoints(&bootstrap)?,
+        security: security.client(),
+        seed: random_u64(),
+        group_id: args.group.clone(),
+        group_protocol: args.group_protocol.unwrap_or(GroupProtocol::Classic),
+        topics: if args.partition.is_empty() { vec![args.topic.clone()] } else { Vec::new() },
+        partitions: args.partition.iter().map(|p| TopicPartition::new(args.topic.as_str(), *p)).collect(),
+        auto_offset_reset: args.from,
+        allow_auto_topic_creation: false,
+        // Fetching waits until the buffer is empty, so memory is bounded by `fetch.max.bytes` for records of any size.
+        max_buffered_records: 1,
+        ..ConsumerConfig::default()
+    };
+    let options = ConsumeOptions {
+        topic: args.topic.clone(),
+        max_records: args.count,
+        exits_at_end: args.exit,
+        min_offset: if let (OffsetReset::Offset(first), None) = (args.from, &args.group) { first } else { 0 },
+        close_timeout_ms: clients::CLOSE_WITHIN.as_millis() as u64,
+        ..ConsumeOptions::default()
+    };
+    let command = Arc::new(Consume { as_json: args.json, to_terminal: std::io::stdout().is_terminal() });
     clients::block_on(async {
-        let mut signals = Signals::install()?;
-        let all = args.partition.is_empty();
-        let config = ConsumerConfig {
-            name: "kafka-lab-consume".into(),
-            group_id: args.group.clone(),
-            group_protocol: args.group_protocol.unwrap_or(GroupProtocol::Classic),
-            topics: if all { vec![args.topic.clone()] } else { Vec::new() },
-            partitions: args.partition.iter().map(|p| TopicPartition::new(args.topic.as_str(), *p)).collect(),
-            auto_offset_reset: args.from,
-            allow_auto_topic_creation: false,
-            // Fetching waits until the buffer is empty, so memory is bounded by `fetch.max.bytes` for records of any size.
-            max_buffered_records: 1,
-            ..ConsumerConfig::default()
-        };
-        let consumer = RunningConsumer::start(&bootstrap, config)?;
-        let outcome = copy(&consumer, args, &mut signals).await;
-        select! {
-            () = consumer.close() => {}
-            _ = signals.next() => {}
-        }
-        if !consumer.is_closed() {
-            print::note("the group coordinator did not respond, so the last offsets may not be committed");
-        }
-        outcome
+        let tool = program::start(|ctx| Tool::start_consuming(config, command, options, ctx));
+        let limits = Limits { retries: Some(RETRY_TIMEOUT), ..Limits::LAB_COMMAND };
+        program::run(tool.with_tls(security.tls), limits).await?.outcome()
     })
 }
 
-/// Writes the consumer's records to standard output. Stops when `--count` or `--exit` is satisfied, on a termination
-/// signal, or when the output is closed. Rewinds the consumer to the first unwritten record, so that no offset commit
-/// skips one.
-async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Signals) -> Outcome {
-    let mut closed = std::pin::pin!(output::closed());
-    let to_terminal = std::io::stdout().is_terminal();
-    let mut left = args.count.map_or(usize::MAX, |count| usize::try_from(count).unwrap_or(usize::MAX));
-    while left > 0 {
-        let records = select! {
-            biased;
-            // Records that are still in the pipe were never read.
-            () = &mut closed => {
-                consumer.disable_auto_commit();
-                return Ok(());
-            }
-            status = signals.next() => return Err(Failure::exit(status)),
-            records = next_records(consumer, args) => records?,
-        };
-        if records.is_empty() {
-            break;
-        }
-        let mut lines = Lines::default();
-        for record in records.iter().take(left) {
-            lines.push(&line(record, args.json, to_terminal));
-        }
-        let mut writing = lines.write();
-        let outcome = select! {
-            result = writing.finished() => result.err().map(|error| {
-                if error.kind() == ErrorKind::BrokenPipe {
-                    consumer.disable_auto_commit();
-                }
-                output::outcome(error)
-            }),
-            status = signals.next() => {
-                let _ = timeout(FINISH_WRITE_WITHIN, writing.finished()).await;
-                Some(Err(Failure::exit(status)))
-            }
-        };
-        let written = writing.written();
-        consumer.put_back(&records[written..]);
-        left -= written;
-        if let Some(outcome) = outcome {
-            return outcome;
-        }
-    }
-    Ok(())
+struct Consume {
+    as_json: bool,
+    to_terminal: bool,
 }
 
-/// Polls the consumer until it has records, and returns them. With `--exit`, returns an empty list once every partition
-/// has been read to its end.
-async fn next_records(consumer: &RunningConsumer, args: &ConsumeArgs) -> Outcome<Vec<FetchedRecord>> {
-    let mut healthy_at = Instant::now();
-    loop {
-        // Checked before the poll, which returns whatever arrives in between.
-        let at_end = consumer.at_end();
-        if let Some(error) = consumer.fatal_error() {
-            return Err(Failure::new(error));
-        }
-        if let Some(error) = consumer.unreadable() {
-            return Err(Failure::new(error).next("To skip it, pass a later offset to `--from`."));
-        }
-        let mut records = consumer.poll().await;
-        // The consumer resets to the start of a partition that ends before the requested offset.
-        if let (OffsetReset::Offset(first), None) = (args.from, &args.group) {
-            records.retain(|record| record.offset >= first);
-        }
-        if !records.is_empty() || (args.exit && at_end) {
-            return Ok(records);
-        }
-        match consumer.retry_cause() {
-            Some(cause) if healthy_at.elapsed() > RETRY_TIMEOUT => {
-                return Err(Failure::new(format!(
-                    "cannot consume after {} s of retries: {cause}",
-                    RETRY_TIMEOUT.as_secs()
-                )));
-            }
-            Some(_) => {}
-            None => healthy_at = Instant::now(),
-        }
+impl ConsumeCommand for Consume {
+    fn line(&self, Polled { record, .. }: &Polled) -> Result<Vec<u8>, String> {
+        let value = record.value.as_deref().unwrap_or_default();
+        Ok(match (self.as_json, self.to_terminal) {
+            (true, _) => (print::to_json(&to_json(record)) + "\n").into(),
+            (false, true) => (for_terminal(value) + "\n").into(),
+            (false, false) => [value, b"\n"].concat(),
+        })
     }
-}
 
-fn line(record: &FetchedRecord, as_json: bool, to_terminal: bool) -> Cow<'_, [u8]> {
-    let value = record.value.as_deref().unwrap_or_default();
-    match (as_json, to_terminal) {
-        (true, _) => print::to_json(&to_json(record)).into_bytes().into(),
-        (false, true) => for_terminal(value).into_bytes().into(),
-        (false, false) => value.into(),
+    fn report(&self, event: ConsumeEvent, out: &mut Out) {
+        let failure = match event {
+            ConsumeEvent::Failed(why) => Failure::new(why),
+            ConsumeEvent::Unreadable(why) => Failure::new(why).next("To skip it, pass a later offset to `--from`."),
+            ConsumeEvent::Abandoned => {
+                return out.warn("the group coordinator did not respond, so the last offsets may not be committed");
+            }
+            ConsumeEvent::Finished(_) => return,
+        };
+        out.error(&format!("kafka-lab: {}", failure.escaped()));
     }
 }
 

@@ -13,21 +13,21 @@ mod groups;
 mod initial_voters;
 mod json_log;
 mod lesson;
-mod lines;
 mod log_dump;
 mod manual;
 mod node;
-mod output;
 mod perf;
 mod practice;
 mod print;
 mod produce;
+mod program;
 mod quorum;
 mod replay;
 mod scram;
 mod serve;
 mod signals;
 mod simulate;
+mod stdio;
 mod tool;
 mod topics;
 mod up;
@@ -235,7 +235,7 @@ const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
 const DEV_DIR: &str = "KAFKA_LAB_DIR";
 
 /// The cluster to connect to.
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 struct Bootstrap {
     /// Bootstrap brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the cluster in $KAFKA_LAB_DIR, else
     /// the running cluster of kafka-lab up, else 127.0.0.1:9092]

@@ -1,19 +1,26 @@
 //! `kafka-lab tool kafka-topics --list`: Kafka's command-line tools with their usual flags, without Java.
 
 mod host;
-mod program;
 mod storage;
 
 use clap::Args;
 use lab_core::{
+    client::AdminConfig,
+    id::NodeId,
     printable::printable,
-    tool::{catalog, is_storage_tool, is_tool_name},
+    tool::{Tool, catalog, is_storage_tool, is_tool_name},
 };
 
-use super::Bootstrap;
+use super::{
+    Bootstrap,
+    program::{self, Limits},
+};
 use crate::{
-    base::failure::{Failure, Outcome},
-    client::clients::block_on,
+    base::{
+        failure::{Failure, Outcome},
+        random::random_u64,
+    },
+    client::{admin::Security, clients::block_on},
 };
 
 #[derive(Debug, Args)]
@@ -35,15 +42,25 @@ pub(super) fn run(args: &ToolArgs) -> Outcome {
             }
             return storage::run(&args.words);
         }
-        Some(name) if is_tool_name(name) => {
-            let status = block_on(program::run(&args.words, &args.cluster))?;
-            return if status == 0 { Ok(()) } else { Err(Failure::exit(status)) };
-        }
+        Some(name) if is_tool_name(name) => return block_on(run_tool(&args.words, &args.cluster)),
         Some(name) => format!("there is no tool named '{}'", printable(name)),
         None => "the name of a tool is required".into(),
     };
     eprintln!("kafka-lab: {cause}\n\n{}", tools());
     Err(Failure::exit(2))
+}
+
+/// Runs the tool that `words` names. `cluster` supplies the defaults for its addresses and security settings.
+async fn run_tool(words: &[String], cluster: &Bootstrap) -> Outcome {
+    // The credentials of the default cluster do not apply to a cluster that only the tool's own flags name.
+    let is_elsewhere = cluster.dir.is_none() && words.iter().any(|word| word.starts_with("--bootstrap"));
+    let security =
+        if is_elsewhere && cluster.command_config.is_none() { Security::default() } else { cluster.security()? };
+    let (id, seed) = (NodeId(NodeId::FIRST_CLIENT), random_u64());
+    let client = AdminConfig { id, seed, security: security.client(), ..AdminConfig::default() };
+    let host = host::System { cluster, tls: security.tls.into() };
+    let tool = program::start(|ctx| Tool::start_program(words, client, &host, ctx));
+    program::run(tool.with_tls(host.tls.into_inner()), Limits::KAFKA_TOOL).await?.outcome()
 }
 
 fn tools() -> String {

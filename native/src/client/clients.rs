@@ -10,7 +10,7 @@ use lab_core::{
     client::{
         ClientConfig, Consumer, ConsumerConfig, Delivery, FetchedRecord, Producer, ProducerConfig, Record, SendError,
     },
-    command::{AdminCommand, Command, ConsumerCommand, OffsetReset},
+    command::{AdminCommand, Command, ConsumerCommand},
     id::NodeId,
     job::JobResult,
     program::{Process, Program},
@@ -251,10 +251,14 @@ impl RunningProducer {
             Some(tls) => Some(tls).filter(|tls| !failure.cause().contains(tls.as_str())),
             None => self.retry_cause(),
         };
-        match cause {
-            Some(cause) => failure.next(format!("The last error was: {cause}")),
-            None => failure,
-        }
+        with_last_error(failure, cause)
+    }
+}
+
+pub(crate) fn with_last_error(failure: Failure, error: Option<String>) -> Failure {
+    match error {
+        Some(error) => failure.next(format!("The last error was: {error}")),
+        None => failure,
     }
 }
 
@@ -317,22 +321,6 @@ impl RunningConsumer {
     /// [`Consumer::retry_cause`].
     pub(crate) fn retry_cause(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.retry_cause())
-    }
-
-    /// Stops automatic offset commits, including the commit on close. See [`Consumer::disable_auto_commit`].
-    pub(crate) fn disable_auto_commit(&self) {
-        self.0.with(|consumer, _| consumer.disable_auto_commit());
-    }
-
-    /// Rewinds the consumer so that no offset commit includes `records`, the unprocessed records of the last poll. In
-    /// each partition, the consumer seeks to the first of those records.
-    pub(crate) fn put_back(&self, records: &[FetchedRecord]) {
-        // A poll returns the records of each partition together and in order.
-        for first in records.chunk_by(|a, b| a.partition == b.partition).map(|run| &run[0]) {
-            // A partition that is no longer assigned is not committed either.
-            let _ =
-                self.0.with(|consumer, ctx| consumer.seek(ctx, &first.partition, OffsetReset::Offset(first.offset)));
-        }
     }
 
     /// Returns an error message if the consumer is stuck at a record batch that it cannot decode, and otherwise `None`.

@@ -21,6 +21,7 @@ mod host;
 mod input;
 mod lines;
 mod pattern;
+mod program;
 mod properties;
 mod security;
 mod streams;
@@ -51,6 +52,7 @@ mod transactions;
 mod versions;
 
 pub use complete::complete;
+pub use consume::{ConsumeCommand, ConsumeEvent, ConsumeOptions, Polled};
 pub use help::catalog;
 pub use host::Host;
 use lab_common::printable::printable;
@@ -60,17 +62,17 @@ use lab_runtime::{
     seam::{Ctx, Input, Machine, Output, Time},
 };
 pub use lines::{Line, LineSplitter};
+pub use produce::{Ending, Parsed, ProduceCommand};
 use serde::{Deserialize, Serialize};
-pub use streams::Stream;
+pub use streams::{Out, Stream};
 
 use self::{
     cluster::{AdminSettings, Cluster, ResponseCache, Stop, ToolError, failed, misused},
     confirm::Confirmation,
-    consume::ConsoleConsumer,
+    consume::ConsumeLoop,
     flags::Flags,
     host::Console,
-    produce::ConsoleProducer,
-    streams::Out,
+    produce::ProduceLoop,
 };
 use crate::client::AdminConfig;
 
@@ -178,8 +180,8 @@ pub struct Tool {
 #[derive(Clone)]
 enum Work {
     Asks(Box<ResponseCache>),
-    Produces(Box<ConsoleProducer>),
-    Consumes(Box<ConsoleConsumer>),
+    Produces(Box<ProduceLoop>),
+    Consumes(Box<ConsumeLoop>),
     Done,
 }
 
@@ -280,68 +282,6 @@ impl Tool {
         self.out.failed.into()
     }
 
-    /// Removes and returns the next chunk of output, with its destination: standard output or standard error. Returns
-    /// `None` if there is none. An admin tool's output is available only once the tool has finished.
-    pub fn take_output(&mut self) -> Option<(Stream, Vec<u8>)> {
-        // Each rerun of an admin tool regenerates its whole output, so hold the output back until the tool finishes.
-        if matches!(self.work, Work::Asks(_)) && !self.is_confirming() { None } else { self.out.take() }
-    }
-
-    /// Tells the tool whether the last chunk from [`Self::take_output`] reached standard output. A failure makes the
-    /// tool treat standard output as closed, and may be reported even if no chunk is pending.
-    pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
-        if !succeeded {
-            self.out.close_stdout();
-        }
-        if let Work::Consumes(consumer) = &mut self.work
-            && !self.out.has_stdout()
-        {
-            consumer.written(ctx.ms(), succeeded);
-            self.handle(ctx, Input::Wake);
-        }
-    }
-
-    /// Whether the tool can accept more standard input now.
-    pub fn wants_input(&self) -> bool {
-        (self.is_confirming() || matches!(&self.work, Work::Produces(producer) if producer.wants_input()))
-            && self.out.is_empty()
-    }
-
-    /// Accepts bytes from standard input. An empty slice signals the end of input.
-    pub fn input(&mut self, ctx: &mut Ctx<'_>, bytes: &[u8]) {
-        if self.is_confirming() {
-            self.read_answers(ctx, bytes);
-        } else if let Work::Produces(producer) = &mut self.work {
-            producer.input(bytes);
-            self.handle(ctx, Input::Wake);
-        }
-    }
-
-    /// Returns the error that is currently making the tool retry, if any.
-    pub fn retry_cause(&self) -> Option<String> {
-        match &self.work {
-            Work::Done => None,
-            Work::Asks(answers) => answers.retry_cause(),
-            Work::Produces(producer) => producer.retry_cause(),
-            Work::Consumes(consumer) => consumer.retry_cause(),
-        }
-    }
-
-    /// Whether the tool is the console producer, which must flush its records on shutdown.
-    pub fn is_producer(&self) -> bool {
-        matches!(self.spec.run, Run::Produces)
-    }
-
-    /// Stops the tool immediately, without waiting for pending requests. The console producer and consumer print a
-    /// message about the records or offset commits that may be lost.
-    pub fn abandon(&mut self) {
-        match std::mem::replace(&mut self.work, Work::Done) {
-            Work::Done | Work::Asks(_) => {}
-            Work::Produces(producer) => producer.abandon(&mut self.out),
-            Work::Consumes(consumer) => consumer.abandon(&mut self.out),
-        }
-    }
-
     fn start_in_console(config: ToolConfig, is_live: bool, ctx: &mut Ctx<'_>) -> Self {
         let (command, lines) = input::parts(&config.line);
         let console = Console { config: &config, is_live };
@@ -350,6 +290,11 @@ impl Tool {
             tool.handle(ctx, Input::Command(Command::Type(line)));
         }
         tool
+    }
+
+    fn new(spec: &'static Spec, protocol: SecurityProtocol) -> Self {
+        let (args, flags, confirmation, out) = Default::default();
+        Self { spec, args, flags, confirmation, protocol, work: Work::Done, out, screen: None }
     }
 
     fn launch(
@@ -361,16 +306,8 @@ impl Tool {
     ) -> Self {
         let spec = words.first().and_then(|word| find(word)).expect("the caller has checked the tool's name");
         let args: Vec<&str> = words[1..].iter().map(|word| security::redacted(word)).collect();
-        let mut tool = Self {
-            spec,
-            args: printable(&args.join(" ")).into_owned(),
-            flags: Flags::default(),
-            confirmation: Confirmation::default(),
-            protocol: client.security.protocol,
-            work: Work::Done,
-            out: Out::default(),
-            screen,
-        };
+        let args = printable(&args.join(" ")).into_owned();
+        let mut tool = Self { args, screen, ..Self::new(spec, client.security.protocol) };
         if let Err(why) = tool.begin(&words[1..], client, host, ctx) {
             tool.fail(why);
         }
@@ -432,9 +369,9 @@ impl Tool {
                 }
                 Work::Asks(Box::new(ResponseCache::new(&client, settings, std::mem::take(out), ctx.ms())))
             }
-            Run::Produces => Work::Produces(Box::new(ConsoleProducer::start(flags, &client, is_piped, ctx, out)?)),
+            Run::Produces => Work::Produces(Box::new(produce::start(flags, &client, is_piped, ctx, out)?)),
             Run::Consumes(start) => {
-                Work::Consumes(Box::new(ConsoleConsumer::start(start, flags, &client, is_piped, ctx, out)?))
+                Work::Consumes(Box::new(consume::start(start, flags, &client, is_piped, ctx, out)?))
             }
             Run::OnFiles => Work::Done,
         };
@@ -516,7 +453,7 @@ impl Machine for Tool {
         let at_ms = match &self.work {
             Work::Done => None,
             Work::Asks(answers) => answers.deadline_ms(),
-            Work::Produces(producer) => producer.deadline_ms(),
+            Work::Produces(run) => run.producer.deadline().map(Time::as_ms),
             Work::Consumes(consumer) => consumer.deadline_ms(),
         };
         at_ms.map(Time::from_ms)

@@ -18,10 +18,10 @@ pub enum Stream {
 /// A tool's buffered standard output and standard error, and whether it has failed. Text written through [`fmt::Write`]
 /// goes to standard output.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Out {
+pub struct Out {
     chunks: VecDeque<(Stream, Vec<u8>)>,
     /// Whether the tool has reported an error, which makes its exit status 1.
-    pub failed: bool,
+    pub(super) failed: bool,
 }
 
 impl Out {
@@ -30,7 +30,7 @@ impl Out {
         self.append(Stream::Stdout, bytes);
     }
 
-    pub fn push_str(&mut self, text: &str) {
+    pub(super) fn push_str(&mut self, text: &str) {
         self.text(Stream::Stdout, text);
     }
 
@@ -46,22 +46,25 @@ impl Out {
         self.failed = true;
     }
 
-    pub fn take(&mut self) -> Option<(Stream, Vec<u8>)> {
+    pub(super) fn take(&mut self) -> Option<(Stream, Vec<u8>)> {
         self.chunks.pop_front()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.chunks.is_empty()
     }
 
     /// Whether the buffer holds standard output that `take` has not returned yet.
-    pub fn has_stdout(&self) -> bool {
+    pub(super) fn has_stdout(&self) -> bool {
         self.chunks.iter().any(|(stream, _)| *stream == Stream::Stdout)
     }
 
-    /// Discards the buffered standard output, because it can no longer be written.
-    pub fn close_stdout(&mut self) {
+    /// Discards the buffered standard output, because it can no longer be written. Returns its length.
+    pub(super) fn close_stdout(&mut self) -> usize {
+        let len =
+            self.chunks.iter().filter(|(stream, _)| *stream == Stream::Stdout).map(|(_, chunk)| chunk.len()).sum();
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
+        len
     }
 
     /// Writes `text` to `stream`, escaping all control characters except tabs and line feeds. Callers must pass

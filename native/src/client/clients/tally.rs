@@ -3,7 +3,7 @@
 use lab_core::{client::Delivery, wire::error::ErrorCode};
 
 /// The number of records with each outcome.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     /// Records that were acknowledged, or with `acks=0` written to the broker.
     pub(crate) delivered: u64,

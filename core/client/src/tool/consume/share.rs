@@ -48,5 +48,5 @@ fn start(flags: &Flags, client: &AdminConfig, _: bool, ctx: &mut Ctx<'_>, out: &
     });
     properties::configure(&mut settings, flags, out)?;
     let config = ConsumerConfig { group_id: Some(options::group(flags)?.unwrap_or(NAME).into()), ..settings.0 };
-    Ok(Source::Share { consumer: Box::new(ShareConsumer::start(config, ctx)), how, unwritten: Vec::new() })
+    Ok(Source::Share { consumer: Box::new(ShareConsumer::start(config, ctx)), how })
 }

@@ -1,6 +1,5 @@
 //! The consumer behind a console consumer, and how it records that a printed record is done.
 
-use lab_common::id::TopicPartition;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::OffsetReset,
@@ -10,11 +9,12 @@ use lab_runtime::{
 use crate::client::{AcknowledgeType, Consumer, FetchedRecord, ShareConsumer};
 
 /// A polled record, with what the formatter needs to know about it.
-pub(in crate::tool) struct Polled {
+#[derive(Clone)]
+pub struct Polled {
     pub record: FetchedRecord,
-    pub is_log_append_time: bool,
+    pub(super) is_log_append_time: bool,
     /// The number of times that the record has been delivered. Only share groups count deliveries.
-    pub delivery_count: Option<i16>,
+    pub(super) delivery_count: Option<i16>,
 }
 
 #[derive(Clone)]
@@ -26,8 +26,6 @@ pub(in crate::tool) enum Source {
         consumer: Box<ShareConsumer>,
         /// The acknowledgement of a record that was printed.
         how: AcknowledgeType,
-        /// The acknowledgements that wait for the write to standard output, as (partition, offset, type).
-        unwritten: Vec<(TopicPartition, i64, AcknowledgeType)>,
     },
 }
 
@@ -64,14 +62,6 @@ impl Source {
         }
     }
 
-    /// Notes that `record` is on its way to standard output or, if `is_skipped`, could not be formatted.
-    pub fn processed(&mut self, record: &FetchedRecord, is_skipped: bool) {
-        if let Self::Share { how, unwritten, .. } = self {
-            let how = if is_skipped { AcknowledgeType::Reject } else { *how };
-            unwritten.push((record.partition.clone(), record.offset, how));
-        }
-    }
-
     /// Returns the polled records that the tool will not print before it exits. A consumer rewinds to them, so that its
     /// final offset commit excludes them. A share consumer releases them when it closes.
     pub fn put_back(&mut self, ctx: &mut Ctx<'_>, records: &[Polled]) {
@@ -81,21 +71,24 @@ impl Source {
         }
     }
 
-    /// Reports that the processed records have been written.
-    pub fn confirm(&mut self) {
-        let Self::Share { consumer, unwritten, .. } = self else { return };
-        for (partition, offset, how) in unwritten.drain(..) {
+    /// Notes that `record` has been written or, if `is_skipped`, could not be formatted.
+    pub fn processed(&mut self, record: &FetchedRecord, is_skipped: bool) {
+        if let Self::Share { consumer, how } = self {
+            let how = if is_skipped { AcknowledgeType::Reject } else { *how };
             // A record that the consumer no longer holds is delivered again.
-            let _ = consumer.acknowledge(&partition, offset, how);
+            let _ = consumer.acknowledge(&record.partition, record.offset, how);
         }
     }
 
-    /// Ensures that the records processed since the last offset commit or acknowledgement are delivered again.
-    pub fn discard(&mut self) {
-        match self {
-            Self::Offsets(consumer) => consumer.disable_auto_commit(),
-            Self::Share { unwritten, .. } => unwritten.clear(),
+    /// Ensures that the records polled since the last offset commit are delivered again.
+    pub fn stop_committing(&mut self) {
+        if let Self::Offsets(consumer) = self {
+            consumer.disable_auto_commit();
         }
+    }
+
+    pub fn at_end(&self) -> bool {
+        matches!(self, Self::Offsets(consumer) if consumer.at_end())
     }
 
     /// Describes a batch that the consumer cannot read, and therefore cannot get past.

@@ -7,48 +7,79 @@ use std::{
     future::pending,
     io::{self, ErrorKind, Read},
     pin::pin,
-    thread::sleep,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
 use lab_core::{
-    client::AdminConfig,
     id::NodeId,
     printable::printable,
-    seam::{Input, Outbox},
+    seam::{Ctx, Input, Outbox},
     tool::{Stream, Tool},
 };
-use rustix::io::Errno;
 use tokio::{
     select,
     task::{JoinHandle, spawn_blocking},
-    time::{Instant, interval, timeout},
+    time::{Instant, interval},
 };
 
-use super::host::System;
 use crate::{
-    base::{clock::Clock, failure::Outcome, random::random_u64},
-    cli::{Bootstrap, output, signals::Signals},
-    client::{
-        admin::Security,
-        clients::{CLOSE_WITHIN, Running, drive},
+    base::{
+        clock::Clock,
+        failure::{Failure, Outcome},
     },
+    cli::{signals::Signals, stdio},
+    client::clients::{CLOSE_WITHIN, Running, drive},
 };
 
-const READ_BYTES: usize = 64 << 10;
-/// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
-const RETRY_AFTER: Duration = Duration::from_millis(1);
 /// The interval between periodic checks of a running Kafka tool. Each check looks at whether a shutdown deadline has
 /// passed, and whether the tool has been retrying for a long time.
 const TICK: Duration = Duration::from_millis(100);
 /// The time limit for a write to standard output or error after a termination signal. If a write blocks for longer, all
 /// further output to that stream is discarded.
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
-/// The time that a producer tool has to flush its records after a termination signal.
-const FLUSH_WITHIN: Duration = Duration::from_secs(30);
-/// The time for which a Kafka tool may keep retrying after an error before `kafka-lab` prints a warning about that
-/// error.
-const WARN_AFTER: Duration = Duration::from_secs(3);
+
+/// The time for which a producer keeps reading after a termination signal, so that the lines in the pipe are sent.
+const DRAIN: Duration = Duration::from_millis(250);
+
+/// The time limits of a command.
+pub(super) struct Limits {
+    /// The start of the warning about an error that is being retried, and the time without progress before it.
+    pub warning: (&'static str, Duration),
+    /// The time without progress after which a consumer fails instead of retrying.
+    pub retries: Option<Duration>,
+    /// The time that a producer has to flush its records after a termination signal.
+    pub flush: Duration,
+}
+
+impl Limits {
+    pub(super) const KAFKA_TOOL: Self =
+        Self { warning: ("WARN Retrying", Duration::from_secs(3)), retries: None, flush: Duration::from_secs(30) };
+    /// `produce` needs no limit for its flush, because `--timeout` ends it.
+    pub(super) const LAB_COMMAND: Self =
+        Self { warning: ("retrying", Duration::from_secs(2)), retries: None, flush: Duration::MAX };
+}
+
+pub(super) struct Exit {
+    pub has_failed: bool,
+    /// The exit status for the signal that stopped the command, if one did.
+    pub signal: Option<u8>,
+}
+
+impl Exit {
+    pub(super) fn outcome(self) -> Outcome {
+        self.signal.or(self.has_failed.then_some(1)).map_or(Ok(()), |status| Err(Failure::exit(status)))
+    }
+}
+
+/// Starts a tool on the event loop, which must be running.
+pub(super) fn start(start: impl FnOnce(&mut Ctx<'_>) -> Tool) -> Running<Tool> {
+    let id = NodeId(NodeId::FIRST_CLIENT);
+    drive(id, Clock::start(), Outbox::new(id, 0, false), start)
+}
 
 struct Program {
     tool: Running<Tool>,
@@ -66,27 +97,23 @@ struct Program {
     /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,
     failed: bool,
-    /// The time at which the tool began retrying after an error, and whether a warning about that error has been
-    /// printed. `None` while the tool is not retrying.
-    trouble: Option<(Instant, bool)>,
+    limits: Limits,
+    /// The number of bytes that the most recent write has yet to write.
+    missing: Arc<AtomicUsize>,
+    /// The time until which a producer still reads after a signal.
+    drain_until: Option<Instant>,
+    has_announced_flush: bool,
+    /// The tool's progress, and the last time at which it advanced or the tool had no error.
+    progress: (u64, Instant),
+    /// The last cause of retries that was printed.
+    reported_cause: Option<String>,
 }
 
-/// Runs one of Kafka's command-line tools until it exits, and returns its exit status. `words` is the tool's name
-/// followed by its arguments, and `cluster` supplies the defaults for its addresses and security settings.
-pub(super) async fn run(words: &[String], cluster: &Bootstrap) -> Outcome<u8> {
-    // The credentials of the default cluster do not apply to a cluster that only the tool's own flags name.
-    let is_elsewhere = cluster.dir.is_none() && words.iter().any(|word| word.starts_with("--bootstrap"));
-    let security =
-        if is_elsewhere && cluster.command_config.is_none() { Security::default() } else { cluster.security()? };
-    let (id, seed) = (NodeId(NodeId::FIRST_CLIENT), random_u64());
-    let client = AdminConfig { id, seed, security: security.client(), ..AdminConfig::default() };
-    let host = System { cluster, tls: security.tls.into() };
-    let outbox = Outbox::new(client.id, 0, false);
-    let tool = drive(client.id, Clock::start(), outbox, |ctx| Tool::start_program(words, client, &host, ctx));
-    let tool = tool.with_tls(host.tls.into_inner());
+/// Runs `tool` until it exits.
+pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
     // Only now, so that Ctrl-C still ends a start that blocks on a file such as /dev/stdin.
     let mut signals = Signals::install()?;
-    let mut reader_left = pin!(output::closed());
+    let mut reader_left = pin!(stdio::closed());
     let mut ticks = interval(TICK);
     let mut program = Program {
         tool,
@@ -97,22 +124,25 @@ pub(super) async fn run(words: &[String], cluster: &Bootstrap) -> Outcome<u8> {
         notes: String::new(),
         signal: None,
         failed: false,
-        trouble: None,
+        limits,
+        missing: Arc::default(),
+        drain_until: None,
+        has_announced_flush: false,
+        progress: (0, Instant::now()),
+        reported_cause: None,
     };
     while program.start_io() {
         select! {
             result = finished(&mut program.writing) => program.written(result),
             result = finished(&mut program.reading) => program.read(result),
-            () = &mut reader_left, if !program.closed.contains(&Stream::Stdout) => {
-                program.close(Stream::Stdout);
-            }
-            status = signals.next() => program.interrupt(status).await,
+            () = &mut reader_left, if !program.closed.contains(&Stream::Stdout) => program.reader_left(),
+            status = signals.next() => program.interrupt(status),
             () = program.tool.wait_for_activity() => {}
             _ = ticks.tick() => program.check_time(),
         }
     }
-    let status = program.tool.read(|tool, _, _| tool.status()).max(program.failed.into());
-    Ok(program.signal.map_or(status, |(status, _)| status))
+    let has_failed = program.failed || program.tool.read(|tool, _, _| tool.status()) != 0;
+    Ok(Exit { has_failed, signal: program.signal.map(|(status, _)| status) })
 }
 
 impl Program {
@@ -124,12 +154,14 @@ impl Program {
             let Some((stream, bytes)) = note.or_else(|| self.tool.with(|tool, _| tool.take_output())) else { break };
             if !self.closed.contains(&stream) {
                 self.last_write = (stream, Instant::now());
-                self.writing = Some(spawn_blocking(move || write(stream, &bytes)));
+                self.missing = Arc::new(bytes.len().into());
+                let missing = self.missing.clone();
+                self.writing = Some(spawn_blocking(move || stdio::write(stream, &bytes, &missing)));
             }
         }
         let (runs, wants_input) = self.tool.read(|tool, _, _| (tool.runs(), tool.wants_input()));
         if wants_input && self.reading.is_none() {
-            self.reading = Some(spawn_blocking(read));
+            self.reading = Some(spawn_blocking(stdio::read));
         }
         runs || self.writing.is_some()
     }
@@ -138,9 +170,10 @@ impl Program {
         match (self.last_write.0, result) {
             (Stream::Stdout, Ok(())) => self.tool.with(|tool, ctx| tool.stdout_written(ctx, true)),
             (Stream::Stderr, Ok(())) => {}
+            // A closed pipe means that a reader such as `head` has read enough.
+            (Stream::Stdout, Err(error)) if error.kind() == ErrorKind::BrokenPipe => self.reader_left(),
             (stream, Err(error)) => {
-                // A closed pipe means that a reader such as `head` has read enough.
-                if stream == Stream::Stdout && error.kind() != ErrorKind::BrokenPipe {
+                if stream == Stream::Stdout {
                     self.fail(&format!("cannot write to standard output: {error}"));
                 }
                 self.close(stream);
@@ -148,15 +181,23 @@ impl Program {
         }
     }
 
+    fn reader_left(&mut self) {
+        self.closed.push(Stream::Stdout);
+        self.tool.with(|tool, ctx| tool.stdout_written(ctx, false));
+    }
+
+    /// Stops writing to `stream`, on which the most recent write has failed or is blocked.
     fn close(&mut self, stream: Stream) {
         self.closed.push(stream);
         if stream == Stream::Stdout {
-            self.tool.with(|tool, ctx| tool.stdout_written(ctx, false));
+            self.tool.with(|tool, ctx| tool.stdout_failed(ctx, self.missing.load(Ordering::Relaxed)));
         }
     }
 
     fn read(&mut self, result: io::Result<Vec<u8>>) {
         match result {
+            // The same Ctrl-C may have killed the writer of the pipe, so the end of input does not complete a line.
+            Ok(bytes) if bytes.is_empty() && self.signal.is_some() => self.tool.step(Input::Shutdown),
             Ok(bytes) => self.tool.with(|tool, ctx| tool.input(ctx, &bytes)),
             Err(error) => {
                 self.fail(&format!("cannot read standard input: {error}"));
@@ -172,20 +213,20 @@ impl Program {
 
     /// Handles a termination signal such as SIGINT. The first signal shuts the tool down cleanly, and a second one
     /// stops it immediately. `status` is the exit status to report for the signal: 128 plus its number.
-    async fn interrupt(&mut self, status: u8) {
+    fn interrupt(&mut self, status: u8) {
         if self.signal.is_some() {
             return self.tool.with(|tool, _| tool.abandon());
         }
         self.signal = Some((status, Instant::now()));
-        // Lines that arrived just before the signal may still be on the reading thread.
-        if self.reading.is_some()
-            && let Ok(Ok(bytes)) = timeout(TICK, finished(&mut self.reading)).await
-            // The same Ctrl-C may have killed the writer of the pipe, so the end of input does not complete a line.
-            && !bytes.is_empty()
-        {
-            self.read(Ok(bytes));
+        if self.is_producer() {
+            self.drain_until = Some(Instant::now() + DRAIN);
+        } else {
+            self.tool.step(Input::Shutdown);
         }
-        self.tool.step(Input::Shutdown);
+    }
+
+    fn is_producer(&self) -> bool {
+        self.tool.read(|tool, _, _| tool.is_producer())
     }
 
     fn check_time(&mut self) {
@@ -199,18 +240,33 @@ impl Program {
                 self.writing = None;
                 self.close(stream);
             }
-            let is_producer = self.tool.read(|tool, _, _| tool.is_producer());
-            if at.elapsed() >= if is_producer { FLUSH_WITHIN } else { CLOSE_WITHIN } {
+            if self.drain_until.take_if(|until| *until <= Instant::now()).is_some() {
+                self.tool.step(Input::Shutdown);
+            }
+            let is_flushing = self.is_producer() && self.tool.read(|tool, _, _| tool.runs());
+            if is_flushing && at.elapsed() >= DRAIN * 4 && !std::mem::replace(&mut self.has_announced_flush, true) {
+                self.notes += "waiting for acknowledgements; press Ctrl-C again to quit\n";
+            }
+            if at.elapsed() >= if is_flushing { self.limits.flush } else { CLOSE_WITHIN } {
                 self.tool.with(|tool, _| tool.abandon());
             }
         }
-        let Some(cause) = self.tool.read(|tool, _, _| tool.retry_cause()) else {
-            self.trouble = None;
+        self.check_retries();
+    }
+
+    fn check_retries(&mut self) {
+        let (cause, progress) = self.tool.read(|tool, _, _| (tool.retry_cause(), tool.progress()));
+        let is_writing = self.writing.is_some() && self.last_write.0 == Stream::Stdout;
+        let Some(cause) = cause.filter(|_| progress == self.progress.0 && !is_writing) else {
+            (self.progress, self.reported_cause) = ((progress, Instant::now()), None);
             return;
         };
-        let (since, reported) = self.trouble.get_or_insert((Instant::now(), false));
-        if since.elapsed() >= WARN_AFTER && !std::mem::replace(reported, true) {
-            self.notes += &format!("WARN Retrying: {}\n", printable(&cause));
+        let (elapsed, (prefix, warn_after)) = (self.progress.1.elapsed(), self.limits.warning);
+        if let Some(limit) = self.limits.retries.take_if(|limit| elapsed >= *limit) {
+            self.fail(&format!("cannot consume after {} s of retries: {}", limit.as_secs(), printable(&cause)));
+            self.tool.step(Input::Shutdown);
+        } else if elapsed >= warn_after && self.reported_cause.as_ref() != Some(&cause) {
+            self.notes += &format!("{prefix}: {}\n", printable(self.reported_cause.insert(cause)));
         }
     }
 }
@@ -222,33 +278,4 @@ async fn finished<T>(task: &mut Option<JoinHandle<io::Result<T>>>) -> io::Result
     let result = handle.await;
     *task = None;
     result?
-}
-
-fn read() -> io::Result<Vec<u8>> {
-    let mut bytes = vec![0; READ_BYTES];
-    loop {
-        match io::stdin().read(&mut bytes) {
-            // Another process may have made a shared terminal or pipe non-blocking.
-            Err(error) if matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) => sleep(RETRY_AFTER),
-            result => {
-                bytes.truncate(result?);
-                return Ok(bytes);
-            }
-        }
-    }
-}
-
-fn write(stream: Stream, mut bytes: &[u8]) -> io::Result<()> {
-    let fd = match stream {
-        Stream::Stdout => rustix::stdio::stdout(),
-        Stream::Stderr => rustix::stdio::stderr(),
-    };
-    while !bytes.is_empty() {
-        match rustix::io::write(fd, bytes) {
-            Ok(len) => bytes = &bytes[len..],
-            Err(Errno::INTR | Errno::AGAIN) => sleep(RETRY_AFTER),
-            Err(error) => return Err(error.into()),
-        }
-    }
-    Ok(())
 }

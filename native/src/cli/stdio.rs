@@ -1,0 +1,67 @@
+//! Blocking reads and writes of the standard streams, for threads beside the event loop.
+
+use std::{
+    io::{self, ErrorKind, Read},
+    sync::atomic::{AtomicUsize, Ordering},
+    thread::sleep,
+    time::Duration,
+};
+
+use lab_core::tool::Stream;
+use rustix::{fs::FileType, io::Errno};
+use tokio::{io::Interest, net::unix::pipe};
+
+const READ_BYTES: usize = 64 << 10;
+/// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
+const RETRY_AFTER: Duration = Duration::from_millis(1);
+/// The largest write that a pipe accepts atomically, that is, whole or not at all (`PIPE_BUF` on Linux).
+const ATOMIC_BYTES: usize = 4096;
+
+pub(super) fn read() -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; READ_BYTES];
+    loop {
+        match io::stdin().read(&mut bytes) {
+            // Another process may have made a shared terminal or pipe non-blocking.
+            Err(error) if matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) => sleep(RETRY_AFTER),
+            result => {
+                bytes.truncate(result?);
+                return Ok(bytes);
+            }
+        }
+    }
+}
+
+/// Writes `bytes`, and keeps the number that are left in `missing`. Each write ends at a line break if it can, so that
+/// exiting during a blocked write leaves no partial line in a pipe.
+pub(super) fn write(stream: Stream, mut bytes: &[u8], missing: &AtomicUsize) -> io::Result<()> {
+    let fd = match stream {
+        Stream::Stdout => rustix::stdio::stdout(),
+        Stream::Stderr => rustix::stdio::stderr(),
+    };
+    while !bytes.is_empty() {
+        let most = &bytes[..bytes.len().min(ATOMIC_BYTES)];
+        let lines = most.iter().rposition(|byte| *byte == b'\n').map_or(most, |end| &most[..=end]);
+        match rustix::io::write(fd, lines) {
+            Ok(len) => bytes = &bytes[len..],
+            Err(Errno::INTR | Errno::AGAIN) => sleep(RETRY_AFTER),
+            Err(error) => return Err(error.into()),
+        }
+        missing.store(bytes.len(), Ordering::Relaxed);
+    }
+    Ok(())
+}
+
+/// Waits until the process that reads this program's standard output closes the pipe, even if nothing is being written.
+/// Never completes if standard output is not a pipe.
+pub(super) async fn closed() {
+    let stdout = rustix::stdio::stdout();
+    let is_pipe = rustix::fs::fstat(stdout).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Fifo);
+    if is_pipe
+        // The checked constructor would make the pipe non-blocking for every process that shares it.
+        && let Ok(pipe) = stdout.try_clone_to_owned().and_then(pipe::Sender::from_owned_fd_unchecked)
+        && pipe.ready(Interest::ERROR).await.is_ok()
+    {
+        return;
+    }
+    std::future::pending().await
+}
