@@ -3,6 +3,7 @@
 //! reference to the Kafka code behind it ([`EventKind::rule`]).
 
 mod classify;
+mod frame;
 mod group;
 mod leaders;
 mod names;
@@ -13,6 +14,7 @@ mod security;
 mod settings;
 mod text;
 
+pub use frame::{FrameDetail, FrameFacts};
 pub use group::{GroupEvent, ShareOutcome, ShareRecords};
 use lab_common::{
     id::{EventId, NodeId, TopicPartition},
@@ -82,6 +84,12 @@ pub enum EventKind {
     },
     ConfigChanged {
         resource: String,
+        /// The topic whose config changed, if `resource` is a topic.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        topic: Option<String>,
+        /// Whether `resource` is one broker or all brokers.
+        #[serde(default)]
+        of_brokers: bool,
         key: String,
         /// The config's new value, or `None` if it was reset to its default.
         value: Option<String>,
@@ -117,6 +125,9 @@ pub enum EventKind {
         base_offset: i64,
         last_offset: i64,
         records: Vec<String>,
+        /// The kind of each of `records`.
+        #[serde(default)]
+        kinds: Vec<MetadataKind>,
     },
     MetadataHighWatermark {
         offset: i64,
@@ -558,33 +569,15 @@ pub enum ElectionTrigger {
     DiskFull,
 }
 
-/// A summary of one Kafka request or response that was sent. The UI uses it to display the message without decoding its
-/// bytes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct FrameFacts {
-    pub from: NodeId,
-    pub to: NodeId,
-    pub api_key: i16,
-    pub api_version: i16,
-    pub correlation_id: i32,
-    pub response: bool,
-    pub bytes: u32,
-    /// The time at which the frame will arrive, unless a network fault drops or delays it.
-    pub arrives_at: Time,
-    /// Whether the frame is routine traffic that the UI hides by default, such as a heartbeat, an empty fetch or a
-    /// metadata poll.
-    pub background: bool,
-    /// Number of records carried, for Produce requests and Fetch responses.
-    pub records: u32,
-    /// A summary of each partition's data, if the frame is a Produce request, a Produce response or a Fetch response,
-    /// or if it delivers or acknowledges the records of a share group. Otherwise empty.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub payloads: Vec<Payload>,
-    /// A one-line description of the frame for display. For example, "Fetch orders-0 from 42" is a Fetch request for
-    /// partition `orders-0` at offset 42.
-    pub label: String,
-    /// Whether the frame travels over TLS in the simulator, which only models encryption. An eavesdropper would see its
-    /// size and its ends, but neither its bytes nor the other facts.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub encrypted: bool,
+/// The kind of a record in the metadata log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MetadataKind {
+    /// A record that an idle quorum writes (KIP-835).
+    NoOp,
+    /// The control record with which a quorum leader begins its epoch.
+    LeaderChange,
+    #[default]
+    Other,
 }

@@ -45,7 +45,7 @@ pub use self::{
 pub use crate::trace::{Payload, RecordPreview};
 use crate::{
     stats::{BrokerStats, ControllerStats},
-    trace::QuorumRole,
+    trace::{MetadataKind, QuorumRole},
 };
 
 /// A snapshot of the cluster's nodes, clients and network at one instant, as the web page displays it.
@@ -147,12 +147,18 @@ pub struct ControllerView {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct MetadataRecordView {
     pub offset: i64,
     pub epoch: i32,
     /// A two-letter label with which the web page marks the record's type, such as `PC` for a PartitionChangeRecord.
     pub mark: String,
+    /// `name` and `detail` as one line.
     pub text: String,
+    pub kind: MetadataKind,
+    /// The name of the record's type, such as `PartitionChange`.
+    pub name: String,
+    pub detail: String,
 }
 
 /// The active controller's view of brokers and partitions.
@@ -226,6 +232,9 @@ pub struct BrokerView {
     /// One line of text for each delayed request in the broker's purgatory. For example, "Produce from 1001, until
     /// orders-0 HW 44" means that client 1001 waits for that partition's high watermark to reach 44.
     pub parked: Vec<String>,
+    /// The number of Produce requests in `parked`, where they come first.
+    #[serde(default)]
+    pub delayed_produces: usize,
     /// Open client connections.
     pub clients: Vec<ConnectionView>,
     /// The counters behind the metrics. `None` for an attached cluster, and on the live page.
@@ -312,6 +321,9 @@ pub struct TransactionView {
     pub transactional_id: String,
     /// Kafka's name for the state: `Ongoing`, `PrepareCommit`, `CompleteCommit`, ...
     pub state: String,
+    /// Whether the outcome is decided and the markers are still being written.
+    #[serde(default)]
+    pub is_ending: bool,
     pub producer_id: i64,
     pub producer_epoch: i16,
     /// The partitions that belong to the current transaction. While the transaction is committing or aborting, this

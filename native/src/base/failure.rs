@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use lab_core::printable::printable;
+use lab_core::{printable::printable, wire::error::ErrorCode};
 
 /// A command's error, which `main` prints to stderr without a backtrace.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,6 +10,8 @@ pub struct Failure {
     cause: String,
     next: Option<String>,
     code: u8,
+    /// The error with which a broker rejected the operation, if one did.
+    pub(crate) kafka_error: Option<ErrorCode>,
 }
 
 /// The result of a `kafka-lab` command or of one of its steps. The error is a `Failure` to show to the user.
@@ -18,17 +20,17 @@ pub type Outcome<T = ()> = Result<T, Failure>;
 impl Failure {
     /// Creates a failure with exit code 1.
     pub fn new(cause: impl Into<String>) -> Self {
-        Self { cause: cause.into(), next: None, code: 1 }
+        Self { cause: cause.into(), next: None, code: 1, kafka_error: None }
     }
 
     /// Creates a usage error, with exit code 2.
     pub fn usage(cause: impl Into<String>) -> Self {
-        Self { cause: cause.into(), next: None, code: 2 }
+        Self { cause: cause.into(), next: None, code: 2, kafka_error: None }
     }
 
     /// Creates a failure that ends the program with status `code` and no message, for example after a signal.
     pub fn exit(code: u8) -> Self {
-        Self { cause: String::new(), next: None, code }
+        Self { cause: String::new(), next: None, code, kafka_error: None }
     }
 
     /// Returns this failure with `code` as the process's exit status.
@@ -42,7 +44,7 @@ impl Failure {
     #[must_use]
     pub fn escaped(self) -> Self {
         let escape = |text: String| printable(&text).into_owned();
-        Self { cause: escape(self.cause), next: self.next.map(escape), code: self.code }
+        Self { cause: escape(self.cause), next: self.next.map(escape), ..self }
     }
 
     /// Adds a sentence that tells the user what to do next. It is printed on its own line below the cause.

@@ -82,7 +82,9 @@ pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
 pub fn kafka_error(what: &str, code: i16, text: Option<&str>) -> Failure {
     let code = ErrorCode::from_code(code);
     let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| code.message());
-    Failure::new(format!("{what}: {} ({text})", code.name()))
+    let mut failure = Failure::new(format!("{what}: {} ({text})", code.name()));
+    failure.kafka_error = Some(code);
+    failure
 }
 
 impl Client {

@@ -5,6 +5,7 @@ mod config;
 mod security;
 mod settings;
 
+mod last_error;
 mod links;
 mod metadata;
 

@@ -8,9 +8,9 @@ use lab_protocol::{
     security::{ClientSecurity, Login, Mechanism, Secret, SecurityProtocol, scram},
     wire::{alter_user_scram_credentials::ScramCredentialUpsertion, error::ErrorCode},
 };
-use lab_runtime::{seam::Ctx, trace::SecurityEvent};
+use lab_runtime::{seam::Ctx, trace::SecurityEvent, view::AccessView};
 
-use super::{Links, group::Membership, metadata::Metadata};
+use super::{Links, group::Membership, last_error::LastError, metadata::Metadata};
 
 /// The security settings that every client has. It also accepts `sasl.jaas.config`, which sets the last two.
 pub const SECURITY_SETTINGS: [&str; 4] = ["security.protocol", "sasl.mechanism", "sasl.username", "sasl.password"];
@@ -110,26 +110,33 @@ pub(super) fn exception(error: ErrorCode, resource: &str) -> String {
 
 /// A client's current authentication or authorization error.
 #[derive(Clone, Debug, Default)]
-pub(super) struct AccessError(Option<String>);
+pub(super) struct AccessError {
+    text: Option<String>,
+    is_denial: bool,
+}
 
 impl AccessError {
     pub(super) fn get(&self) -> Option<&str> {
-        self.0.as_deref()
+        self.text.as_deref()
     }
 
     /// Replaces the error, and reports a new denial. The network client reports a failed login itself.
     pub(super) fn update(&mut self, ctx: &mut Ctx<'_>, login: Option<String>, denial: Option<String>) {
-        if let Some(error) = denial.as_ref().filter(|_| login.is_none() && denial != self.0) {
+        if let Some(error) = denial.as_ref().filter(|_| login.is_none() && denial != self.text) {
             ctx.out.trace(|| SecurityEvent::NotAuthorized { error: error.clone() }.into());
         }
-        self.0 = login.or(denial);
+        self.is_denial = login.is_none() && denial.is_some();
+        self.text = login.or(denial);
     }
 
     /// Returns the error to display: this one, or else `other`, unless that only names a denial that has ended.
-    pub(super) fn or(&self, other: Option<&str>) -> Option<String> {
-        let is_over =
-            |error: &&str| error.ends_with("_AUTHORIZATION_FAILED") || error.ends_with("AUTHENTICATION_FAILED");
-        self.get().or(other.filter(|error| !is_over(error))).map(str::to_owned)
+    pub(super) fn or(&self, other: Option<&LastError>) -> Option<String> {
+        let is_over = |code| is_denial(code) || code == ErrorCode::SaslAuthenticationFailed;
+        self.text.clone().or_else(|| Some(other.filter(|error| !error.code.is_some_and(is_over))?.text.clone()))
+    }
+
+    pub(super) fn view(&self, connections: AccessView) -> AccessView {
+        AccessView { error: self.text.clone(), is_denied: self.is_denial, ..connections }
     }
 
     /// Updates a consumer's error from its parts. Returns whether it cannot even leave its group.

@@ -28,7 +28,7 @@ use self::{
 };
 pub use self::{
     database::{TableSpec, Unique},
-    protocol::describe,
+    protocol::{describe, summarize},
     schema::Compatibility,
 };
 

@@ -1,7 +1,7 @@
 //! The messages between applications and the systems outside Kafka. They are JSON, and imitate no real protocol.
 
 use bytes::Bytes;
-use lab_runtime::view::Row;
+use lab_runtime::{trace::FrameDetail, view::Row};
 use serde::{Deserialize, Serialize};
 
 use super::schema::Schema;
@@ -79,28 +79,36 @@ pub(crate) fn encode(message: &impl Serialize) -> Bytes {
 /// Returns a short label for a message to or from an external system, and whether the message is routine. Polls for a
 /// table's changes and their empty responses are routine, and the web page hides them by default.
 pub fn describe(frame: &[u8], is_response: bool) -> (String, bool) {
+    let (label, is_routine, _) = summarize(frame, is_response);
+    (label, is_routine)
+}
+
+/// Like [`describe`], and also returns the facts behind the label.
+pub fn summarize(frame: &[u8], is_response: bool) -> (String, bool, Option<FrameDetail>) {
+    let unreadable = ("an unreadable frame".into(), false, None);
     if is_response {
         return match serde_json::from_slice(frame) {
-            Ok(Response::Done) => ("OK".into(), false),
-            Ok(Response::Duplicate) => ("duplicate key".into(), false),
-            Ok(Response::Changes(rows)) => (format!("changes: {}", rows.len()), rows.is_empty()),
-            Ok(Response::Delivery { row, .. }) => (format!("deliver {}", row.value), false),
-            Ok(Response::Schema { id, .. }) => (format!("schema id {id}"), false),
-            Ok(Response::Error(error)) => (error, false),
-            Err(_) => ("an unreadable frame".into(), false),
+            Ok(Response::Done) => ("OK".into(), false, Some(FrameDetail::Done)),
+            Ok(Response::Duplicate) => ("duplicate key".into(), false, Some(FrameDetail::DuplicateKey)),
+            Ok(Response::Changes(rows)) => (format!("changes: {}", rows.len()), rows.is_empty(), None),
+            Ok(Response::Delivery { row, .. }) => (format!("deliver {}", row.value), false, None),
+            Ok(Response::Schema { id, .. }) => (format!("schema id {id}"), false, None),
+            Ok(Response::Error(error)) => (error, false, Some(FrameDetail::Exception)),
+            Err(_) => unreadable,
         };
     }
-    let label = match serde_json::from_slice(frame) {
-        Ok(Request::Write { tables, upsert, .. }) => {
-            format!("{} INTO {}", if upsert { "UPSERT" } else { "INSERT" }, tables.join(", "))
+    let Ok(request) = serde_json::from_slice(frame) else { return unreadable };
+    let (operation, object) = match &request {
+        Request::Write { tables, upsert, .. } => {
+            (if *upsert { "UPSERT" } else { "INSERT" }, format!(" INTO {}", tables.join(", ")))
         }
-        Ok(Request::Changes { table, .. }) => return (format!("read the changes of {table}"), true),
-        Ok(Request::Publish { row, .. }) => format!("publish {}", row.value),
-        Ok(Request::Consume { queue, .. }) => format!("consume {queue}"),
-        Ok(Request::Settle { requeue, .. }) => if requeue { "nack" } else { "ack" }.into(),
-        Ok(Request::Register { subject, .. }) => format!("register {subject}"),
-        Ok(Request::Lookup { id }) => format!("get schema {id}"),
-        Err(_) => "an unreadable frame".into(),
+        Request::Changes { table, .. } => ("read", format!(" the changes of {table}")),
+        Request::Publish { row, .. } => ("publish", format!(" {}", row.value)),
+        Request::Consume { queue, .. } => ("consume", format!(" {queue}")),
+        Request::Settle { requeue, .. } => (if *requeue { "nack" } else { "ack" }, String::new()),
+        Request::Register { subject, .. } => ("register", format!(" {subject}")),
+        Request::Lookup { id } => ("get", format!(" schema {id}")),
     };
-    (label, false)
+    let detail = FrameDetail::Call { operation: operation.into() };
+    (format!("{operation}{object}"), matches!(request, Request::Changes { .. }), Some(detail))
 }

@@ -166,6 +166,7 @@ fn broker_summary(broker: &BrokerView) -> BrokerView {
         groups: broker.groups.clone(),
         transactions: broker.transactions.clone(),
         parked: broker.parked.clone(),
+        delayed_produces: broker.delayed_produces,
         ..BrokerView::default()
     }
 }

@@ -2,7 +2,7 @@
 
 use lab_common::id::TopicPartition;
 
-use crate::trace::{EventKind, PipelineEvent};
+use crate::trace::{EventKind, MetadataKind, PipelineEvent};
 
 impl EventKind {
     /// Whether the event records something that a user did, such as killing a node, cutting a link or running a CLI
@@ -73,7 +73,7 @@ impl EventKind {
     pub fn is_background(&self) -> bool {
         match self {
             Self::Sent(frame) => frame.background,
-            Self::MetadataAppended { records, .. } => records.iter().all(|record| record.starts_with("NoOp")),
+            Self::MetadataAppended { kinds, .. } => kinds.iter().all(|kind| *kind == MetadataKind::NoOp),
             Self::MetadataReplayed { .. } | Self::MetadataHighWatermark { .. } => true,
             _ => false,
         }

@@ -2,7 +2,10 @@
 
 use bytes::Bytes;
 use lab_common::id::TopicPartition;
-use lab_protocol::wire::batch::Batch;
+use lab_protocol::wire::{
+    batch::Batch,
+    share_fetch::{ACCEPT, GAP, REJECT, RELEASE, RENEW},
+};
 use serde::{Deserialize, Serialize};
 
 /// The first bytes of a record's key and value, as text for display.
@@ -50,4 +53,15 @@ pub struct Payload {
     /// Previews of the first records, set only for a Produce request. A Fetch response needs none, because its records
     /// can be looked up in the leader's log.
     pub records: Vec<RecordPreview>,
+    /// The distinct acknowledgement types with which a share consumer's request acknowledges the records (KIP-932).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub acknowledge_types: Vec<i8>,
+}
+
+impl Payload {
+    /// Returns the names of the acknowledgement types among `codes`.
+    pub fn acknowledgement_names(codes: &[i8]) -> impl Iterator<Item = &'static str> {
+        let types = [(ACCEPT, "accept"), (RELEASE, "release"), (REJECT, "reject"), (RENEW, "renew"), (GAP, "gap")];
+        types.into_iter().filter(|(code, _)| codes.contains(code)).map(|(_, name)| name)
+    }
 }

@@ -49,7 +49,7 @@ impl EventKind {
             Self::DiskReplaced => format!("the disk of {who} was replaced with an empty one"),
             Self::Typed { line } => format!("an operator ran {line}"),
             Self::AdminAsked { line } => format!("an operator sent {who} an admin request: {line}"),
-            Self::ConfigChanged { resource, key, value, without_effect } => match value {
+            Self::ConfigChanged { resource, key, value, without_effect, .. } => match value {
                 Some(value) => {
                     let but = without_effect.as_ref().map_or_else(String::new, |why| format!(", but {why}"));
                     format!("the setting {key} of {resource} is now {value}{but}")
@@ -58,7 +58,7 @@ impl EventKind {
             },
             Self::Sent(frame) => {
                 let verb = if frame.response { "responds to" } else { "sends a request to" };
-                let label = frame.label.strip_prefix("answers ").unwrap_or(&frame.label);
+                let label = frame.short_label();
                 format!("{who} {verb} {}: {label}", names.name(frame.to))
             }
 
@@ -79,7 +79,7 @@ impl EventKind {
                 let who = controller(node);
                 format!("{who} is the active controller in quorum epoch {epoch}, with votes from {}", list(votes))
             }
-            Self::MetadataAppended { base_offset, last_offset, records } => {
+            Self::MetadataAppended { base_offset, last_offset, records, .. } => {
                 // Voters append to the metadata log; brokers replicate it.
                 let (did, to) =
                     if names.kind(node) == Some(NodeKind::Broker) { ("replicated", "of") } else { ("appended", "to") };

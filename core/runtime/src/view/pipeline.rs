@@ -16,6 +16,14 @@ pub struct TopologyView {
     pub inputs: Vec<String>,
     /// The application's processing steps in order, each as written in the scenario, such as `filter value>0`.
     pub steps: Vec<String>,
+    /// For each of `steps`, the database tables or the queue that it writes to.
+    #[serde(default)]
+    pub step_targets: Vec<Vec<String>>,
+    /// The topics that the processors join.
+    #[serde(default)]
+    pub joined: Vec<String>,
+    /// The size of the windows, if the application has a windowed aggregation.
+    pub window_ms: Option<i64>,
     /// The topics that the processors write to.
     pub outputs: Vec<String>,
     /// The database tables that the processors write to.
@@ -67,6 +75,9 @@ pub struct RecordInProgress {
     pub key: Option<String>,
     /// A prefix of the record's value, for display. A text value is shown as text, and a binary value in hexadecimal.
     pub value: String,
+    /// Whether `value` is binary, and so given in hexadecimal.
+    #[serde(default)]
+    pub is_binary: bool,
     pub headers: Vec<(String, String)>,
     /// The number of this attempt to process the record, starting at 1. The count continues when the record moves to a
     /// retry topic.

@@ -63,6 +63,10 @@ pub struct AccessView {
     pub throttle_ms: u64,
     /// The sum of all throttle times.
     pub throttled_ms: u64,
+    /// The exception for the client's failed login or missing permission, while that lasts.
+    pub error: Option<String>,
+    /// Whether `error` is a missing permission.
+    pub is_denied: bool,
 }
 
 impl AccessView {

@@ -19,6 +19,7 @@ impl Broker {
             replicas: self.replicas.partitions().map(|p| p.view(disk, now.mono)).collect(),
             clients: self.client_views(),
             parked: self.delayed_requests(),
+            delayed_produces: self.replicas.purgatory().produces().count(),
             stats: Some(Box::new(self.replicas.stats())),
             ..self.bare_view()
         }

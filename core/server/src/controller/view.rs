@@ -9,6 +9,7 @@ use lab_protocol::wire::{
 use lab_runtime::{
     seam::Now,
     stats::ControllerStats,
+    trace::MetadataKind,
     view::{ActiveView, ControllerView, MetadataRecordView, PartitionView, RegistrationView},
 };
 use lab_storage::disk::{Disk, DiskError};
@@ -127,31 +128,30 @@ fn record_views(batch: &Batch, image: &MetadataImage, views: &mut Vec<MetadataRe
     let epoch = batch.header.partition_leader_epoch;
     for record in batch.records().filter_map(Result::ok) {
         let value = record.value.unwrap_or_default();
-        let (mark, text) = if batch.header.is_control() {
-            control_text(record.key.as_deref().and_then(ControlType::from_key))
+        let (mark, kind, name, detail) = if batch.header.is_control() {
+            match record.key.as_deref().and_then(ControlType::from_key) {
+                Some(ControlType::LeaderChange) => {
+                    ("LC", MetadataKind::LeaderChange, "LeaderChange".into(), "a controller was elected".into())
+                }
+                Some(kind) => ("CT", MetadataKind::Other, format!("{kind:?}"), String::new()),
+                None => ("CT", MetadataKind::Other, "an unknown control record".into(), String::new()),
+            }
         } else {
             match MetadataRecord::decode(&value) {
-                Ok(record) => (record.mark(), describe_record(&record, image)),
-                Err(error) => ("??", error.to_string()),
+                Ok(record) => (record.mark(), record.kind(), record.name().into(), describe_record(&record, image)),
+                Err(error) => ("??", MetadataKind::Other, error.to_string(), String::new()),
             }
         };
-        views.push(MetadataRecordView { offset: record.offset, epoch, mark: mark.into(), text });
+        let text = if detail.is_empty() { name.clone() } else { format!("{name}: {detail}") };
+        views.push(MetadataRecordView { offset: record.offset, epoch, mark: mark.into(), text, kind, name, detail });
     }
 }
 
-fn control_text(kind: Option<ControlType>) -> (&'static str, String) {
-    match kind {
-        Some(ControlType::LeaderChange) => ("LC", "LeaderChange: a controller was elected".into()),
-        Some(kind) => ("CT", format!("{kind:?}")),
-        None => ("CT", "an unknown control record".into()),
-    }
-}
-
-/// Returns a one-line description of a metadata record for display. It starts with the record type, followed by the
-/// affected broker, topic or partition and the values that the record sets. `image` is used to look up topic names.
+/// Describes the broker, topic or partition that a metadata record affects, and the values that it sets.
+/// `image` is used to look up topic names.
 fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
     let topic = |id: Uuid| image.topic_by_id(id).map_or_else(|| id.to_string(), |t| t.name.clone());
-    let what = match record {
+    match record {
         MetadataRecord::RegisterBroker(r) => format!("broker {} registers, epoch {}", r.broker_id, r.broker_epoch),
         MetadataRecord::UnregisterBroker(r) => format!("broker {}", r.broker_id),
         MetadataRecord::Topic(r) => r.name.clone(),
@@ -194,8 +194,7 @@ fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
         MetadataRecord::BeginTransaction(r) => r.name.clone().unwrap_or_default(),
         MetadataRecord::AbortTransaction(r) => r.reason.clone().unwrap_or_default(),
         MetadataRecord::NoOp(_) | MetadataRecord::EndTransaction(_) => String::new(),
-    };
-    if what.is_empty() { record.name().into() } else { format!("{}: {what}", record.name()) }
+    }
 }
 
 fn changes(r: &PartitionChangeRecord) -> String {

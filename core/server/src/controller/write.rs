@@ -11,7 +11,7 @@ use lab_runtime::{
 use super::index::Index;
 use crate::metadata::{
     configs::{is_sensitive, without_effect},
-    image::{Change, ConfigResource, MetadataImage},
+    image::{Change, ConfigResource, MetadataImage, ResourceType},
     record::MetadataRecord,
     registration::{BrokerRegistration, PartitionRegistration},
 };
@@ -175,6 +175,8 @@ impl Batch {
                 Change::Quota { entity, key } => {
                     out.note_because(cause, || EventKind::ConfigChanged {
                         resource: format!("the quotas of {entity}"),
+                        topic: None,
+                        of_brokers: false,
                         key: key.clone(),
                         value: image.quota(entity, key).map(|value| value.to_string()),
                         without_effect: None,
@@ -253,6 +255,8 @@ fn config_changed(resource: &ConfigResource, key: &str, value: Option<&str>) -> 
     let scope = resource.kind.scope();
     EventKind::ConfigChanged {
         resource: resource.to_string(),
+        topic: (resource.kind == ResourceType::Topic).then(|| resource.name.clone()),
+        of_brokers: resource.kind == ResourceType::Broker,
         key: key.to_owned(),
         value: value.map(|value| if is_sensitive(scope, key) { "(hidden)".into() } else { value.to_owned() }),
         without_effect: value.and_then(|_| without_effect(scope, key)).map(str::to_owned),

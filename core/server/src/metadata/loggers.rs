@@ -62,6 +62,8 @@ impl Loggers {
                     level.clone_from(change.value.as_ref().expect("checked above"));
                     self.news.push(EventKind::ConfigChanged {
                         resource: format!("logger {} of node {node}", change.name),
+                        topic: None,
+                        of_brokers: false,
                         key: "level".into(),
                         value: change.value.clone(),
                         without_effect: Some(WITHOUT_EFFECT.into()),

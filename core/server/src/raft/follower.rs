@@ -20,7 +20,7 @@ use super::{
     requests::{InFlight, RequestKind},
     respond::TOPIC,
     snapshot::SnapshotKey,
-    view::batch_texts,
+    view::record_types,
 };
 
 /// The longest time that the leader may delay a fetch response (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
@@ -181,8 +181,9 @@ impl Raft {
             appended.map_err(|_| ApplyError::Later)?;
             let last_offset = self.log.end_offset() - 1;
             ctx.out.trace(|| {
-                let records = batches(&records).map_while(Result::ok).flat_map(|batch| batch_texts(&batch)).collect();
-                EventKind::MetadataAppended { base_offset, last_offset, records }
+                let (records, kinds) =
+                    batches(&records).map_while(Result::ok).flat_map(|batch| record_types(&batch)).unzip();
+                EventKind::MetadataAppended { base_offset, last_offset, records, kinds }
             });
         }
         // The leader's high watermark may be beyond the records that it has sent.

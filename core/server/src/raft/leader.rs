@@ -18,7 +18,7 @@ use lab_protocol::{
 };
 use lab_runtime::{
     seam::{Ctx, Time},
-    trace::EventKind,
+    trace::{EventKind, MetadataKind},
 };
 
 use super::{
@@ -166,14 +166,15 @@ impl Raft {
             return self.resign(ctx);
         }
         let name = |(kind, _): &ControlRecord| match kind {
-            ControlType::LeaderChange => format!("LeaderChange leader {}", self.config.node_id),
-            kind => format!("{kind:?}"),
+            ControlType::LeaderChange => {
+                (format!("LeaderChange leader {}", self.config.node_id), MetadataKind::LeaderChange)
+            }
+            kind => (format!("{kind:?}"), MetadataKind::Other),
         };
         let last_offset = self.log.end_offset() - 1;
-        ctx.out.trace(|| EventKind::MetadataAppended {
-            base_offset,
-            last_offset,
-            records: records.iter().map(name).collect(),
+        ctx.out.trace(|| {
+            let (records, kinds) = records.iter().map(name).unzip();
+            EventKind::MetadataAppended { base_offset, last_offset, records, kinds }
         });
     }
 
@@ -201,8 +202,8 @@ impl Raft {
         }
         let last_offset = self.log.end_offset() - 1;
         ctx.out.trace(|| {
-            let records = records.iter().map(super::view::record_text).collect();
-            EventKind::MetadataAppended { base_offset, last_offset, records }
+            let (records, kinds) = records.iter().map(super::view::record_type).unzip();
+            EventKind::MetadataAppended { base_offset, last_offset, records, kinds }
         });
         Ok(last_offset)
     }

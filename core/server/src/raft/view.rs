@@ -5,7 +5,7 @@ use lab_common::{bug, id::NodeId};
 use lab_protocol::wire::batch::{Batch, ControlType, Record};
 use lab_runtime::{
     seam::{Ctx, Time},
-    trace::QuorumRole,
+    trace::{MetadataKind, QuorumRole},
 };
 use lab_storage::disk::Disk;
 
@@ -129,23 +129,25 @@ impl Raft {
     }
 }
 
-/// Returns the type name of an encoded metadata record, such as `PartitionChange`, for the trace. Returns an error text
-/// if it cannot be decoded.
-pub(super) fn record_text(value: &Bytes) -> String {
-    match MetadataRecord::decode(value) {
-        Ok(record) => record.name().into(),
-        Err(error) => format!("unreadable: {error}"),
+impl MetadataRecord {
+    pub(crate) fn kind(&self) -> MetadataKind {
+        if matches!(self, Self::NoOp(_)) { MetadataKind::NoOp } else { MetadataKind::Other }
     }
 }
 
-pub(super) fn batch_texts(batch: &Batch) -> Vec<String> {
-    let text = |record: Record| {
-        if batch.header.is_control() {
-            let kind = record.key.as_deref().and_then(ControlType::from_key);
-            kind.map_or_else(|| "a control record".into(), |kind| format!("{kind:?}"))
-        } else {
-            record_text(&record.value.unwrap_or_default())
-        }
+/// Returns the type name and the kind of a serialized metadata record.
+pub(super) fn record_type(value: &Bytes) -> (String, MetadataKind) {
+    match MetadataRecord::decode(value) {
+        Ok(record) => (record.name().into(), record.kind()),
+        Err(error) => (format!("unreadable: {error}"), MetadataKind::Other),
+    }
+}
+
+pub(super) fn record_types(batch: &Batch) -> Vec<(String, MetadataKind)> {
+    let of = |record: Record| match record.key.as_deref().and_then(ControlType::from_key) {
+        _ if !batch.header.is_control() => record_type(&record.value.unwrap_or_default()),
+        Some(ControlType::LeaderChange) => ("LeaderChange".into(), MetadataKind::LeaderChange),
+        kind => (kind.map_or_else(|| "a control record".into(), |kind| format!("{kind:?}")), MetadataKind::Other),
     };
-    batch.records().filter_map(Result::ok).map(text).collect()
+    batch.records().filter_map(Result::ok).map(of).collect()
 }

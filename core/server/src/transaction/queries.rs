@@ -37,6 +37,7 @@ impl TransactionCoordinator {
         let view = |(id, transaction): (&str, &Transaction)| TransactionView {
             transactional_id: id.to_owned(),
             state: transaction.state.to_string(),
+            is_ending: matches!(transaction.state, TransactionState::PrepareCommit | TransactionState::PrepareAbort),
             producer_id: transaction.producer.id,
             producer_epoch: transaction.producer.epoch,
             partitions: transaction.partitions.iter().cloned().collect(),

@@ -23,6 +23,10 @@ impl World {
         Some(TerminalCommand { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
     }
 
+    pub(super) fn has_command_succeeded(&self, number: usize) -> bool {
+        self.nodes.iter().any(|node| node.role == Role::Tool(number) && node.last_view.has_succeeded)
+    }
+
     /// Handles a line typed into the simulated terminal. If a Kafka tool is running, the line is its input. Otherwise
     /// the line must name a tool, which is started on a new node.
     pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {

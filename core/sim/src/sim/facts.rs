@@ -19,7 +19,11 @@ use lab_protocol::wire::{
     produce::ProduceRequest,
     records::Records,
 };
-use lab_runtime::{seam::Time, trace::FrameFacts, view::Payload};
+use lab_runtime::{
+    seam::Time,
+    trace::{FrameDetail, FrameFacts},
+    view::Payload,
+};
 use lab_server::metadata::record::MetadataRecord;
 
 use self::{requests::request, responses::response};
@@ -120,7 +124,7 @@ pub fn describe(
         Some(key) => self::request(conn, names, key, request.api_version, frame),
         None => None,
     };
-    let Summary { label, records, payloads, background } = told.unwrap_or_else(|| {
+    let Summary { label, records, payloads, background, detail } = told.unwrap_or_else(|| {
         let name = ApiKey::from_code(request.api_key).map_or("an unknown API", ApiKey::name);
         if sent.response { summary(format!("answers {name}")) } else { summary(name.to_string()) }
     });
@@ -132,6 +136,7 @@ pub fn describe(
         records,
         payloads,
         label,
+        detail,
         ..unknown(sent, frame.len())
     };
     Ok(Some(facts))
@@ -154,6 +159,7 @@ pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
         records: 0,
         payloads: Vec::new(),
         label: "an unreadable frame".into(),
+        detail: None,
     }
 }
 
@@ -162,14 +168,20 @@ struct Summary {
     records: u32,
     payloads: Vec<Payload>,
     background: bool,
+    detail: Option<FrameDetail>,
 }
 
 fn summary(label: String) -> Summary {
-    Summary { label, records: 0, payloads: Vec::new(), background: false }
+    Summary { label, records: 0, payloads: Vec::new(), background: false, detail: None }
 }
 
 fn background_summary(label: String) -> Summary {
     Summary { background: true, ..summary(label) }
+}
+
+fn membership_error(key: ApiKey, code: i16) -> Summary {
+    let label = format!("answers {}: {}", key.name(), error(code));
+    Summary { detail: Some(FrameDetail::MembershipError { error: code }), ..summary(label) }
 }
 
 fn acks_zero(frame: &Bytes) -> bool {

@@ -90,6 +90,8 @@ pub(super) struct LastView {
     pub(super) external: Option<Box<ExternalView>>,
     /// The terminal output of a command-line tool, if the node ran one.
     pub(super) said: String,
+    /// Whether that tool finished with exit status 0.
+    pub(super) has_succeeded: bool,
 }
 
 impl Node {

@@ -118,6 +118,7 @@ impl World {
         let Some(process) = &node.process else { return };
         if let Process::Tool(tool) = process {
             node.last_view.said = tool.console_output().into();
+            node.last_view.has_succeeded = !tool.runs() && tool.status() == 0;
             return;
         }
         if let Process::External(external) = process {

@@ -38,7 +38,7 @@ pub fn create_topics(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outco
             configs: topic.configs.clone(),
         };
         match perform(&target, action) {
-            Err(failure) if failure.cause().contains("TOPIC_ALREADY_EXISTS") => {}
+            Err(failure) if failure.kafka_error == Some(ErrorCode::TopicAlreadyExists) => {}
             result => result?,
         }
     }

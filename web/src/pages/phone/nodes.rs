@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{ClusterView, Headline, NodeView};
+use lab_core::view::{ClusterView, Headline, NodeState, NodeView};
 use yew::prelude::*;
 
 use crate::{
@@ -52,7 +52,7 @@ pub fn Nodes(props: &NodesProps) -> Html {
 
 fn broker(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> Html {
     let condition = view.state_of(node).name();
-    let note = if model::fenced(view, node.id) && condition != "fenced" {
+    let note = if model::fenced(view, node.id) && view.state_of(node) != NodeState::Fenced {
         ", fenced"
     } else if !headlines.is_empty() && !headlines.iter().any(|h| h.partition.replicas.contains(&node.id)) {
         ", empty"

@@ -23,15 +23,15 @@ pub(crate) fn principal(access: &AccessView) -> &str {
     if access.principal.is_empty() { "User:ANONYMOUS" } else { &access.principal }
 }
 
+/// Returns the part of a client whose login has failed or that lacks a permission, if there is one.
+pub(crate) fn failed_access(client: &ClientView) -> Option<&AccessView> {
+    let producer = if let ClientView::Application(it) = client { Some(&it.producer.access) } else { None };
+    [access(client)].into_iter().chain(producer).find(|access| access.error.is_some())
+}
+
 /// Returns a running client's authentication or authorization error, or else its latest failed TLS handshake.
 pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
     let who = Some(client.who()).filter(|who| who.process != ProcessState::Down)?;
-    let errors = match client {
-        ClientView::Producer(producer) => [&producer.last_error, &None],
-        ClientView::Consumer(consumer) => [&consumer.last_error, &None],
-        ClientView::Application(application) => [&application.consumer.last_error, &application.producer.last_error],
-    };
-    let is_about_access = |error: &&String| error.contains("Authentication") || error.contains("Authorization");
     // Only the server reports a failed handshake, with the address that the simulator gives the client.
     let host = format!("client-{}:", who.id);
     let handshake = |event: &Event| match &event.kind {
@@ -44,7 +44,7 @@ pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
         _ => None,
     };
     let failed_handshake = || events.iter().rev().find_map(handshake).flatten();
-    errors.into_iter().flatten().find(is_about_access).cloned().or_else(failed_handshake)
+    failed_access(client).and_then(|access| access.error.clone()).or_else(failed_handshake)
 }
 
 /// Returns the bytes per second of a client's recent Produce requests and of the Fetch responses with its records.

@@ -2,7 +2,7 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    trace::FrameFacts,
+    trace::{FrameDetail, FrameFacts},
     view::ExternalKind,
     wire::api::ApiKey,
 };
@@ -110,7 +110,7 @@ impl Hop {
     fn of(frame: &FrameFacts, brokers: &[NodeId]) -> Option<Self> {
         if ExternalKind::ALL.iter().any(|kind| [frame.from, frame.to].contains(&kind.id())) {
             // A plain confirmation is left out, because the new row or message already shows it.
-            return (!frame.background && frame.label != "OK").then_some(Self::External);
+            return (!frame.background && frame.detail != Some(FrameDetail::Done)).then_some(Self::External);
         }
         Some(match (ApiKey::from_code(frame.api_key)?, frame.response) {
             (ApiKey::Produce, false) => Self::Produce,

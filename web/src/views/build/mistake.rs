@@ -5,22 +5,16 @@ use yew::prelude::*;
 
 use crate::state::backend::Draft;
 
-/// Returns the one-based number of the invalid line in `draft`, the scenario being edited. Returns `None` if the
-/// scenario is valid or its error message names no line.
-fn line_number(draft: &Draft) -> Option<usize> {
-    draft.wrong()?.strip_prefix("line ")?.split_once(':')?.0.parse().ok()
-}
-
 /// Returns the index in [`Draft::lines`] of the form item, such as a topic, that contains the scenario's error. Returns
 /// `None` if the scenario is valid or the error matches no item.
 pub(super) fn component(draft: &Draft) -> Option<usize> {
-    let statement = draft.text().lines().nth(line_number(draft)?.checked_sub(1)?)?;
+    let statement = draft.text().lines().nth(draft.error_line()?.checked_sub(1)?)?;
     draft.lines().iter().position(|line| !draft.is_behind() && line.text() == statement)
 }
 
 /// Renders a button that selects the line with the error in `textarea`, which holds the scenario text.
 pub(super) fn show_button(draft: &Draft, textarea: &NodeRef) -> Option<Html> {
-    let (number, textarea) = (line_number(draft)?, textarea.clone());
+    let (number, textarea) = (draft.error_line()?, textarea.clone());
     let onclick = Callback::from(move |_: MouseEvent| {
         let Some(textarea) = textarea.cast::<HtmlTextAreaElement>() else { return };
         let text = textarea.value();

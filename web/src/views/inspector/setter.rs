@@ -32,14 +32,14 @@ impl SettingChange {
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {
-        let topic = event.kind.partition().map(|partition| format!("topic {}", partition.topic));
+        let topic = event.kind.partition().map(|partition| &*partition.topic);
         for key in event.kind.settings() {
             if setters.iter().any(|setter| setter.key == *key) {
                 continue;
             }
             // A topic-level override takes precedence over the broker-level value.
-            let of_topic = newest(lab, event, key, |resource| topic.as_deref() == Some(resource));
-            let changed = of_topic.or_else(|| newest(lab, event, key, |resource| resource.contains("broker")));
+            let of_topic = newest(lab, event, key, topic);
+            let changed = of_topic.or_else(|| newest(lab, event, key, None));
             let Some(changed) = changed else { continue };
             let by = causes(lab, changed.clone(), None).into_iter().find(|event| event.kind.is_action());
             setters.push(SettingChange { key, told: std::iter::once(changed).chain(by).collect() });
@@ -48,9 +48,12 @@ pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> 
     setters
 }
 
-fn newest(lab: &Lab, before: &Event, wanted: &str, of: impl Fn(&str) -> bool) -> Option<Event> {
+/// Returns the last change of the config `name` of the topic `of`, or without a topic, of the brokers.
+fn newest(lab: &Lab, before: &Event, name: &str, of: Option<&str>) -> Option<Event> {
     let is_change = |event: &&Event| match &event.kind {
-        EventKind::ConfigChanged { resource, key, .. } => key == wanted && of(resource),
+        EventKind::ConfigChanged { topic, of_brokers, key, .. } => {
+            key == name && topic.as_deref() == of && (of.is_some() || *of_brokers)
+        }
         _ => false,
     };
     lab.story(|story| story.until(before.at).iter().rev().find(is_change).cloned())

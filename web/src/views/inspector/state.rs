@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
+    trace::MetadataKind,
     view::{BrokerView, ClusterView, Headline, ProcessState, ReplicaView, TransactionView},
 };
 use yew::prelude::*;
@@ -213,7 +214,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
             if let Some(c) = &node.controller {
                 <section class="block">
                     <h3>{ "Newest metadata records" }</h3>
-                    <table><tbody>{ for c.tail.iter().rev().filter(|r| r.mark != "NO").take(12).map(|r| html! {
+                    <table><tbody>{ for c.tail.iter().rev().filter(|r| r.kind != MetadataKind::NoOp).take(12).map(|r| html! {
                         <tr key={r.offset}><td class="dim" style="width:48px">{ r.offset }</td><td>{ &r.text }</td></tr>
                     }) }</tbody></table>
                 </section>

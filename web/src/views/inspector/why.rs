@@ -134,7 +134,8 @@ fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
         Selection::Partition(partition) => of_partition(partition, &newest),
         Selection::Record(id) => {
             let stations = lab.story(|story| model::lifecycle(id, story.until(now), |event| lab.event(event)));
-            let appended = stations.into_iter().find(|station| station.what == "appended")?;
+            let appended =
+                stations.into_iter().find(|station| matches!(station.event.kind, EventKind::Appended { .. }))?;
             Some((format!("Why is there a record {}?", id.offset), appended.event))
         }
         Selection::Node(id) => {

@@ -1,7 +1,7 @@
 //! The buttons on a scene's cards. A step allows only the verbs of its action; an incident and the Sandbox allow all.
 
 use lab_core::{
-    id::NodeId,
+    id::{NodeId, NodeKind},
     trace::Names,
     view::{Action, ProcessState},
 };
@@ -14,6 +14,7 @@ use crate::base::icon::Glyph;
 /// such as `broker 1`, is appended to their labels. If there is only one button, the node's whole box is clickable.
 pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState) -> Html {
     let runs = state != ProcessState::Down;
+    let is_consumer = cx.view.kind(node) == Some(NodeKind::Consumer);
     let buttons = [
         (
             "pause",
@@ -28,15 +29,14 @@ pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState
             "remove-consumer",
             "Remove",
             "x",
-            state == ProcessState::Alive && name.starts_with("consumer"),
+            state == ProcessState::Alive && is_consumer,
             Action::RemoveConsumer { consumer: node },
         ),
         ("kill", "Kill", "bolt", runs, Action::Kill { node }),
         ("start", "Start", "play", !runs, Action::Start { node }),
     ];
     let is_allowed = |verb: &str| {
-        cx.verbs.contains(&verb)
-            && !(verb == "stop" && name.starts_with("consumer") && cx.verbs.contains(&"remove-consumer"))
+        cx.verbs.contains(&verb) && !(verb == "stop" && is_consumer && cx.verbs.contains(&"remove-consumer"))
     };
     let shown: Vec<_> = buttons.into_iter().filter(|(verb, _, _, applies, _)| *applies && is_allowed(verb)).collect();
     if shown.is_empty()

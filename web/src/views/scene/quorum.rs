@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use lab_core::{
     id::NodeId,
-    trace::{EventKind, QuorumRole},
+    trace::{EventKind, FrameDetail, MetadataKind, QuorumRole},
     view::{BrokerView, ControllerView, NodeView, ProcessState},
     wire::api::ApiKey,
 };
@@ -31,7 +31,7 @@ const TINY: f64 = 95.0;
 
 /// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
 /// older records, of which only the type is known.
-type Records<'a> = BTreeMap<i64, (&'a str, &'a str)>;
+type Records<'a> = BTreeMap<i64, (MetadataKind, &'a str, &'a str)>;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let mut voters: Vec<(&NodeView, &ControllerView)> =
@@ -111,10 +111,11 @@ fn draw_box(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect, drawn: usize) {
 fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     let mut history = Records::new();
     for event in cx.events {
-        if let EventKind::MetadataAppended { base_offset, records, .. } = &event.kind {
+        if let EventKind::MetadataAppended { base_offset, records, kinds, .. } = &event.kind {
             // A new leader's records replace what its predecessor left uncommitted.
             history.split_off(base_offset);
-            history.extend((*base_offset..).zip(records).map(|(offset, name)| (offset, (name.as_str(), ""))));
+            let records = kinds.iter().zip(records).map(|(kind, name)| (*kind, name.as_str(), ""));
+            history.extend((*base_offset..).zip(records));
         }
     }
     history
@@ -125,9 +126,8 @@ fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
 fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> {
     let first = voter.tail.first().map_or(voter.log_end_offset, |record| record.offset);
     let older = history.range(..first).map(|(offset, record)| (*offset, *record));
-    let tail =
-        voter.tail.iter().map(|record| (record.offset, record.text.split_once(": ").unwrap_or((&record.text, ""))));
-    older.chain(tail).filter(|(_, (name, _))| !name.starts_with("NoOp")).collect()
+    let tail = voter.tail.iter().map(|record| (record.offset, (record.kind, &*record.name, &*record.detail)));
+    older.chain(tail).filter(|(_, (kind, ..))| *kind != MetadataKind::NoOp).collect()
 }
 
 /// Returns the display name of a metadata record type: `BrokerChange` for `BrokerRegistrationChange`, and any other
@@ -139,9 +139,12 @@ fn short(name: &str) -> &str {
     }
 }
 
-fn record(cx: &Cx<'_>, offset: i64, (name, detail): (&str, &str), is_committed: bool) -> Html {
-    let class =
-        classes!("sc-entry", (!is_committed).then_some("is-hollow"), (name == "LeaderChange").then_some("is-election"));
+fn record(cx: &Cx<'_>, offset: i64, (kind, name, detail): (MetadataKind, &str, &str), is_committed: bool) -> Html {
+    let class = classes!(
+        "sc-entry",
+        (!is_committed).then_some("is-hollow"),
+        (kind == MetadataKind::LeaderChange).then_some("is-election")
+    );
     let name = cx.pick(short(name), short(name).trim_end_matches("Change"));
     html! { <li key={offset} {class}><i>{ offset }</i><b>{ name.to_owned() }</b>if !cx.is_narrow() { <span>{ detail.to_owned() }</span> }</li> }
 }
@@ -305,9 +308,9 @@ fn fly(cx: &Cx<'_>, canvas: &mut Canvas, cards: &Cards, flight: &Flight) {
             message("log", format!("Records {}–{}", flight.offsets().start, flight.offsets().end - 1), "is-record")
         }
         (_, Some(ApiKey::Vote), false) => {
-            message("hex", if frame.label.starts_with("Pre-vote") { "Pre-vote?" } else { "Vote?" }, "")
+            message("hex", if frame.detail == Some(FrameDetail::PreVote) { "Pre-vote?" } else { "Vote?" }, "")
         }
-        (_, Some(ApiKey::Vote), true) if frame.label.contains("granted") => message("check", "Granted", "is-ok"),
+        _ if frame.detail == Some(FrameDetail::Vote { granted: true }) => message("check", "Granted", "is-ok"),
         (_, Some(ApiKey::Vote), true) => message("x", "Rejected", "is-error"),
         (_, api, _) => message("crown", api.map_or("", ApiKey::name), ""),
     };

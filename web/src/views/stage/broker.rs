@@ -47,6 +47,8 @@ pub struct Card {
     /// that the broker has not opened the partition yet.
     awaits_picked: bool,
     foot: AttrValue,
+    /// Whether `foot` only counts the partitions that the broker leads.
+    counts_leaders: bool,
     /// The ids of the groups for which this broker is the group coordinator.
     coordinates: Vec<String>,
     /// One label for each transactional id whose transaction coordinator is this broker. A label holds the id and its
@@ -82,6 +84,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         flat: shown.flat,
         coordinates: model::group::coordinated_by(view, node.id),
         transactions: node.broker.iter().flat_map(|broker| &broker.transactions).map(model::state_label).collect(),
+        counts_leaders: foot.is_empty() && held > 0 && node.broker.as_ref().is_some_and(|it| it.delayed_produces == 0),
         foot: if foot.is_empty() { healthy_footer(node, headlines) } else { foot },
     }
 }
@@ -124,7 +127,7 @@ pub const MAX_PARTITIONS: usize = 12;
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
-    let mut waiting = broker.parked.iter().filter(|parked| parked.starts_with("Produce"));
+    let mut waiting = broker.parked.iter().take(broker.delayed_produces);
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
         return if more > 0 { format!("{parked}, and {more} more waiting").into() } else { parked.clone().into() };
@@ -213,8 +216,8 @@ pub fn Broker(props: &BrokerProps) -> Html {
             }
             <div class="foot">
                 // A transaction's state needs the space, and the crowns already show what the broker leads.
-                if card.transactions.is_empty() || !card.foot.starts_with("leads ") {
-                    <span title={card.foot.clone()} data-word={card.foot.starts_with("leads ").then_some("leader")}>{ &card.foot }</span>
+                if card.transactions.is_empty() || !card.counts_leaders {
+                    <span title={card.foot.clone()} data-word={card.counts_leaders.then_some("leader")}>{ &card.foot }</span>
                 }
                 if !card.coordinates.is_empty() {
                     <span class="badge line coordinates" data-word="coordinator" title={format!("It coordinates {}: it leads the partition of __consumer_offsets that their names hash to", card.coordinates.join(", "))}>

@@ -70,7 +70,7 @@ pub fn Flights(props: &FlightsProps) -> Html {
         let onclick = pick(frame);
         let facts = &frame.facts;
         // There is no space for a label between controllers, so only the caption shows it.
-        let words = (hot(frame) && y > BROKERS_TOP).then(|| short(&facts.label)).and_then(|words| {
+        let words = (hot(frame) && y > BROKERS_TOP).then(|| short(facts.short_label())).and_then(|words| {
             let y = props.geometry.label_y(y + 4.0);
             let right = free_side((x, y), &words, props.geometry.width, &places)?;
             let (x, anchor) = if right { (x + BESIDE, "t lane-say") } else { (x - BESIDE, "t lane-say to-end") };
@@ -175,8 +175,6 @@ fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) 
 }
 
 fn short(label: &str) -> String {
-    // The chip already shows whether it is a request or a response.
-    let label = label.strip_prefix("answers ").unwrap_or(label);
     if label.chars().count() <= 44 { label.into() } else { label.chars().take(43).chain(['…']).collect() }
 }
 

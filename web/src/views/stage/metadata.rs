@@ -3,7 +3,10 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{ClusterView, ControllerView, MetadataRecordView, ProcessState};
+use lab_core::{
+    trace::MetadataKind,
+    view::{ClusterView, ControllerView, MetadataRecordView, ProcessState},
+};
 use yew::prelude::*;
 
 use crate::state::model;
@@ -29,13 +32,13 @@ pub fn MetadataLog(props: &MetadataLogProps) -> Html {
         return only_numbers(props, log);
     }
     // No-op records are always drawn narrow.
-    let notable: Vec<&MetadataRecordView> = log.tail.iter().filter(|r| r.mark != "NO").collect();
+    let notable: Vec<&MetadataRecordView> = log.tail.iter().filter(|r| r.kind != MetadataKind::NoOp).collect();
     let lettered_from = notable.iter().rev().nth(LETTERED - 1).or(notable.first()).map_or(i64::MAX, |r| r.offset);
     let room = (props.width - 14.0 - 118.0).max(60.0);
     let mut cells: Vec<(&MetadataRecordView, f64)> = Vec::new();
     let mut used = 0.0;
     for record in log.tail.iter().rev() {
-        let width = if record.offset >= lettered_from && record.mark != "NO" { WIDE } else { NARROW };
+        let width = if record.offset >= lettered_from && record.kind != MetadataKind::NoOp { WIDE } else { NARROW };
         if used + width > room {
             break;
         }
@@ -114,7 +117,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
 
 /// Returns the tooltip of a metadata log record: the abbreviation of its type, its offset and a description.
 fn tooltip(record: &MetadataRecordView) -> String {
-    let what = if record.mark == "NO" {
+    let what = if record.kind == MetadataKind::NoOp {
         "NoOp: an empty record that advances the log while the cluster is idle"
     } else {
         &record.text

@@ -336,9 +336,9 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
     for event in events {
         match &event.kind {
             EventKind::PartitionChanged { partition: p, isr, .. } if p == partition => members = isr,
-            EventKind::ConfigChanged { resource, key, value, .. } if key == "min.insync.replicas" => {
+            EventKind::ConfigChanged { topic, key, value, .. } if key == "min.insync.replicas" => {
                 let min = value.as_ref().and_then(|value| value.parse().ok());
-                match resource.strip_prefix("topic ") {
+                match topic.as_deref() {
                     Some(topic) if *topic == *partition.topic => of_topic = min,
                     Some(_) => {}
                     None => of_cluster = min,

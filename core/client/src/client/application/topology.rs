@@ -213,7 +213,17 @@ impl Topology {
         let tables =
             processors().flat_map(|it| if let Processor::Write { tables, .. } = it { &tables[..] } else { &[] });
         let queues = processors().filter_map(|it| if let Processor::Publish(queue) = it { Some(queue) } else { None });
+        let targets = |it: &Processor| match it {
+            Processor::Write { tables, .. } => tables.clone(),
+            Processor::Publish(queue) => vec![queue.clone()],
+            _ => Vec::new(),
+        };
+        let joined = |it: &Processor| if let Processor::Join(topic) = it { Some(topic.clone()) } else { None };
+        let window = |it: &Processor| if let Processor::Aggregate(_, Some(it)) = it { Some(it.size_ms) } else { None };
         TopologyView {
+            step_targets: processors().map(targets).collect(),
+            joined: processors().filter_map(joined).collect(),
+            window_ms: processors().find_map(window),
             source,
             inputs,
             steps: self.steps.iter().map(|step| step.text.clone()).collect(),

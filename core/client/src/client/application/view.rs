@@ -106,6 +106,7 @@ fn record(run: &Run) -> RecordInProgress {
         offset: input.offset,
         key: input.key.as_ref().map(|key| text(Some(&start(key)))),
         value: if value.contains(&0) { hex() } else { text(Some(&value)) },
+        is_binary: value.contains(&0),
         headers: input.headers.iter().take(8).map(|(name, value)| (name.clone(), text(value.as_ref()))).collect(),
         attempt: run.attempt,
         step: run.items.front().map(|item| item.step),

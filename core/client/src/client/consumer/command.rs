@@ -10,7 +10,7 @@ use lab_runtime::{
 };
 
 use super::Consumer;
-use crate::client::{OffsetAndEpoch, producer::GroupOffsets};
+use crate::client::{OffsetAndEpoch, last_error::LastError, producer::GroupOffsets};
 
 impl Consumer {
     /// Moves the position to an offset, the beginning, the end or a timestamp (`seek`, `seekToBeginning`, `seekToEnd`).
@@ -63,6 +63,6 @@ impl Consumer {
             ConsumerCommand::PausePartition { partition } => self.pause(ctx, &partition, true),
             ConsumerCommand::ResumePartition { partition } => self.pause(ctx, &partition, false),
         };
-        self.last_error = done.err().or(self.last_error.take());
+        self.last_error = done.err().map(LastError::new).or(self.last_error.take());
     }
 }

@@ -16,7 +16,7 @@ use lab_protocol::wire::{
 use lab_runtime::{seam::Ctx, trace::EventKind};
 
 use super::{Consumer, FetchedRecord, Tag, position::Position, read_replica::ReadReplica};
-use crate::client::{links::Peer, producer::is_stale_metadata};
+use crate::client::{last_error::LastError, links::Peer, producer::is_stale_metadata};
 
 impl Consumer {
     pub(super) fn fetch(&mut self, ctx: &mut Ctx<'_>) {
@@ -168,7 +168,7 @@ impl Consumer {
                 position.records.retain(|record| record.offset < end);
                 position.last_epoch = answer.diverging_epoch.epoch;
                 position.busy = false;
-                self.last_error = Some(format!("the log of {partition} was truncated to {end}"));
+                self.last_error = Some(LastError::new(format!("the log of {partition} was truncated to {end}")));
             }
             ErrorCode::None => {
                 (position.busy, position.failures) = (false, 0);

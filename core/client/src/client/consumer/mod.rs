@@ -34,6 +34,7 @@ use super::{
     links::{Links, Peer},
     metadata::Metadata,
 };
+use crate::client::last_error::LastError;
 
 /// A consumed record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +81,7 @@ pub struct Consumer {
     wake_ms: Option<u64>,
     read: u64,
     closing: bool,
-    last_error: Option<String>,
+    last_error: Option<LastError>,
     access: AccessError,
     /// The message of the fatal error that stopped the consumer, if any.
     failed: Option<String>,
@@ -172,7 +173,7 @@ impl Consumer {
             } else if self.metadata.leader(&name.topic, name.partition).is_none() {
                 Some(format!("{name} has no leader"))
             } else {
-                self.last_error.as_ref().filter(|_| position.failures > 0).map(|error| format!("{name}: {error}"))
+                self.last_error.as_deref().filter(|_| position.failures > 0).map(|error| format!("{name}: {error}"))
             }
         });
         let Some(cause) = group.or(partition) else {
@@ -198,7 +199,7 @@ impl Consumer {
         };
         let work = self.application.as_ref().map_or((None, 0), Application::work);
         let unreadable = self.unreadable();
-        let retried = self.membership.as_ref().and_then(Membership::last_error).or(self.last_error.as_deref());
+        let retried = self.membership.as_ref().and_then(Membership::last_error).or(self.last_error.as_ref());
         ConsumerView {
             id: self.config.id,
             name: self.config.name.clone(),
@@ -218,7 +219,7 @@ impl Consumer {
             pool: self.application.as_ref().and_then(Application::pool_view),
             consumer_protocol: self.uses_consumer_protocol(),
             share: None,
-            access: self.links.access_view(&self.config.security),
+            access: self.access.view(self.links.access_view(&self.config.security)),
             processing_ms: self.application.as_ref().map_or(0, Application::processing_ms),
             last_error: self.failed.clone().or(unreadable).or_else(|| self.access.or(retried)),
         }
@@ -297,7 +298,7 @@ impl Consumer {
         }
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         position.not_before_ms = ctx.ms() + backoff_ms(base, max, position.failures, &mut self.rng);
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
     }
 
     fn next_wake(&self, now_ms: u64) -> Option<u64> {

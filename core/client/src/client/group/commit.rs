@@ -12,7 +12,7 @@ use lab_protocol::wire::{
 use lab_runtime::seam::Ctx;
 
 use super::{Membership, Stage, Tag, offsets::LAST_VERSION_BY_NAME};
-use crate::client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets};
+use crate::client::{OffsetAndEpoch, last_error::LastError, links::Peer, producer::GroupOffsets};
 
 /// An offset commit that the application requested.
 #[derive(Clone, Debug)]
@@ -50,7 +50,8 @@ impl Membership {
     pub(super) fn expire_commit(&mut self, ctx: &Ctx<'_>) {
         if self.commit_deadline_ms().is_some_and(|until_ms| until_ms <= ctx.ms()) {
             self.by_hand = None;
-            self.last_error = Some("an offset commit failed: it did not complete within default.api.timeout.ms".into());
+            self.last_error =
+                Some(LastError::new("an offset commit failed: it did not complete within default.api.timeout.ms"));
         }
     }
 
@@ -65,7 +66,7 @@ impl Membership {
         if self.stage != Stage::Stable {
             self.by_hand = None;
             self.last_error =
-                Some("an offset commit failed: the group is rebalancing or has removed this consumer".into());
+                Some(LastError::new("an offset commit failed: the group is rebalancing or has removed this consumer"));
             return;
         }
         by_hand.sent = true;

@@ -11,7 +11,7 @@ use lab_protocol::wire::{
 use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 use super::{Membership, Tag};
-use crate::client::links::Peer;
+use crate::client::{last_error::LastError, links::Peer};
 
 impl Membership {
     /// Returns the group coordinator's broker ID if it is known. Otherwise returns `None`, and sends FindCoordinator
@@ -46,6 +46,6 @@ impl Membership {
         self.failures += 1;
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         self.not_before_ms = ctx.ms() + backoff_ms(base, max, self.failures, &mut self.rng);
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
     }
 }

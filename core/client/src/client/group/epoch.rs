@@ -16,7 +16,7 @@ use lab_protocol::wire::{
 use lab_runtime::seam::Ctx;
 
 use super::{Leaving, Membership, Poll, Stage, Tag};
-use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
+use crate::client::{OffsetAndEpoch, last_error::LastError, links::Peer, metadata::Metadata};
 
 /// The member fields already sent to the coordinator. A heartbeat omits those that have not changed.
 #[derive(Clone, Debug, Default)]
@@ -72,7 +72,7 @@ impl Membership {
             _ => {}
         }
         if let Some(error) = self.links.request_error() {
-            (self.last_error, self.fatal) = (Some(error.to_owned()), true);
+            (self.last_error, self.fatal) = (Some(LastError::new(error)), true);
         }
     }
 
@@ -184,7 +184,7 @@ impl Membership {
                 self.lose_all();
                 self.fatal = true;
                 let message = message.unwrap_or_else(|| error.message().into());
-                self.last_error = Some(format!("{}: {message}", error.name()));
+                self.last_error = Some(LastError::new(format!("{}: {message}", error.name())));
                 return;
             }
         }

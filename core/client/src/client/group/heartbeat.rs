@@ -6,7 +6,7 @@ use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
 use lab_runtime::seam::Ctx;
 
 use super::{Membership, Stage, Tag};
-use crate::client::links::Peer;
+use crate::client::{last_error::LastError, links::Peer};
 
 impl Membership {
     pub(super) fn maybe_send_heartbeat(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
@@ -43,7 +43,7 @@ impl Membership {
     /// Reacts to an error in any group response. Depending on the error, the member looks up the coordinator again,
     /// rejoins, loses its partitions, stops permanently or backs off.
     pub(super) fn handle_error(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
         match error {
             ErrorCode::CoordinatorNotAvailable | ErrorCode::NotCoordinator => {
                 self.coordinator = None;
@@ -93,7 +93,7 @@ impl Membership {
                 self.member_id.clear();
             }
             self.lose_all();
-            self.last_error = Some("max.poll.interval.ms has passed without a poll".into());
+            self.last_error = Some(LastError::new("max.poll.interval.ms has passed without a poll"));
         }
     }
 }

@@ -38,6 +38,7 @@ use super::{
     links::{Links, Peer},
     metadata::Metadata,
 };
+use crate::client::last_error::LastError;
 
 /// A change to the set of partitions that the consumer must read, caused by its group: a partition was assigned, or
 /// partitions were revoked.
@@ -161,7 +162,7 @@ pub(super) struct Membership {
     next_heartbeat_ms: u64,
     leaving: Leaving,
     changes: Vec<Change>,
-    last_error: Option<String>,
+    last_error: Option<LastError>,
     /// Whether `last_error` is fatal, so that the member has stopped and will not rejoin the group.
     fatal: bool,
 }
@@ -258,7 +259,7 @@ impl Membership {
     /// Returns Java's exception if the member's latest request to the group was denied.
     pub(super) fn denial(&self) -> Option<String> {
         let error = ErrorCode::GroupAuthorizationFailed;
-        (self.last_error.as_deref() == Some(error.name())).then(|| super::security::exception(error, &self.group_id))
+        (self.last_error.as_ref()?.code == Some(error)).then(|| super::security::exception(error, &self.group_id))
     }
 
     /// Stops the member without a request to the coordinator, which it may be unable to reach.
@@ -267,8 +268,8 @@ impl Membership {
         self.fatal = true;
     }
 
-    pub(super) fn last_error(&self) -> Option<&str> {
-        self.last_error.as_deref()
+    pub(super) fn last_error(&self) -> Option<&LastError> {
+        self.last_error.as_ref()
     }
 
     /// Whether the member has finished leaving the group, or has stopped with a fatal error.
@@ -308,7 +309,7 @@ impl Membership {
         self.links.expire(ctx);
         self.take_events(ctx);
         if let Some(error) = self.links.request_error() {
-            (self.last_error, self.fatal) = (Some(error.to_owned()), true);
+            (self.last_error, self.fatal) = (Some(LastError::new(error)), true);
         }
         if poll == Poll::Inside {
             self.catch_up(ctx, metadata, positions);

@@ -7,7 +7,7 @@ use lab_protocol::wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequ
 use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 use super::{Producer, Tag};
-use crate::client::links::Peer;
+use crate::client::{last_error::LastError, links::Peer};
 
 /// The kind of coordinator to look up. The discriminant is the `key_type` of a FindCoordinator request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +110,7 @@ impl Producer {
         let failures = coordinator.failures;
         let wait_ms = backoff_ms(base, max, failures, &mut self.rng);
         self.coordinator(of).not_before_ms = ctx.ms() + wait_ms;
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
         self.note_denial(error);
     }
 }

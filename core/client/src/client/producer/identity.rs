@@ -6,6 +6,7 @@ use lab_protocol::wire::{error::ErrorCode, frame, init_producer_id::InitProducer
 use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 use super::{Producer, Tag, coordinator::CoordinatorType};
+use crate::client::last_error::LastError;
 
 impl Producer {
     /// Requests the producer ID immediately instead of at the first record (`initTransactions`). The request aborts any
@@ -46,7 +47,8 @@ impl Producer {
             }
             Ok((_, response)) => {
                 let error = ErrorCode::from_code(response.error_code);
-                self.last_error = Some(format!("InitProducerId: {}", error.name()));
+                self.last_error =
+                    Some(LastError { code: Some(error), text: format!("InitProducerId: {}", error.name()) });
                 self.retried_error = Some(error);
                 self.note_denial(error);
                 if self.config.transactional_id.is_some() {

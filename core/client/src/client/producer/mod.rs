@@ -49,6 +49,7 @@ use super::{
     metadata::{Metadata, MetadataSettings},
     partitioner::Sticky,
 };
+use crate::client::last_error::LastError;
 
 #[derive(Clone, Debug)]
 enum Tag {
@@ -110,7 +111,7 @@ pub struct Producer {
     acked: u64,
     retries: u64,
     failed: u64,
-    last_error: Option<String>,
+    last_error: Option<LastError>,
     /// The denial of a producer ID, a transactional ID or a group, with Java's exception, until a retry succeeds.
     denial: Option<(ErrorCode, String)>,
     access: AccessError,
@@ -274,7 +275,7 @@ impl Producer {
             Command::Produce { topic, partition, key, value } => {
                 let (key, value) = (key.map(Bytes::from), Some(Bytes::from(value)));
                 if let Err(error) = self.send(ctx, Record { topic, partition, key, value, ..Record::default() }) {
-                    self.last_error = Some(error.to_string());
+                    self.last_error = Some(LastError::new(error.to_string()));
                 }
             }
             Command::Load { topic, records_per_second, size_bytes, keys } => {

@@ -17,7 +17,7 @@ use lab_protocol::wire::{
 use lab_runtime::seam::Ctx;
 
 use super::{Producer, Tag, coordinator::CoordinatorType};
-use crate::client::OffsetAndEpoch;
+use crate::client::{OffsetAndEpoch, last_error::LastError};
 
 /// How long the producer retries the offsets of a partition that does not exist before it aborts the transaction (the
 /// default of `max.block.ms`).
@@ -105,7 +105,7 @@ impl Producer {
             // The member was fenced from its group, or the transaction cannot continue, so abort.
             Some(error) => {
                 self.group_coordinator.succeeded();
-                self.last_error = Some(error.name().into());
+                self.last_error = Some(LastError::of(error));
                 self.note_denial(error);
                 self.must_abort();
             }

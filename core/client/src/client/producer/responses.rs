@@ -13,7 +13,10 @@ use lab_protocol::wire::{
 use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
 
 use super::{Delivery, Producer};
-use crate::client::accumulator::{Batch, Queue, advance};
+use crate::client::{
+    accumulator::{Batch, Queue, advance},
+    last_error::LastError,
+};
 
 impl Producer {
     pub(super) fn handle_produce_response(
@@ -173,7 +176,7 @@ impl Producer {
         if !out_of_order && self.retried_error != Some(ErrorCode::KafkaStorageError) {
             self.retried_error = Some(error);
         }
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
     }
 
     pub(super) fn batch_failed(
@@ -193,7 +196,7 @@ impl Producer {
             why: why.into(),
         });
         self.failed += batch.records() as u64;
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
         self.report(partition, batch, Err(error as i16));
     }
 
@@ -220,7 +223,7 @@ impl Producer {
             why: error.message().into(),
         });
         self.failed += handles.len() as u64;
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
         let result = Err(error as i16);
         let delivery = Delivery { partition, handles, result, producer_id: -1, producer_epoch: -1, base_sequence: -1 };
         self.deliveries.push(delivery);

@@ -8,7 +8,7 @@ use lab_protocol::wire::{end_txn::EndTxnRequest, error::ErrorCode, frame};
 use lab_runtime::{seam::Ctx, trace::EventKind, view::TransactionPhase};
 
 use super::{Producer, Tag, coordinator::CoordinatorType};
-use crate::client::{accumulator::record_size, links::Peer};
+use crate::client::{accumulator::record_size, last_error::LastError, links::Peer};
 
 const ABORTED: &str = "its transaction is aborted";
 
@@ -233,7 +233,7 @@ impl Producer {
             // The transaction timed out and the coordinator aborted it. Start over with a new InitProducerId, as a new
             // producer would.
             error @ (ErrorCode::InvalidTxnState | ErrorCode::InvalidProducerIdMapping) => {
-                self.last_error = Some(error.name().into());
+                self.last_error = Some(LastError::of(error));
                 self.last_verdict = self.identity.take().map(|of| (of, false));
                 self.complete_transaction(ctx, false);
             }
@@ -252,7 +252,7 @@ impl Producer {
 
     /// Enters the fenced state (`ProducerFencedException`). The application can only close the producer.
     pub(super) fn fenced(&mut self, ctx: &mut Ctx<'_>) {
-        self.last_error = Some(ErrorCode::ProducerFenced.name().into());
+        self.last_error = Some(LastError::of(ErrorCode::ProducerFenced));
         self.generators.clear();
         self.offsets = None;
         self.drop_pending(ctx, ErrorCode::TransactionAbortable, ABORTED);

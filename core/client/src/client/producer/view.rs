@@ -7,6 +7,7 @@ use lab_runtime::{
 };
 
 use super::Producer;
+use crate::client::last_error::LastError;
 
 impl Producer {
     pub fn view(&self) -> ProducerView {
@@ -33,12 +34,17 @@ impl Producer {
             batches: self.pending_batches(),
             retries: self.retries,
             failed: self.failed,
-            last_error: self.access.or(self.links.request_error().or(self.last_error.as_deref())),
+            last_error: self.access.or(self
+                .links
+                .request_error()
+                .map(LastError::new)
+                .as_ref()
+                .or(self.last_error.as_ref())),
             acked_offsets,
             leaders: self.metadata.leaders(partitions),
             transactional_id: self.config.transactional_id.clone(),
             transaction: self.transaction_phase(),
-            access: self.links.access_view(&self.config.security),
+            access: self.access.view(self.links.access_view(&self.config.security)),
         }
     }
 

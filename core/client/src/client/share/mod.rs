@@ -34,6 +34,7 @@ use super::{
     links::{Links, Peer},
     metadata::Metadata,
 };
+use crate::client::last_error::LastError;
 
 /// A partition as (topic ID, index).
 type PartitionId = (Uuid, i32);
@@ -98,7 +99,7 @@ pub struct ShareConsumer {
     /// The counters of the view. Its list of records stays empty.
     counts: ShareConsumerView,
     closing: bool,
-    last_error: Option<String>,
+    last_error: Option<LastError>,
     access: AccessError,
     failed: Option<String>,
 }
@@ -203,7 +204,7 @@ impl ShareConsumer {
         let leaderless = self.assigned.iter().find(|p| self.metadata.leader(&p.topic, p.partition).is_none());
         let cause = self.membership.retry_cause().map(str::to_owned);
         let cause = cause.or_else(|| leaderless.map(|partition| format!("{partition} has no leader")));
-        cause.or_else(|| self.last_error.clone()).or_else(|| self.links.connect_error())
+        cause.or_else(|| self.last_error.as_deref().map(String::from)).or_else(|| self.links.connect_error())
     }
 
     /// Takes the records that the simulated application has polled since the last call.
@@ -223,7 +224,7 @@ impl ShareConsumer {
             offset: it.record.offset,
             delivery_count: it.delivery_count,
         });
-        let error = self.membership.last_error().or(self.last_error.as_deref());
+        let error = self.membership.last_error().or(self.last_error.as_ref());
         ConsumerView {
             id: self.config.id,
             name: self.config.name.clone(),
@@ -232,7 +233,7 @@ impl ShareConsumer {
             positions: self.assigned.iter().map(position).collect(),
             leaders: self.metadata.leaders(self.assigned.iter().map(|p| (p.topic.as_str(), p.partition))),
             last_error: self.failed.clone().or_else(|| self.access.or(error)),
-            access: self.links.access_view(&self.config.security),
+            access: self.access.view(self.links.access_view(&self.config.security)),
             group_id: self.config.group_id.clone(),
             member_id: Some(self.membership.member_id().to_owned()),
             generation: self.membership.generation(),
@@ -383,7 +384,7 @@ impl Machine for ShareConsumer {
                 self.application.iter_mut().for_each(|application| application.set_processing_ms(ms));
             }
             Input::Command(Command::Consumer(_)) => {
-                self.last_error = Some("a share consumer cannot seek, pause or resume a partition".into());
+                self.last_error = Some(LastError::new("a share consumer cannot seek, pause or resume a partition"));
             }
             input => {
                 self.links.handle(ctx, &input);

@@ -15,7 +15,7 @@ use lab_protocol::wire::{
 use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 use super::{Acknowledgements, Acquired, PartitionId, ShareConsumer};
-use crate::client::{FetchedRecord, links::Peer};
+use crate::client::{FetchedRecord, last_error::LastError, links::Peer};
 
 impl ShareConsumer {
     pub(super) fn handle_fetch_response(
@@ -108,7 +108,7 @@ impl ShareConsumer {
         session.failures += 1;
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         session.not_before_ms = ctx.ms() + backoff_ms(base, max, session.failures, &mut self.rng);
-        self.last_error = Some(error.name().into());
+        self.last_error = Some(LastError::of(error));
     }
 
     fn add_brokers(&mut self, endpoints: &[NodeEndpoint]) {
@@ -142,7 +142,7 @@ impl ShareConsumer {
             None => Err(ErrorCode::UnknownTopicId.name().into()),
         };
         let missing = if read.is_ok() { GAP } else { RELEASE };
-        self.last_error = read.err().or(self.last_error.take());
+        self.last_error = read.err().map(LastError::new).or(self.last_error.take());
         let pending = &mut self.sessions.entry(leader).or_default().pending;
         for range in &data.acquired_records {
             let (mut next, last, delivery_count) = (range.first_offset, range.last_offset, range.delivery_count);

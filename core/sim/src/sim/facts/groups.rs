@@ -3,6 +3,8 @@
 //! A heartbeat is background traffic unless it joins, leaves or carries an assignment. A ShareFetch is background
 //! traffic unless it carries acknowledgements or records.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::wire::{
@@ -76,7 +78,7 @@ pub(super) fn response(names: &TopicNames, key: ApiKey, version: i16, frame: &By
             let assigned = partitions(names, &assignment.topic_partitions);
             summary(format!("answers {name}: member epoch {epoch}, assignment of {assigned}"))
         }
-        (code, _) => summary(format!("answers {name}: {}", error(code))),
+        (code, _) => super::membership_error(key, code),
     })
 }
 
@@ -97,19 +99,14 @@ fn acknowledgements(key: ApiKey, session_epoch: i32, all: Vec<(TopicPartition, &
     for (name, batches) in all {
         let Some(first) = batches.first() else { continue };
         for batch in batches {
-            let types = [
-                (share_fetch::ACCEPT, "accept"),
-                (share_fetch::RELEASE, "release"),
-                (share_fetch::REJECT, "reject"),
-                (share_fetch::RENEW, "renew"),
-                (share_fetch::GAP, "gap"),
-            ];
-            let used = types.iter().filter(|(code, _)| batch.acknowledge_types.contains(code));
-            let used: String = used.map(|(_, word)| format!(" ({word})")).collect();
+            let used = Payload::acknowledgement_names(&batch.acknowledge_types);
+            let used: String = used.map(|word| format!(" ({word})")).collect();
             parts.push(format!("{name} {}{used}", range(batch.first_offset, batch.last_offset)));
         }
         let count = batches.iter().map(|it| length(it.first_offset, it.last_offset)).fold(0, u32::saturating_add);
-        payloads.push(Payload { name, base_offset: first.first_offset, count, ..Payload::default() });
+        let types: BTreeSet<i8> = batches.iter().flat_map(|it| it.acknowledge_types.iter().copied()).collect();
+        let (base_offset, acknowledge_types) = (first.first_offset, Vec::from_iter(types));
+        payloads.push(Payload { name, base_offset, count, acknowledge_types, ..Payload::default() });
     }
     if session_epoch == share_fetch::FINAL_EPOCH {
         parts.push("closes the share session".into());

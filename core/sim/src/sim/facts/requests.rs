@@ -18,7 +18,10 @@ use lab_protocol::wire::{
     produce::ProduceRequest,
     vote::VoteRequest,
 };
-use lab_runtime::view::{Payload, RecordPreview};
+use lab_runtime::{
+    trace::FrameDetail,
+    view::{Payload, RecordPreview},
+};
 
 use super::{ConnFacts, Summary, TopicNames, background_summary, batches, count, plural, summary, topic_name};
 
@@ -56,7 +59,8 @@ pub(super) fn request(
             let vote = request.topics.first()?.partitions.first()?;
             let kind = if vote.pre_vote { "Pre-vote" } else { "Vote" };
             let end = format!("log ends at {} of epoch {}", vote.last_offset, vote.last_offset_epoch);
-            summary(format!("{kind} for {} in epoch {}? {end}", vote.replica_id, vote.replica_epoch))
+            let label = format!("{kind} for {} in epoch {}? {end}", vote.replica_id, vote.replica_epoch);
+            Summary { detail: vote.pre_vote.then_some(FrameDetail::PreVote), ..summary(label) }
         }
         ApiKey::BeginQuorumEpoch => {
             let request: BeginQuorumEpochRequest = body.read()?;
@@ -113,6 +117,7 @@ fn produce(names: &TopicNames, request: &ProduceRequest) -> Summary {
             let counted = count(&partition.records);
             records += counted.records;
             payloads.push(Payload {
+                acknowledge_types: Vec::new(),
                 name: TopicPartition::new(&name, partition.index),
                 base_offset: -1,
                 count: counted.records,
@@ -125,7 +130,7 @@ fn produce(names: &TopicNames, request: &ProduceRequest) -> Summary {
         }
     }
     let acks = if request.acks == -1 { "all".into() } else { request.acks.to_string() };
-    Summary { label: format!("Produce {} (acks={acks})", parts.join("; ")), records, payloads, background: false }
+    Summary { records, payloads, ..summary(format!("Produce {} (acks={acks})", parts.join("; "))) }
 }
 
 fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Summary {

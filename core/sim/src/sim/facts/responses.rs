@@ -15,9 +15,10 @@ use lab_protocol::wire::{
     list_offsets::{ListOffsetsRequest, ListOffsetsResponse},
     metadata::{MetadataRequest, MetadataResponse},
     produce::{ProduceRequest, ProduceResponse},
+    sync_group::SyncGroupRequest,
     vote::VoteRequest,
 };
-use lab_runtime::view::Payload;
+use lab_runtime::{trace::FrameDetail, view::Payload};
 
 use super::{
     ConnFacts, Counted, Summary, TopicNames, background_summary, count, count_metadata, error, summary, topic_name,
@@ -51,7 +52,8 @@ pub(super) fn response(
             let response = parse::<VoteRequest>(version, frame)?;
             let vote = response.topics.first()?.partitions.first()?;
             let verdict = if vote.vote_granted { "granted" } else { "rejected" };
-            summary(format!("answers Vote: {verdict} in epoch {}", vote.leader_epoch))
+            let detail = Some(FrameDetail::Vote { granted: vote.vote_granted });
+            Summary { detail, ..summary(format!("answers Vote: {verdict} in epoch {}", vote.leader_epoch)) }
         }
         ApiKey::BrokerRegistration => {
             let response = parse::<BrokerRegistrationRequest>(version, frame)?;
@@ -70,6 +72,10 @@ pub(super) fn response(
             }
         }
         ApiKey::AlterPartition => alter_partition(names, &parse::<AlterPartitionRequest>(version, frame)?),
+        ApiKey::SyncGroup => match parse::<SyncGroupRequest>(version, frame)?.error_code {
+            0 => return None,
+            code => super::membership_error(key, code),
+        },
         ApiKey::ApiVersions => background_summary("answers ApiVersions".into()),
         ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ShareGroupHeartbeat
@@ -150,7 +156,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
     } else {
         format!("answers Fetch: {}", parts.join("; "))
     };
-    Summary { label, records, payloads, background: !news }
+    Summary { records, payloads, background: !news, ..summary(label) }
 }
 
 fn partition_part(name: &str, p: &PartitionData, counted: &Counted, passes: bool) -> (Option<String>, bool) {

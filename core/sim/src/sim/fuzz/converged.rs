@@ -63,7 +63,7 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
 /// partition.
 fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for (_, it) in view.transactions() {
-        if it.state.starts_with("Prepare") && !exemptions.may_stay_prepared(it) {
+        if it.is_ending && !exemptions.may_stay_prepared(it) {
             return Some(format!("{} is in {} for {:?}", it.transactional_id, it.state, it.partitions));
         }
     }

@@ -77,7 +77,9 @@ impl Fuzz {
         let Some(line) = self.cleanup.last().cloned() else { return false };
         match self.world.typed() {
             Some(typed) if typed.runs => {}
-            Some(typed) if typed.line == line && typed.said.contains("Completed") => _ = self.cleanup.pop(),
+            Some(typed) if typed.line == line && self.world.has_command_succeeded(typed.number) => {
+                _ = self.cleanup.pop()
+            }
             _ => _ = self.act(Action::Type { line }),
         }
         true

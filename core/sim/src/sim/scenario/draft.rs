@@ -10,6 +10,7 @@ pub struct Draft {
     /// does not parse, these are the last valid items, plus any edits made in the form since.
     lines: Vec<Line>,
     wrong: Option<String>,
+    error_line: Option<usize>,
     /// Whether the form shows an earlier version of the scenario, because the user has edited the scenario text and it
     /// no longer parses.
     behind: bool,
@@ -17,8 +18,13 @@ pub struct Draft {
 
 impl Draft {
     pub fn new(text: &str) -> Self {
-        let mut draft =
-            Self { text: String::new(), lines: Scenario::cluster("", 1, 1).lines(), wrong: None, behind: false };
+        let mut draft = Self {
+            text: String::new(),
+            lines: Scenario::cluster("", 1, 1).lines(),
+            wrong: None,
+            error_line: None,
+            behind: false,
+        };
         draft.write(text.into());
         draft
     }
@@ -36,6 +42,11 @@ impl Draft {
         self.wrong.as_deref()
     }
 
+    /// Returns the number of the line that makes the scenario invalid, counted from 1, if one line does.
+    pub fn error_line(&self) -> Option<usize> {
+        self.error_line
+    }
+
     /// Whether the scenario text was edited by hand and no longer parses, so that the builder's form (`lines`) still
     /// shows an earlier version.
     pub fn is_behind(&self) -> bool {
@@ -49,14 +60,15 @@ impl Draft {
         match Scenario::read_with_adjustments(&text) {
             Ok((scenario, adjustments)) => {
                 self.lines = scenario.lines();
-                let in_topology = scenario.topology_error(&text).map(|error| error.to_string());
-                self.wrong = in_topology
-                    .or_else(|| adjustments.first().map(ToString::to_string))
+                let located = scenario.topology_error(&text).or(adjustments.into_iter().next());
+                self.error_line = located.as_ref().map(|error| error.line);
+                self.wrong = located
+                    .map(|error| error.to_string())
                     .or_else(|| scenario.missing_topic_error())
                     .or_else(|| scenario.conflicting_settings(&text));
             }
             Err(mistake) => {
-                self.wrong = Some(mistake.to_string());
+                (self.wrong, self.error_line) = (Some(mistake.to_string()), Some(mistake.line));
                 self.behind = true;
             }
         }

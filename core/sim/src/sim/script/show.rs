@@ -31,8 +31,8 @@ pub(super) fn view(view: &ClusterView, what: &str, out: &mut String) -> Result<(
         "groups" => view.groups().iter().flat_map(group).collect(),
         "access" => view
             .producers()
-            .map(|p| access(&p.name, &p.access, p.last_error.as_deref()))
-            .chain(view.consumers().map(|c| access(&c.name, &c.access, c.last_error.as_deref())))
+            .map(|p| access(&p.name, &p.access))
+            .chain(view.consumers().map(|c| access(&c.name, &c.access)))
             .collect(),
         "security" => view.security.iter().flat_map(|view| security(view)).collect(),
         "links" => view.links.iter().map(link).collect(),
@@ -159,11 +159,11 @@ fn group(g: &GroupView) -> Vec<String> {
     lines
 }
 
-fn access(name: &str, access: &AccessView, error: Option<&str>) -> String {
-    let AccessView { listener, protocol, mechanism, principal, throttle_ms, throttled_ms } = access;
+fn access(name: &str, access: &AccessView) -> String {
+    let AccessView { listener, protocol, mechanism, principal, throttle_ms, throttled_ms, error, .. } = access;
     let how = [listener.as_str(), protocol.name(), mechanism, principal].into_iter().filter(|word| !word.is_empty());
     let throttled = (*throttled_ms > 0).then(|| format!(", throttle {throttle_ms} ms of {throttled_ms} ms in total"));
-    let error = error.filter(|error| error.contains("Exception")).map(|error| format!(", {error}"));
+    let error = error.as_ref().map(|error| format!(", {error}"));
     format!(
         "{name}  {}{}{}",
         how.collect::<Vec<_>>().join(" "),

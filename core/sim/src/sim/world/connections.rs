@@ -58,8 +58,13 @@ impl World {
         let info = Sent { from: self.nodes[from].id, to: self.nodes[to].id, response: side == 1, arrives_at };
         if [from, to].into_iter().any(|end| matches!(self.nodes[end].role, Role::External(_))) {
             let sent = self.record_event(ix, cause, || {
-                let (label, background) = lab_client::external::describe(&bytes, info.response);
-                EventKind::Sent(Box::new(FrameFacts { label, background, ..facts::unknown(&info, bytes.len()) }))
+                let (label, background, detail) = lab_client::external::summarize(&bytes, info.response);
+                EventKind::Sent(Box::new(FrameFacts {
+                    label,
+                    background,
+                    detail,
+                    ..facts::unknown(&info, bytes.len())
+                }))
             });
             return self.push_at(key, side, Item::Frame { bytes, sent }, arrives_at);
         }

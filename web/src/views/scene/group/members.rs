@@ -2,8 +2,9 @@
 
 use lab_core::{
     id::TopicPartition,
+    trace::FrameDetail,
     view::{ConsumerView, GroupState, GroupType, GroupView, MemberView, ProcessState},
-    wire::api::ApiKey,
+    wire::{api::ApiKey, error::ErrorCode},
 };
 use yew::prelude::*;
 
@@ -247,13 +248,15 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
             continue;
         };
         let route = Wire::through(&[member.card.center(), coordinator]);
-        let name = ApiKey::from_code(frame.api_key).map_or("", ApiKey::name);
-        let content = match frame.label.split_once(": ") {
+        let api = ApiKey::from_code(frame.api_key);
+        let name = api.map_or("", ApiKey::name);
+        let is_heartbeat = matches!(api, Some(ApiKey::ConsumerGroupHeartbeat | ApiKey::ShareGroupHeartbeat));
+        let content = match frame.detail {
             // On a phone, the name of a heartbeat would extend past the screen.
-            _ if !frame.response && cx.is_narrow() && name.ends_with("Heartbeat") => message("group", "Heartbeat", ""),
+            _ if !frame.response && cx.is_narrow() && is_heartbeat => message("group", "Heartbeat", ""),
             _ if !frame.response => message("group", name, ""),
-            Some((_, error)) if !error.contains("assignment") => {
-                message("alert", cx.pick(error, "Error").to_owned(), "is-error")
+            Some(FrameDetail::MembershipError { error }) => {
+                message("alert", cx.pick(ErrorCode::from_code(error).name(), "Error"), "is-error")
             }
             _ => message("group", "Assignment", ""),
         };

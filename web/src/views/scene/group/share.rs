@@ -3,8 +3,8 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    view::{DeliveryState, ProcessState, ReplicaView},
-    wire::api::ApiKey,
+    view::{DeliveryState, Payload, ProcessState, ReplicaView},
+    wire::{api::ApiKey, share_fetch},
 };
 use yew::prelude::*;
 
@@ -178,17 +178,14 @@ pub(super) fn wires(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name
     }
 }
 
-/// Renders a request that acknowledges records, with the acknowledgement types that its label lists.
+/// Renders a request that acknowledges records, with its acknowledgement types.
 fn acknowledgement(cx: &Cx<'_>, flight: &Flight) -> Html {
-    let name = format!("{} ", flight.payload.name);
-    let parts = || flight.frame.label.split([':', ';']).filter(|part| part.trim_start().starts_with(&name));
-    let is_used = |word: &&str| parts().any(|part| part.contains(&format!("({word})")));
-    let types: Vec<&str> = ["accept", "release", "reject", "renew", "gap"].into_iter().filter(is_used).collect();
+    let types: Vec<&str> = Payload::acknowledgement_names(&flight.payload.acknowledge_types).collect();
     let api = ApiKey::from_code(flight.frame.api_key).map_or("", ApiKey::name);
     let text = cx.pick(format!("{api}: {}", types.join(", ")), types.join(", "));
-    match types[..] {
-        ["accept"] => message("check", text, "is-ok"),
-        ["renew"] => message("timer", text, ""),
+    match flight.payload.acknowledge_types[..] {
+        [share_fetch::ACCEPT] => message("check", text, "is-ok"),
+        [share_fetch::RENEW] => message("timer", text, ""),
         _ => message("alert", text, "is-error"),
     }
 }

@@ -110,8 +110,7 @@ pub(super) fn record(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, card: Re
             let headers = |is_minor| {
                 record.headers.iter().filter(move |(name, _)| MINOR_HEADERS.contains(&name.as_str()) == is_minor)
             };
-            // The view gives a binary value in hexadecimal, and a serialized one starts with a zero byte.
-            let value = if record.value.starts_with("00 00 ") { "Bytes" } else { "Value" };
+            let value = if record.is_binary { "Bytes" } else { "Value" };
             html! {
                 <>
                     { widgets::title("tag", title, Html::default()) }

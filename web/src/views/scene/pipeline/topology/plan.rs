@@ -206,7 +206,7 @@ impl<'a> Plan<'a> {
             let link = Link { client, stage, target: index_of(&mut self.topics, (name.to_owned(), 0)), role };
             index_of(&mut self.upper, link);
         };
-        let joined = topology.steps.iter().filter_map(|step| step.strip_prefix("join ")?.split(' ').next());
+        let joined = topology.joined.iter().map(String::as_str);
         let inputs = topology.inputs.iter().map(String::as_str).filter(|_| topology.source == SourceKind::Topics);
         inputs.chain(joined).filter(|name| !is_skipped(name)).for_each(|name| link(name, 0, Role::Poll));
         for (stage, (name, _)) in topology.retry_topics.iter().enumerate() {

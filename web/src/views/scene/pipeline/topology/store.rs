@@ -35,7 +35,7 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
     let has_columns = stores.len() <= ((room.width / MIN_COLUMN) as usize).max(1);
     let tasks: Vec<String> = stores.iter().map(|store| store.task.to_string()).collect();
     let column = Room { width: room.width / stores.len().max(1) as f64, ..room };
-    let render = |store| task(cx, store, window_ms(client), column, stores.len() > 1);
+    let render = |store| task(cx, store, client.topology.window_ms, column, stores.len() > 1);
     Panel {
         part: format!("store:{name}"),
         name: format!("State store of {name}"),
@@ -49,16 +49,6 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
         summary,
         body: html! { <div class="sc-tasks">if has_columns { { for stores.iter().map(render) } } else { { merged(cx, stores, room) } }</div> },
     }
-}
-
-/// Returns the size of the application's windows in milliseconds, or `None` if it has no windowed aggregation.
-fn window_ms(client: &Client<'_>) -> Option<i64> {
-    client
-        .topology
-        .steps
-        .iter()
-        .flat_map(|step| step.split(' '))
-        .find_map(|word| word.strip_prefix("window=")?.parse().ok())
 }
 
 /// Renders the entries of all `stores` in one list, each with its task, for a box that is too narrow for columns.

@@ -2,6 +2,7 @@
 
 use lab_core::{
     id::NodeId,
+    trace::FrameDetail,
     view::{ApplicationPhase, ProcessState},
 };
 use yew::prelude::*;
@@ -160,29 +161,21 @@ fn call(cx: &Cx<'_>, canvas: &mut Canvas, flight: &Flight, plan: &Plan<'_>, wire
         .iter()
         .filter(|it| it.client.consumer.id == node && resource(it).system().is_some_and(|kind| kind.id() == system));
     let is_called = |it: &&Wired<'_>| {
-        let step = client::current(it.client).and_then(|record| it.client.topology.steps.get(record.step?));
+        let targets = client::current(it.client).and_then(|record| it.client.topology.step_targets.get(record.step?));
         let (Resource::Table(name) | Resource::Queue(name)) = resource(it) else { return false };
-        !it.link.role.is_input() && step.is_some_and(|step| step.split(' ').any(|word| word == name))
+        !it.link.role.is_input() && targets.is_some_and(|targets| targets.contains(name))
     };
     let called: Vec<&Wired<'_>> = own.clone().filter(is_called).collect();
     for it in called.iter().copied().chain(own.take(usize::from(called.is_empty()))) {
         let record = client::current(it.client).filter(|_| !frame.response && !called.is_empty());
-        let content = match record {
-            Some(record) => {
+        let content = match (record, &frame.detail) {
+            (Some(record), Some(FrameDetail::Call { operation })) => {
                 let chip = Chip::new(record.key.as_deref(), Some(&record.value)).inline(Shape::Letter);
-                html! { <div class="sc-batch">{ chip }<small>{ frame.label.split(' ').next().map(str::to_owned) }</small></div> }
+                html! { <div class="sc-batch">{ chip }<small>{ operation }</small></div> }
             }
-            None => {
-                let text = frame.label.split("Exception").next().unwrap_or_default();
-                let is_error = text.len() < frame.label.len() || text.starts_with("duplicate");
-                let (glyph, class) = if is_error { ("alert", "is-error") } else { ("arrow", "") };
-                let text: String = if text.len() < frame.label.len() {
-                    "error".into()
-                } else {
-                    text.chars().take(MAX_LABEL).collect()
-                };
-                message(glyph, text, class)
-            }
+            (_, Some(FrameDetail::Exception)) => message("alert", "error", "is-error"),
+            (_, Some(FrameDetail::DuplicateKey)) => message("alert", "duplicate key", "is-error"),
+            _ => message("arrow", frame.label.chars().take(MAX_LABEL).collect::<String>(), ""),
         };
         canvas.fly(cx, flight, &if frame.response { it.wire.reversed() } else { it.wire.clone() }, content);
     }
