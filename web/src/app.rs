@@ -37,8 +37,9 @@ use crate::{
         console::DockBar,
         inspector::{Inspector, WireRoom},
         lesson::{Lesson, use_guide},
-        stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
+        stage::{MAX_BROKER_CARDS, Stage, StatusRow},
         timeline::Timeline,
+        widgets::mirror::WholeMirror,
     },
 };
 

@@ -24,12 +24,11 @@ use crate::{
         inspector::Inspector,
         lesson::Lesson,
         stage::{
-            Caption, Editing, Legend, Mirror, ProcessButtons, ProduceForm, StatusRow, Symbols, application_cards,
-            external_cards,
-            groups::{GroupCard, use_groups},
-            links, slow_button,
+            Caption, Editing, Legend, ProcessButtons, ProduceForm, StatusRow, Symbols, application_cards,
+            external_cards, groups::GroupCard, links, slow_button,
         },
         timeline::TransportButtons,
+        widgets::{group::use_groups, mirror::Mirror},
     },
 };
 use nodes::{Nodes, Quorum};

@@ -15,7 +15,10 @@ use crate::{
         model::{self, Role, Strip},
         ui::{Selection, UiAction},
     },
-    views::stage::{log::Log, move_button, size::Size, strip::LogStrip},
+    views::{
+        stage::move_button,
+        widgets::log::{interactive::Log, size::Size, strip::LogStrip},
+    },
 };
 
 #[derive(Properties, PartialEq)]

@@ -3,13 +3,14 @@
 use lab_core::id::NodeId;
 use yew::prelude::*;
 
-use super::{
-    context::Cx,
-    flight::Flight,
-    geometry::{Point, Rect, Wire},
-    record::{Chip, Shape},
+use super::{context::Cx, flight::Flight};
+use crate::{
+    base::icon::Glyph,
+    views::widgets::{
+        geometry::{Point, Rect, Wire},
+        log::record::{Chip, Shape},
+    },
 };
-use crate::base::icon::Glyph;
 
 /// The maximum number of individual records drawn for a batch in flight. The rest are shown as `+N`.
 const BATCH_CHIPS: usize = 3;

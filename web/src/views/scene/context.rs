@@ -13,16 +13,19 @@ use lab_core::{
 };
 use lab_lessons::{Part, Snippet};
 
-use super::{flight::Flight, history::History, record::Chip};
-use crate::state::{
-    lab::Lab,
-    model::{
-        self, RecordId,
-        health::is_cut,
-        key::split_window,
-        subject::{Hop, Subject},
+use super::{flight::Flight, history::History};
+use crate::{
+    state::{
+        lab::Lab,
+        model::{
+            self, RecordId,
+            health::is_cut,
+            key::split_window,
+            subject::{Hop, Subject},
+        },
+        settings::Theme,
     },
-    settings::Theme,
+    views::widgets::log::record::Chip,
 };
 
 pub(super) struct Cx<'a> {

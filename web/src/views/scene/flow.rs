@@ -13,16 +13,17 @@ use super::{
     context::Cx,
     controls,
     flight::Flight,
-    geometry::{Axis, Point, Rect, Wire, rect},
-    links, producers,
-    record::{Chip, Shape},
-    widgets,
+    links, producers, widgets,
 };
 use crate::{
     base::icon::Glyph,
     state::model::{
         health::{count, runs},
         subject::Hop,
+    },
+    views::widgets::{
+        geometry::{Axis, Point, Rect, Wire, rect},
+        log::record::{Chip, Shape},
     },
 };
 

@@ -8,7 +8,7 @@ use lab_core::{
     trace::{DropReason, Event, EventKind, PipelineEvent},
 };
 
-use super::record::FAILED;
+use crate::views::widgets::log::record::FAILED;
 
 /// The label of a record that was dropped because its window had closed.
 pub(super) const LATE: &str = "late";

@@ -7,8 +7,8 @@ use lab_core::{
 };
 use yew::prelude::*;
 
-use super::{canvas::Canvas, context::Cx, geometry::Rect};
-use crate::{base::icon::Glyph, state::model};
+use super::{canvas::Canvas, context::Cx};
+use crate::{base::icon::Glyph, state::model, views::widgets::geometry::Rect};
 
 /// Draws a label at `place` that lists the cut or slow network links of `node`. Only links to peers for which
 /// `is_shown` returns `true` are listed.

@@ -13,14 +13,15 @@ use yew::prelude::*;
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
-    controls,
-    geometry::{Rect, Wire, rect},
-    record::{Chip, Shape},
-    widgets,
+    controls, widgets,
 };
 use crate::{
     base::{icon::Glyph, pace},
     state::model::{health::count, subject::Hop},
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        log::record::{Chip, Shape},
+    },
 };
 
 /// The padding in pixels above the records in a log segment's box.

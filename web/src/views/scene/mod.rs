@@ -1,18 +1,16 @@
 //! Scenes: large diagrams of one idea each, derived from the same view and events as the Sandbox's stage.
 //!
 //! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, `flight`
-//! provides the messages in flight, and `record`, `widgets` and `controls` are shared components.
+//! provides the messages in flight, and `widgets` and `controls` are shared components.
 
 mod canvas;
 mod context;
 mod controls;
 mod flight;
-mod geometry;
 mod history;
 mod links;
 mod mirror;
 mod producers;
-mod record;
 mod widgets;
 
 mod access;
@@ -42,7 +40,7 @@ use crate::{
         model::{self, subject::Subject},
         settings::{Theme, less_motion},
     },
-    views::widgets::health::HealthLine,
+    views::widgets::{geometry, health::HealthLine},
 };
 
 /// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is

@@ -6,13 +6,17 @@ use yew::prelude::*;
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
-    geometry::{Rect, Wire, rect},
-    record::{Chip, Shape},
     replicas::Replicas,
     replication::silent_broker,
     widgets,
 };
-use crate::state::model::{self, health::runs, subject::Hop};
+use crate::{
+    state::model::{self, health::runs, subject::Hop},
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        log::record::{Chip, Shape},
+    },
+};
 
 /// The height, in CSS pixels, of the home page's diagram in its wide layout.
 pub(super) const HEIGHT: f64 = 362.0;

@@ -15,12 +15,12 @@ use super::{
     context::Cx,
     controls,
     flight::Flight,
-    geometry::{Rect, Wire, rect},
     links, mirror, widgets,
 };
 use crate::{
     base::icon::Glyph,
     state::model::{self, health::runs, subject::Hop},
+    views::widgets::geometry::{Rect, Wire, rect},
 };
 
 /// The time that a full countdown ring represents: the default of `controller.quorum.fetch.timeout.ms`. In the diagram,

@@ -10,11 +10,7 @@ use yew::prelude::*;
 use super::{
     canvas::{Canvas, Card, cargo},
     context::Cx,
-    controls,
-    geometry::{Axis, Rect, Wire, rect},
-    links, mirror,
-    record::Chip,
-    widgets,
+    controls, links, mirror, widgets,
 };
 use crate::{
     base::{icon::Glyph, pace},
@@ -22,6 +18,10 @@ use crate::{
         self, RecordId,
         health::{count, is_unregistered, runs},
         subject::Hop,
+    },
+    views::widgets::{
+        geometry::{Axis, Rect, Wire, rect},
+        log::record::Chip,
     },
 };
 

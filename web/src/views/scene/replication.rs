@@ -10,9 +10,7 @@ use yew::prelude::*;
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
-    geometry::{Rect, Wire, rect},
     producers,
-    record::Shape,
     replicas::Replicas,
     widgets,
 };
@@ -22,6 +20,10 @@ use crate::{
         self,
         health::{count, fenced_in_ms, is_cut, is_unregistered, runs},
         subject::Hop,
+    },
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        log::record::Shape,
     },
 };
 

@@ -12,12 +12,14 @@ use super::{
     canvas::{letters, message},
     context::Cx,
     flight::Flight,
-    geometry::{Axis, Rect},
-    record::{Chip, Look, Placed, Shape},
 };
 use crate::{
     base::{icon::Glyph, pace},
     state::model::RecordId,
+    views::widgets::{
+        geometry::{Axis, Rect},
+        log::record::{Chip, Look, Placed, Shape},
+    },
 };
 
 /// How long the diagram keeps showing records after a replica has truncated them from its log, in simulated

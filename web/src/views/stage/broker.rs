@@ -14,10 +14,7 @@ use super::{
     ProcessButtons,
     edit::use_editing,
     geometry::Density,
-    log::Log,
     reassign::{drag_handle, move_button},
-    size::Size,
-    strip::LogStrip,
 };
 use crate::{
     base::icon::{Crown, Icon},
@@ -27,6 +24,7 @@ use crate::{
         model::{self, Role, Strip},
         ui::{Layout, Selection, UiAction, UiDispatcher},
     },
+    views::widgets::log::{interactive::Log, size::Size, strip::LogStrip},
 };
 
 /// The data shown on a broker's card, which is the box that represents the broker in the cluster diagram.

@@ -14,13 +14,10 @@ use super::{
     broker::ring,
     consumers::lag,
     edit::{Editing, use_editing},
-    groups::use_groups,
     links::links,
-    log::Log,
     partitions::{Clients, Quorum},
     rack::RackGroup,
     reassign::{drag_handle, move_button},
-    size::Size,
 };
 use crate::{
     base::icon::Crown,
@@ -34,6 +31,10 @@ use crate::{
             reassign,
         },
         ui::{Selection, Ui, UiAction},
+    },
+    views::widgets::{
+        group::use_groups,
+        log::{interactive::Log, size::Size},
     },
 };
 

@@ -1,8 +1,6 @@
 //! Consumer groups: the members with their partitions, the committed offsets, and the rebalance state. Drawn as a card
 //! under the brokers, or as rows where space is short.
 
-use std::rc::Rc;
-
 use lab_core::view::{Action, GroupType};
 use yew::prelude::*;
 
@@ -14,8 +12,7 @@ use crate::{
     base::icon::{Hotkey, Icon},
     state::{
         context::use_lab,
-        lab::Snapshot,
-        model::group::{Group, Member, groups},
+        model::group::{Group, Member},
     },
     views::widgets::group::{count, description, epoch, status},
 };
@@ -45,16 +42,6 @@ pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     let unread = if row { group.unread.len().div_ceil(2) } else { group.unread.len() } as f64 * NEXT;
     let names = if row || group.group_type == GroupType::Share { 0.0 } else { NAMES };
     HEAD + STEP + names + rows + unread + group.share_partitions.len() as f64 * share::LINE + END
-}
-
-/// Returns the consumer groups to display. They are built from the cluster state in `snapshot`, and from the events up
-/// to the snapshot's playback position.
-#[hook]
-pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
-    let lab = use_lab();
-    let mut groups = lab.story(|story| groups(&snapshot.view, story.until(snapshot.now)));
-    lab.judge_lag(&mut groups, snapshot.view.at);
-    groups
 }
 
 #[derive(Properties, PartialEq)]

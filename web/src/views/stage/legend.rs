@@ -3,11 +3,13 @@
 use lab_core::view::{ClusterView, InTransaction, ProcessState};
 use yew::prelude::*;
 
-use super::strip::{aborted_mark, mishap_mark};
-use crate::state::{
-    context::{use_click, use_marked},
-    model,
-    ui::{Dialog, UiAction},
+use crate::{
+    state::{
+        context::{use_click, use_marked},
+        model,
+        ui::{Dialog, UiAction},
+    },
+    views::widgets::log::strip::{aborted_mark, mishap_mark},
 };
 
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";

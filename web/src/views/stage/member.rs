@@ -10,10 +10,10 @@ use crate::{
     base::icon::Icon,
     state::{
         context::{use_choose, use_lab},
-        model::group::{Member, PartitionProgress, lag},
+        model::group::{Member, PartitionProgress},
         ui::{Selection, UiAction},
     },
-    views::widgets::group::count,
+    views::widgets::group::{count, list, member_description},
 };
 
 #[derive(Properties, PartialEq)]
@@ -72,22 +72,6 @@ fn committed(member: &Member) -> Html {
 
 pub fn is_down_or_paused(member: &Member) -> bool {
     matches!(member.process, ProcessState::Down | ProcessState::Paused)
-}
-
-fn list(shares: &[PartitionProgress]) -> String {
-    shares.iter().map(|share| share.partition.to_string()).collect::<Vec<_>>().join(",")
-}
-
-/// Returns the member's accessible description, such as `reads orders-0, orders-1, lag 4`.
-pub fn member_description(member: &Member) -> String {
-    let lag = count(lag(&member.shares));
-    let reads =
-        (!member.shares.is_empty()).then(|| format!("reads {}, lag {lag}", list(&member.shares).replace(',', ", ")));
-    let words = (!member.words.is_empty()).then(|| member.words.clone());
-    let leads = member.leads.then(|| "leader of the group".to_owned());
-    let epoch = member.epoch.map(|epoch| format!("member epoch {epoch}"));
-    let classic = member.is_classic.then(|| "classic protocol".to_owned());
-    [reads, words, leads, epoch, classic].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// Renders `share`, a consumer group's progress in one partition, as table cells: partition name, committed offset,

@@ -15,10 +15,8 @@ pub mod groups;
 mod lanes;
 mod legend;
 mod links;
-pub mod log;
 mod member;
 mod metadata;
-mod mirror;
 mod partitions;
 mod pipelines;
 mod process_buttons;
@@ -27,9 +25,7 @@ mod rack;
 mod reassign;
 mod scenes;
 mod share;
-pub mod size;
 mod status;
-pub mod strip;
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -44,7 +40,6 @@ pub use caption::Caption;
 pub(crate) use edit::{AddBroker, Editing, MAX_BROKER_CARDS, ProcessingForm, slow_button};
 pub(crate) use legend::{Legend, Symbols};
 pub use links::links;
-pub use mirror::{Mirror, WholeMirror};
 pub(crate) use pipelines::{application_cards, external_cards};
 pub use process_buttons::ProcessButtons;
 pub use producers::ProduceForm;
@@ -60,7 +55,10 @@ use crate::{
         model::{self, rack::Rack, subject::Subject},
         ui::{Layout, Selection, Ui, UiAction},
     },
-    views::scene::SceneView,
+    views::{
+        scene::SceneView,
+        widgets::{group::use_groups, mirror::Mirror},
+    },
 };
 use applications::ApplicationCard;
 use broker::Broker;
@@ -71,7 +69,7 @@ use drag::ReplicaDrag;
 use fleet::Fleet;
 use flights::Flights;
 use geometry::{CONSUMERS_LEFT, Geometry, PRODUCERS_WIDTH};
-use groups::{GroupCard, use_groups};
+use groups::GroupCard;
 use lanes::{Delays, Lanes, LanesProps};
 use partitions::Partitions;
 use producers::Producers;

@@ -14,13 +14,10 @@ use super::{
     controllers::{self, HexMark},
     edit::{Editing, slow_button, use_editing},
     flights,
-    groups::{GroupCard, use_groups},
+    groups::GroupCard,
     links::links,
-    log::Log,
     rack::{RackGroup, brokers_text},
     reassign::{drag_handle, move_button},
-    size::Size,
-    strip::LogStrip,
 };
 use crate::{
     base::icon::{Crown, Icon},
@@ -30,7 +27,11 @@ use crate::{
         model::{self, Role, Strip, rack::Rack},
         ui::{Selection, Ui, UiAction},
     },
-    views::widgets::chip::Chip,
+    views::widgets::{
+        chip::Chip,
+        group::use_groups,
+        log::{interactive::Log, size::Size, strip::LogStrip},
+    },
 };
 
 #[derive(Properties, PartialEq)]

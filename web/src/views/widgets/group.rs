@@ -1,9 +1,18 @@
 //! A group's lag status and accessible description.
 
+use std::rc::Rc;
+
 use lab_core::{metrics::LagStatus, view::GroupType};
 use yew::prelude::*;
 
-use crate::state::model::{self, group::Group};
+use crate::state::{
+    context::use_lab,
+    lab::Snapshot,
+    model::{
+        self,
+        group::{Group, Member, PartitionProgress, groups, lag},
+    },
+};
 
 /// Renders a group's lag status, with the CSS class `warning` unless it is OK.
 pub fn status(status: LagStatus, class: &'static str, warning: &'static str) -> Html {
@@ -45,4 +54,30 @@ pub fn description(group: &Group) -> String {
 /// Formats a consumer lag. `None` means that no offset is committed, and is shown as `–`, as in Kafka's tools.
 pub fn count(lag: Option<i64>) -> String {
     lag.map_or_else(|| "–".into(), |lag| lag.to_string())
+}
+
+/// Returns the consumer groups to display. They are built from the cluster state in `snapshot`, and from the events up
+/// to the snapshot's playback position.
+#[hook]
+pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
+    let lab = use_lab();
+    let mut groups = lab.story(|story| groups(&snapshot.view, story.until(snapshot.now)));
+    lab.judge_lag(&mut groups, snapshot.view.at);
+    groups
+}
+
+/// Returns the member's accessible description, such as `reads orders-0, orders-1, lag 4`.
+pub fn member_description(member: &Member) -> String {
+    let lag = count(lag(&member.shares));
+    let reads =
+        (!member.shares.is_empty()).then(|| format!("reads {}, lag {lag}", list(&member.shares).replace(',', ", ")));
+    let words = (!member.words.is_empty()).then(|| member.words.clone());
+    let leads = member.leads.then(|| "leader of the group".to_owned());
+    let epoch = member.epoch.map(|epoch| format!("member epoch {epoch}"));
+    let classic = member.is_classic.then(|| "classic protocol".to_owned());
+    [reads, words, leads, epoch, classic].into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+pub(crate) fn list(shares: &[PartitionProgress]) -> String {
+    shares.iter().map(|share| share.partition.to_string()).collect::<Vec<_>>().join(",")
 }

@@ -1,6 +1,9 @@
-//! Parts that several views draw.
+//! The drawing parts behind the scenes, the Sandbox and the other views.
 
 pub(crate) mod chip;
+pub(crate) mod geometry;
 pub(crate) mod group;
 pub(crate) mod health;
+pub(crate) mod log;
+pub(crate) mod mirror;
 pub(crate) mod text;

@@ -6,7 +6,10 @@ use yew::prelude::*;
 use crate::{
     base::icon::Glyph,
     state::model::{security, subject::Hop},
-    views::scene::{context::Cx, controls, record::Shape, widgets},
+    views::{
+        scene::{context::Cx, controls, widgets},
+        widgets::log::record::Shape,
+    },
 };
 
 /// Renders the card and the connection of `client`. With `full_rate`, the card has a meter that is full at that rate.

@@ -12,10 +12,11 @@ use lab_core::{
 use yew::prelude::*;
 
 pub(super) use self::capture::Captured;
-use super::{canvas::Canvas, context::Cx, record::Shape, widgets};
+use super::{canvas::Canvas, context::Cx, widgets};
 use crate::{
     base::icon::Glyph,
     state::model::{self, security},
+    views::widgets::log::record::Shape,
 };
 
 const MAX_CLIENTS: usize = 4;

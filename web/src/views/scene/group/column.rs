@@ -6,12 +6,13 @@ use yew::prelude::*;
 use super::members::{self, Member};
 use crate::{
     state::model::{self, group::Group},
-    views::scene::{
-        canvas::{Canvas, Card},
-        context::Cx,
-        controls,
-        geometry::{Rect, rect},
-        mirror, widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, Card},
+            context::Cx,
+            controls, mirror, widgets,
+        },
+        widgets::geometry::{Rect, rect},
     },
 };
 

@@ -8,7 +8,7 @@ use lab_core::{
 use super::{column::GroupBox, phases::Step};
 use crate::{
     state::model::{health::count, reconciliation},
-    views::scene::{context::Cx, geometry::Point},
+    views::{scene::context::Cx, widgets::geometry::Point},
 };
 
 /// Returns the four steps from a new group epoch to a stable group, and the index of the one in progress, which is 4

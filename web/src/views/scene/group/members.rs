@@ -18,12 +18,13 @@ use crate::{
         share,
         subject::Hop,
     },
-    views::scene::{
-        canvas::{Canvas, message},
-        context::Cx,
-        controls,
-        geometry::{Point, Rect, Wire, rect},
-        widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, message},
+            context::Cx,
+            controls, widgets,
+        },
+        widgets::geometry::{Point, Rect, Wire, rect},
     },
 };
 

@@ -24,13 +24,15 @@ use self::{
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
-    geometry::{Axis, Rect, Wire, rect},
-    record::{Chip, Look},
     widgets,
 };
 use crate::{
     base::{icon::Glyph, pace},
     state::model::{health::runs, subject::Hop},
+    views::widgets::{
+        geometry::{Axis, Rect, Wire, rect},
+        log::record::{Chip, Look},
+    },
 };
 
 const MAX_PARTITIONS: usize = 12;

@@ -16,13 +16,17 @@ use crate::{
         share::{Delivery, SharePartition},
         subject::Hop,
     },
-    views::scene::{
-        canvas::{Canvas, Card, Line, cargo, message},
-        context::Cx,
-        flight::Flight,
-        geometry::{Axis, Rect, Wire, rect},
-        record::{Chip, Look, Placed},
-        widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, Card, Line, cargo, message},
+            context::Cx,
+            flight::Flight,
+            widgets,
+        },
+        widgets::{
+            geometry::{Axis, Rect, Wire, rect},
+            log::record::{Chip, Look, Placed},
+        },
     },
 };
 

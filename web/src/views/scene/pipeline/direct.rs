@@ -9,13 +9,16 @@ use yew::prelude::*;
 use super::{records, topic::Topic};
 use crate::{
     state::model::{self, health::count, subject::Hop},
-    views::scene::{
-        canvas::{Canvas, Card, Line, message},
-        context::Cx,
-        controls,
-        geometry::{Rect, Wire, rect},
-        record::Shape,
-        widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, Card, Line, message},
+            context::Cx,
+            controls, widgets,
+        },
+        widgets::{
+            geometry::{Rect, Wire, rect},
+            log::record::Shape,
+        },
     },
 };
 

@@ -23,11 +23,15 @@ use super::{
     context::Cx,
     controls,
     flight::Flight,
-    geometry::{Rect, Wire, rect},
-    record::{Chip, Shape},
     widgets,
 };
-use crate::state::model::{health::count, subject::Hop};
+use crate::{
+    state::model::{health::count, subject::Hop},
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        log::record::{Chip, Shape},
+    },
+};
 
 struct Layout {
     topics: Rect,

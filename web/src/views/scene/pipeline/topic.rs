@@ -3,11 +3,13 @@
 use lab_core::id::{NodeId, TopicPartition};
 use yew::prelude::*;
 
-use crate::views::scene::{
-    canvas::{Canvas, Card},
-    context::Cx,
-    geometry::{Axis, Rect, rect},
-    widgets,
+use crate::views::{
+    scene::{
+        canvas::{Canvas, Card},
+        context::Cx,
+        widgets,
+    },
+    widgets::geometry::{Axis, Rect, rect},
 };
 
 /// Maximum number of partitions drawn per topic.

@@ -12,13 +12,16 @@ use super::plan::Client;
 use crate::{
     base::icon::Glyph,
     state::model::{application, health::count},
-    views::scene::{
-        canvas::{Canvas, Card},
-        context::Cx,
-        controls,
-        geometry::Rect,
-        record::{Chip, Shape},
-        widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, Card},
+            context::Cx,
+            controls, widgets,
+        },
+        widgets::{
+            geometry::Rect,
+            log::record::{Chip, Shape},
+        },
     },
 };
 

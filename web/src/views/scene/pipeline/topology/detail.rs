@@ -9,12 +9,14 @@ use super::{
     layout::{Need, Space},
     plan::{Client, Plan},
 };
-use crate::views::scene::{
-    canvas::{Canvas, Card},
-    context::Cx,
-    geometry::Rect,
-    pipeline::java,
-    widgets,
+use crate::views::{
+    scene::{
+        canvas::{Canvas, Card},
+        context::Cx,
+        pipeline::java,
+        widgets,
+    },
+    widgets::geometry::Rect,
 };
 
 /// The names of record headers that the simulated applications add for their own bookkeeping. The box with a record's

@@ -6,7 +6,7 @@ use super::{
     routing::{Channel, Side},
     topic::LIST_BELOW,
 };
-use crate::views::scene::geometry::{Rect, rect};
+use crate::views::widgets::geometry::{Rect, rect};
 
 /// The minimum width of a diagram column, in pixels, so that four columns fit on a phone. A topic or an external
 /// resource takes one column. An application takes one, plus one per retry topic.

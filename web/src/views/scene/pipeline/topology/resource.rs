@@ -11,13 +11,16 @@ use super::{
 };
 use crate::{
     state::model::health::count,
-    views::scene::{
-        canvas::{Canvas, Card},
-        context::Cx,
-        controls,
-        geometry::Rect,
-        record::{Chip, Shape},
-        widgets,
+    views::{
+        scene::{
+            canvas::{Canvas, Card},
+            context::Cx,
+            controls, widgets,
+        },
+        widgets::{
+            geometry::Rect,
+            log::record::{Chip, Shape},
+        },
     },
 };
 

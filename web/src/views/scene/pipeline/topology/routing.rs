@@ -4,7 +4,7 @@
 //! follows its bundle's horizontal lane, and enters the target vertically. Bundles share a lane if they do not overlap.
 
 use super::plan::{Link, Role, index_of};
-use crate::views::scene::geometry::{Rect, Wire, rect};
+use crate::views::widgets::geometry::{Rect, Wire, rect};
 
 /// The horizontal gap to keep between two connecting lines or their labels, in pixels. Lines with the same target box
 /// and role need no gap.

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     state::model::key::split_window,
-    views::scene::{context::Cx, record::Shape},
+    views::{scene::context::Cx, widgets::log::record::Shape},
 };
 
 /// The minimum width, in pixels, of a column of key-value entries in a state store's box.

@@ -7,13 +7,17 @@ use lab_core::{
 use yew::prelude::*;
 
 use super::plan::Plan;
-use crate::views::scene::{
-    canvas::{Canvas, Card},
-    context::Cx,
-    geometry::{Axis, Rect, rect},
-    history::LATE,
-    record::{Chip, FAILED},
-    widgets,
+use crate::views::{
+    scene::{
+        canvas::{Canvas, Card},
+        context::Cx,
+        history::LATE,
+        widgets,
+    },
+    widgets::{
+        geometry::{Axis, Rect, rect},
+        log::record::{Chip, FAILED},
+    },
 };
 
 const MAX_PARTITIONS: usize = 3;

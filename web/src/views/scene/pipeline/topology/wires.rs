@@ -16,12 +16,16 @@ use super::{
 };
 use crate::{
     state::model::subject::Hop,
-    views::scene::{
-        canvas::{Canvas, Line, cargo, message},
-        context::Cx,
-        flight::Flight,
-        geometry::{Rect, Wire},
-        record::{Chip, FAILED, Look, Shape},
+    views::{
+        scene::{
+            canvas::{Canvas, Line, cargo, message},
+            context::Cx,
+            flight::Flight,
+        },
+        widgets::{
+            geometry::{Rect, Wire},
+            log::record::{Chip, FAILED, Look, Shape},
+        },
     },
 };
 

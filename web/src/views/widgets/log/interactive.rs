@@ -3,11 +3,13 @@
 use lab_core::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
-use super::{size::Size, strip::LogStrip};
-use crate::state::{
-    context::{Marked, use_choose, use_marked},
-    model::{Record, RecordId, Strip, transaction_description},
-    ui::{Selection, UiAction},
+use crate::{
+    state::{
+        context::{Marked, use_choose, use_marked},
+        model::{Record, RecordId, Strip, transaction_description},
+        ui::{Selection, UiAction},
+    },
+    views::widgets::log::{size::Size, strip::LogStrip},
 };
 
 #[derive(Properties, PartialEq)]

@@ -11,10 +11,12 @@ use yew::prelude::*;
 
 use lab_core::{goal::ProcessingAnomaly, view::InTransaction};
 
-use super::size::Size;
-use crate::state::{
-    context::use_marked,
-    model::{Pin, Record, Role, Strip, key::KeyStyle},
+use crate::{
+    state::{
+        context::use_marked,
+        model::{Pin, Record, Role, Strip, key::KeyStyle},
+    },
+    views::widgets::log::size::Size,
 };
 
 #[derive(Properties, PartialEq)]
@@ -171,7 +173,7 @@ pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f6
 }
 
 /// Draws an aborted record: a slashed box with a solid outline, because the record stays in the log.
-pub(super) fn aborted_mark((x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
+pub(crate) fn aborted_mark((x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let slash = format!("M{} {}L{} {}", px(x), px(y + height), px(x + width), px(y));
     html! { <g class="rec-aborted"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={slash} /></g> }
 }

@@ -82,7 +82,7 @@ impl Size {
 
     /// Returns a copy of these dimensions for drawing a log on a narrow broker card. The copy shows fewer records: each
     /// of the record counts `wide`, `narrow` and `tail` is one lower.
-    pub(super) fn narrowed(self) -> Self {
+    pub(crate) fn narrowed(self) -> Self {
         Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
     }
 

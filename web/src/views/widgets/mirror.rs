@@ -6,7 +6,6 @@ use std::rc::Rc;
 use lab_core::view::{ClusterView, Headline};
 use yew::prelude::*;
 
-use super::{groups::use_groups, member::member_description};
 use crate::{
     state::{
         context::use_choose,
@@ -14,7 +13,7 @@ use crate::{
         model,
         ui::{Selection, UiAction},
     },
-    views::widgets::group::description,
+    views::widgets::group::{description, member_description, use_groups},
 };
 
 #[derive(Properties, PartialEq)]

@@ -2,65 +2,65 @@
 
 use std::fmt::Write as _;
 
-pub(super) type Point = (f64, f64);
+pub(crate) type Point = (f64, f64);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(super) struct Rect {
+pub(crate) struct Rect {
     pub x: f64,
     pub y: f64,
     pub w: f64,
     pub h: f64,
 }
 
-pub(super) const fn rect(x: f64, y: f64, w: f64, h: f64) -> Rect {
+pub(crate) const fn rect(x: f64, y: f64, w: f64, h: f64) -> Rect {
     Rect { x, y, w, h }
 }
 
 impl Rect {
-    pub(super) fn around((x, y): Point, (w, h): (f64, f64)) -> Self {
+    pub(crate) fn around((x, y): Point, (w, h): (f64, f64)) -> Self {
         rect(x - w / 2.0, y - h / 2.0, w, h)
     }
 
-    pub(super) fn right(self) -> f64 {
+    pub(crate) fn right(self) -> f64 {
         self.x + self.w
     }
 
-    pub(super) fn bottom(self) -> f64 {
+    pub(crate) fn bottom(self) -> f64 {
         self.y + self.h
     }
 
-    pub(super) fn center(self) -> Point {
+    pub(crate) fn center(self) -> Point {
         (self.x + self.w / 2.0, self.y + self.h / 2.0)
     }
 
     /// Returns this rectangle shifted by the position of `outer`. This converts a position inside the box `outer` to a
     /// position in the diagram.
-    pub(super) fn within(self, outer: Self) -> Self {
+    pub(crate) fn within(self, outer: Self) -> Self {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
     }
 
     /// Splits the rectangle into `count` equal columns, `gap` pixels apart, and returns the one at `index`.
-    pub(super) fn column(self, index: usize, count: usize, gap: f64) -> Self {
+    pub(crate) fn column(self, index: usize, count: usize, gap: f64) -> Self {
         let w = (self.w - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { x: self.x + index as f64 * (w + gap), w, ..self }
     }
 
     /// Splits the rectangle into `count` equal rows, `gap` pixels apart, and returns the one at `index`.
-    pub(super) fn row(self, index: usize, count: usize, gap: f64) -> Self {
+    pub(crate) fn row(self, index: usize, count: usize, gap: f64) -> Self {
         let h = (self.h - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { y: self.y + index as f64 * (h + gap), h, ..self }
     }
 
     /// Returns inline CSS that gives an element this rectangle's position and size. It uses `translate`, so that the
     /// browser can animate a move without recomputing the page layout.
-    pub(super) fn style(self) -> String {
+    pub(crate) fn style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("translate:{x}px {y}px;width:{w}px;height:{h}px")
     }
 
     /// Returns the inline CSS that places an element at this rectangle with `left` and `top`. Unlike a translation,
     /// this creates no stacking context, so the element's buttons can appear above neighbouring elements.
-    pub(super) fn unstacked_style(self) -> String {
+    pub(crate) fn unstacked_style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("left:{x}px;top:{y}px;width:{w}px;height:{h}px")
     }
@@ -73,13 +73,13 @@ impl Rect {
 /// A connecting line in a diagram. It is stored as a list of points, so that it can be split or sampled at any
 /// distance.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Wire(Vec<Point>);
+pub(crate) struct Wire(Vec<Point>);
 
 const CORNER_RADIUS: f64 = 16.0;
 
 impl Wire {
     /// Creates a path of straight segments through `corners`, with the corners rounded.
-    pub(super) fn through(corners: &[Point]) -> Self {
+    pub(crate) fn through(corners: &[Point]) -> Self {
         let mut points: Vec<Point> = corners.first().copied().into_iter().collect();
         for window in corners.windows(3) {
             let (before, corner, after) = (window[0], window[1], window[2]);
@@ -93,7 +93,7 @@ impl Wire {
     }
 
     /// Creates a cubic Bézier curve from `a` to `d`, with the control points `b` and `c`.
-    pub(super) fn curve([a, b, c, d]: [Point; 4]) -> Self {
+    pub(crate) fn curve([a, b, c, d]: [Point; 4]) -> Self {
         let at = |t| {
             let (ab, bc, cd) = (mix(a, b, t), mix(b, c, t), mix(c, d, t));
             mix(mix(ab, bc, t), mix(bc, cd, t), t)
@@ -102,33 +102,33 @@ impl Wire {
     }
 
     /// Creates an S-shaped connecting line between the points `from` and `to` that is horizontal at both ends.
-    pub(super) fn across(from: Point, to: Point) -> Self {
+    pub(crate) fn across(from: Point, to: Point) -> Self {
         let middle = f64::midpoint(from.0, to.0);
         Self::curve([from, (middle, from.1), (middle, to.1), to])
     }
 
     /// Creates an S-shaped connecting line between the points `from` and `to` that is vertical at both ends.
-    pub(super) fn down(from: Point, to: Point) -> Self {
+    pub(crate) fn down(from: Point, to: Point) -> Self {
         let middle = f64::midpoint(from.1, to.1);
         Self::curve([from, (from.0, middle), (to.0, middle), to])
     }
 
-    pub(super) fn reversed(&self) -> Self {
+    pub(crate) fn reversed(&self) -> Self {
         Self(self.0.iter().rev().copied().collect())
     }
 
     /// Returns an extended copy of this line. The points in `before` are added at its start, and the point `after`, if
     /// given, at its end.
-    pub(super) fn between(&self, before: &[Point], after: Option<Point>) -> Self {
+    pub(crate) fn between(&self, before: &[Point], after: Option<Point>) -> Self {
         Self(before.iter().chain(&self.0).copied().chain(after).collect())
     }
 
-    pub(super) fn length(&self) -> f64 {
+    pub(crate) fn length(&self) -> f64 {
         self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
     }
 
     /// Splits this line at the distance `length` from its start. Returns the parts before and after that point.
-    pub(super) fn split(&self, length: f64) -> (Self, Self) {
+    pub(crate) fn split(&self, length: f64) -> (Self, Self) {
         let mut left = length.max(0.0);
         for (index, pair) in self.0.windows(2).enumerate() {
             let step = distance(pair[0], pair[1]);
@@ -143,16 +143,16 @@ impl Wire {
     }
 
     /// Returns the point at the fraction `share`, from 0 to 1, of the way along this line.
-    pub(super) fn at(&self, share: f64) -> Point {
+    pub(crate) fn at(&self, share: f64) -> Point {
         self.split(self.length() * share).0.0.last().copied().unwrap_or_default()
     }
 
-    pub(super) fn start(&self) -> Point {
+    pub(crate) fn start(&self) -> Point {
         self.0.first().copied().unwrap_or_default()
     }
 
     /// Returns this line as SVG path data, for a `path` element's `d` attribute. Coordinates are in tenths of a pixel.
-    pub(super) fn path(&self) -> String {
+    pub(crate) fn path(&self) -> String {
         let mut data = String::new();
         for (index, (x, y)) in self.0.iter().enumerate() {
             // Integers format several times faster than floats; the SVG is drawn in tenths of a pixel.
@@ -162,7 +162,7 @@ impl Wire {
     }
 
     /// Returns a short V-shaped line that forms an arrowhead at the end of this line.
-    pub(super) fn arrowhead(&self) -> Self {
+    pub(crate) fn arrowhead(&self) -> Self {
         let (tip, length) = (self.at(1.0), self.length());
         let back = self.split(length - 7.0).1.start();
         let (dx, dy) = ((tip.0 - back.0) * 0.85, (tip.1 - back.1) * 0.85);
@@ -185,7 +185,7 @@ fn distance(a: Point, b: Point) -> f64 {
 /// Maps a log's offsets to screen positions: a row or column of equal rectangles (slots), one per record. The records
 /// scroll only when the log has outgrown the slots.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Axis {
+pub(crate) struct Axis {
     pub first: i64,
     pub slots: i64,
     /// The rectangle in which the record at offset `first` is drawn, relative to the log's box.
@@ -197,7 +197,7 @@ pub(super) struct Axis {
 impl Axis {
     /// Creates a horizontal axis that fills `area` with record slots, `slot_width` wide and `gap` apart. If the offsets
     /// `start..end` do not fit, the last ones are shown.
-    pub(super) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
+    pub(crate) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.w + gap) / (slot_width + gap)) as i64).max(2);
         let origin = Rect { w: slot_width, ..area };
         Self { first: start.max(end - slots), slots, origin, step: (slot_width + gap, 0.0) }
@@ -205,18 +205,18 @@ impl Axis {
 
     /// Creates a vertical axis that fills `area` from the bottom with record slots, `slot_height` high and `gap` apart.
     /// If the offsets `start..end` do not fit, the last ones are shown.
-    pub(super) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
+    pub(crate) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.h + gap) / (slot_height + gap)) as i64).max(2);
         let origin = Rect { y: area.bottom() - slot_height, h: slot_height, ..area };
         Self { first: start.max(end - slots), slots, origin, step: (0.0, -slot_height - gap) }
     }
 
-    pub(super) fn offsets(&self) -> std::ops::Range<i64> {
+    pub(crate) fn offsets(&self) -> std::ops::Range<i64> {
         self.first..self.first + self.slots
     }
 
     /// Returns the rectangle in which the record at `offset` is drawn, or the nearest one if the offset is out of view.
-    pub(super) fn slot(&self, offset: i64) -> Rect {
+    pub(crate) fn slot(&self, offset: i64) -> Rect {
         let index = (offset - self.first).clamp(0, self.slots - 1) as f64;
         Rect { x: self.origin.x + index * self.step.0, y: self.origin.y + index * self.step.1, ..self.origin }
     }

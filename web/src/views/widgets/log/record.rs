@@ -4,21 +4,23 @@
 use lab_core::view::{InTransaction, RecordPreview, RecordView};
 use yew::prelude::*;
 
-use super::geometry::Rect;
-use crate::state::{
-    context::use_choose,
-    model::{RecordId, key::KeyStyle},
-    ui::{Selection, UiAction},
+use crate::{
+    state::{
+        context::use_choose,
+        model::{RecordId, key::KeyStyle},
+        ui::{Selection, UiAction},
+    },
+    views::widgets::geometry::Rect,
 };
 
 /// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
 /// tile.
 const MAX_CHARS: usize = 32;
 /// The label for a record that an application failed to process. The diagram shows this label as an exclamation mark.
-pub(super) const FAILED: &str = "failed";
+pub(crate) const FAILED: &str = "failed";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Look {
+pub(crate) enum Look {
     #[default]
     Solid,
     /// The record is drawn as an outline, because it is not yet below the high watermark or not yet acknowledged to its
@@ -33,7 +35,7 @@ pub(super) enum Look {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Chip {
+pub(crate) struct Chip {
     pub key: Option<String>,
     pub value: String,
     pub look: Look,
@@ -49,7 +51,7 @@ pub(super) struct Chip {
 }
 
 impl Chip {
-    pub(super) fn of(record: &RecordView) -> Self {
+    pub(crate) fn of(record: &RecordView) -> Self {
         let marker = |value: &str| Self { value: value.into(), look: Look::Control, ..Self::default() };
         let tag = match record.transaction {
             InTransaction::CommitMarker => return marker("commit"),
@@ -62,14 +64,14 @@ impl Chip {
         Self { tag, is_faded: record.transaction == InTransaction::Aborted, ..Self::new(record.key.as_deref(), value) }
     }
 
-    pub(super) fn preview(record: &RecordPreview) -> Self {
+    pub(crate) fn preview(record: &RecordPreview) -> Self {
         Self::new(record.key.as_deref(), record.value.as_deref())
     }
 
     /// Creates the tile (the small box in a diagram) for a record with this key and value. A `value` of `None` is a
     /// tombstone, shown as `null`. A value in the schema registry's wire format is shown by its schema id, as in
     /// `schema 1`.
-    pub(super) fn new(key: Option<&str>, value: Option<&str>) -> Self {
+    pub(crate) fn new(key: Option<&str>, value: Option<&str>) -> Self {
         let short = |text: &str| text.chars().take(MAX_CHARS).collect();
         let value = value.unwrap_or("null");
         let value = schema_id(value).map_or_else(|| short(value), |id| format!("schema {id}"));
@@ -77,17 +79,17 @@ impl Chip {
     }
 
     /// Returns the approximate length, in characters, of the text that a record's tile displays for `value`.
-    pub(super) fn value_length(value: &str) -> usize {
+    pub(crate) fn value_length(value: &str) -> usize {
         if schema_id(value).is_some() { "schema 1".len() } else { value.len() }
     }
 
     /// Creates a placeholder tile that shows only the record `count`, for a batch that is too large to preview or is
     /// compressed.
-    pub(super) fn opaque(count: u32) -> Self {
+    pub(crate) fn opaque(count: u32) -> Self {
         Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
     }
 
-    pub(super) fn hollow(self, is_hollow: bool) -> Self {
+    pub(crate) fn hollow(self, is_hollow: bool) -> Self {
         if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
     }
 
@@ -147,7 +149,7 @@ impl Chip {
 
     /// Renders the record as a small tile in the normal text flow, for use in a list. `shape` selects how much of the
     /// key and value it shows.
-    pub(super) fn inline(&self, shape: Shape) -> Html {
+    pub(crate) fn inline(&self, shape: Shape) -> Html {
         let key = KeyStyle::of(self.key.as_deref());
         let part = self.key.as_ref().map(|key| format!("key:{key}"));
         html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key, false) }</span> }
@@ -163,7 +165,7 @@ fn schema_id(value: &str) -> Option<u8> {
 
 /// The layout of the tile that represents a record, which determines how much of its key and value is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Shape {
+pub(crate) enum Shape {
     /// A two-line record tile. The first line shows the key's initial and the full key, and the second shows the value.
     Tile,
     /// A narrow two-line record tile. The first line shows only the key's initial, and the second shows the value.
@@ -176,7 +178,7 @@ pub(super) enum Shape {
 }
 
 impl Shape {
-    pub(super) fn fitting(width: f64, height: f64) -> Self {
+    pub(crate) fn fitting(width: f64, height: f64) -> Self {
         match (width, height) {
             (76.0.., 48.0..) => Self::Tile,
             (52.0.., 48.0..) => Self::Badge,
@@ -196,7 +198,7 @@ impl Shape {
 }
 
 #[derive(Properties, PartialEq)]
-pub(super) struct PlacedProps {
+pub(crate) struct PlacedProps {
     pub chip: Chip,
     pub rect: Rect,
     /// The record's partition, offset and leader epoch. If set, the tile is a button that shows the record's details in
@@ -211,7 +213,7 @@ pub(super) struct PlacedProps {
 /// Renders a record's tile at the position `props.rect` in a drawn log. If `props.id` is set, the tile is a button that
 /// opens the record in the inspector.
 #[component]
-pub(super) fn Placed(props: &PlacedProps) -> Html {
+pub(crate) fn Placed(props: &PlacedProps) -> Html {
     let (PlacedProps { chip, rect, id, is_tab_stop }, choose) = (props, use_choose());
     let (shape, key) = (Shape::fitting(rect.w, rect.h), KeyStyle::of(chip.key.as_deref()));
     let (class, style) = (classes!(chip.classes(shape, &key), "sc-placed"), rect.style());
