@@ -10,15 +10,11 @@ use lab_core::{
     view::{ClusterView, Payload},
 };
 
-use crate::state::model::{
-    health::is_cut,
-    subject::{Hop, Subject},
+use crate::{
+    state::model::subject::{Hop, Subject},
+    views::widgets::flight::{MAX_FLIGHTS, progress},
 };
 
-/// The maximum number of in-flight messages animated at once. More would be unreadable.
-const MAX_FLIGHTS: usize = 24;
-/// The fraction of its path that an animated message travels before it stops, if the network link is cut.
-const BEFORE_CUT: f64 = 0.35;
 /// How long a sent message stays eligible for animation, in multiples of one animation's duration. This leaves time for
 /// three in a row, such as produce, replicate and acknowledge.
 const MAX_HOPS: f64 = 3.0;
@@ -67,9 +63,7 @@ pub(super) fn flights(
     };
     for frame in view.in_flight.iter().filter(|_| !is_live) {
         if let Some((hop, _)) = subject.drawn(&frame.facts, &brokers).filter(|(hop, _)| subject.is_slowed(*hop)) {
-            let (sent, arrives) = (frame.sent_at.0 as f64, frame.facts.arrives_at.0 as f64);
-            let limit = if is_cut(view, frame.facts.from, frame.facts.to) { BEFORE_CUT } else { 1.0 };
-            add(&frame.facts, hop, ((view.at.0 as f64 - sent) / (arrives - sent).max(1.0)).clamp(0.0, limit), false);
+            add(&frame.facts, hop, progress(view, frame, |elapsed| elapsed), false);
         }
     }
     let hop_us = subject.hop_ms() * 1000.0 * speed;

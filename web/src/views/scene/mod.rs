@@ -9,7 +9,6 @@ mod controls;
 mod flight;
 mod history;
 mod links;
-mod mirror;
 mod producers;
 mod widgets;
 
@@ -40,7 +39,7 @@ use crate::{
         model::{self, subject::Subject},
         settings::{Theme, less_motion},
     },
-    views::widgets::{geometry, health::HealthLine},
+    views::widgets::{geometry, health::HealthLine, mirror},
 };
 
 /// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is
@@ -130,7 +129,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         let height = draw(&cx, &mut canvas);
         (note, event) = (canvas.note.take(), canvas.event.take());
         let width = canvas.width.unwrap_or(cx.width);
-        let mirror = (subject.scene != Scene::Dashboard).then(|| mirror::mirror(&cx, &canvas.nodes));
+        let mirror = (subject.scene != Scene::Dashboard).then(|| html! { <div class="hide">{ mirror::brokers(view, &cx.headlines, &canvas.nodes) }{ mirror::partitions(&cx.headlines, false) }</div> });
         let style = format!("width:{width}px;height:{height}px;zoom:{zoom:.3}");
         html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
     });

@@ -15,12 +15,15 @@ use super::{
     context::Cx,
     controls,
     flight::Flight,
-    links, mirror, widgets,
+    links, widgets,
 };
 use crate::{
     base::icon::Glyph,
     state::model::{self, health::runs, subject::Hop},
-    views::widgets::geometry::{Rect, Wire, rect},
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        mirror,
+    },
 };
 
 /// The time that a full countdown ring represents: the default of `controller.quorum.fetch.timeout.ms`. In the diagram,
@@ -257,7 +260,7 @@ fn draw_broker(
     };
     let is_controller = |peer| cx.view.node(peer).is_some_and(|peer| peer.controller.is_some());
     links::label(cx, canvas, node.id, rect(card.x + 4.0, card.y - 58.0, card.w - 8.0, 44.0), is_controller);
-    let (name, description) = mirror::broker(cx, node);
+    let (name, description) = mirror::broker(cx.view, node, &cx.headlines);
     let card = Card::new(
         format!("broker:{}", node.id),
         card,

@@ -10,7 +10,7 @@ use yew::prelude::*;
 use super::{
     canvas::{Canvas, Card, cargo},
     context::Cx,
-    controls, links, mirror, widgets,
+    controls, links, widgets,
 };
 use crate::{
     base::{icon::Glyph, pace},
@@ -22,6 +22,7 @@ use crate::{
     views::widgets::{
         geometry::{Axis, Rect, Wire, rect},
         log::record::Chip,
+        mirror,
     },
 };
 
@@ -149,7 +150,7 @@ impl<'a> Replicas<'a> {
                 (is_leader && runs(node)).then_some("is-leader")
             }
         );
-        let (label, description) = mirror::broker(cx, node);
+        let (label, description) = mirror::broker(cx.view, node, &cx.headlines);
         canvas.card(
             cx,
             Card::new(format!("broker:{}", node.id), card, class).named(label, description).of_node(node.id),

@@ -5,14 +5,18 @@ use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 use lab_core::{
     id::EventId,
     trace::Names,
-    view::{ClusterView, FrameView, LinkView},
+    view::{ClusterView, FrameView},
 };
 use yew::prelude::*;
 
-use super::geometry::{BROKERS_TOP, Geometry, Lane, path};
+use super::geometry::{BROKERS_TOP, Geometry};
 use crate::{
     state::{context::use_choose, settings::less_motion, ui::UiAction},
-    views::widgets::chip::Chip,
+    views::widgets::{
+        chip::Chip,
+        flight::{self, MAX_FLIGHTS},
+        geometry::Wire,
+    },
 };
 
 /// The distance from the centre of a message's marker to its text label. All lengths in this file are in pixels.
@@ -21,14 +25,6 @@ const LETTER: f64 = 7.0;
 /// The minimum (horizontal, vertical) distance in pixels between the centres of two markers of in-flight messages.
 /// Markers that are closer in both directions count as overlapping.
 const CHIP: (f64, f64) = (26.0, 14.0);
-
-/// The fraction of its path that a message's marker travels when the network link is cut. The marker then stops short
-/// of the scissors icon, which marks the cut at the middle of the path.
-const BEFORE_CUT: f64 = 0.3;
-
-/// The maximum number of in-flight messages drawn at once. Above it, only the newest is kept per sender, receiver, API
-/// and direction. If there are still too many, the oldest are hidden.
-const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
 pub struct FlightsProps {
@@ -44,7 +40,7 @@ pub struct FlightsProps {
 #[component]
 pub fn Flights(props: &FlightsProps) -> Html {
     let choose = use_choose();
-    let shown: Vec<(&FrameView, Lane)> = visible(&props.view, props.background)
+    let shown: Vec<(&FrameView, Wire)> = visible(&props.view, props.background)
         .filter_map(|frame| Some((frame, lane_of(&props.geometry, frame)?)))
         .collect();
     let (shown, surplus) = thinned(shown);
@@ -53,10 +49,10 @@ pub fn Flights(props: &FlightsProps) -> Html {
     let followed = flies.or(newest.map(|(_, event)| event));
     let hot = |frame: &FrameView| followed == Some(frame.event);
     let ways = shown.iter().map(|(frame, lane)| {
-        let (_, passed) = lane.at(progress(frame, &props.view));
-        html! { <path class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
+        let (passed, _) = lane.split(lane.length() * progress(frame, &props.view));
+        html! { <path class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={passed.pixel_path()} /> }
     });
-    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(progress(frame, &props.view)).0).collect();
+    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(progress(frame, &props.view))).collect();
     let seen = uncovered(&places, shown.iter().position(|(frame, _)| hot(frame)));
     let pick = |frame: &FrameView| {
         let (choose, event) = (choose.clone(), frame.event);
@@ -103,17 +99,17 @@ pub fn visible(view: &ClusterView, background: bool) -> impl Iterator<Item = &Fr
     view.in_flight.iter().filter(move |frame| background || !frame.facts.background)
 }
 
-/// Reduces the in-flight messages, each paired with its path, to at most `MAX_CHIPS`, preferring the newest. Returns
+/// Reduces the in-flight messages, each paired with its path, to at most `MAX_FLIGHTS`, preferring the newest. Returns
 /// the remaining messages and the number omitted.
-fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize) {
-    if all.len() <= MAX_CHIPS {
+fn thinned(mut all: Vec<(&FrameView, Wire)>) -> (Vec<(&FrameView, Wire)>, usize) {
+    if all.len() <= MAX_FLIGHTS {
         return (all, 0);
     }
     let before = all.len();
     all.sort_by_key(|(frame, _)| Reverse((frame.sent_at, frame.event)));
     let mut seen = BTreeSet::new();
     all.retain(|(frame, _)| seen.insert((frame.facts.from, frame.facts.to, frame.facts.api_key, frame.facts.response)));
-    all.truncate(MAX_CHIPS);
+    all.truncate(MAX_FLIGHTS);
     let surplus = before - all.len();
     (all, surplus)
 }
@@ -134,28 +130,18 @@ fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
 
 /// Returns the path along which a message is animated in the diagram, or `None` if its connection is not drawn. A
 /// response follows its request's path in reverse.
-fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
+fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Wire> {
     let facts = &frame.facts;
     if facts.response {
-        geometry.lane(facts.to, facts.from).map(Lane::reversed)
+        geometry.lane(facts.to, facts.from).map(|lane| lane.reversed())
     } else {
         geometry.lane(facts.from, facts.to)
     }
 }
 
-/// Returns how far the message `frame` has travelled along its line, from 0 to 1. On a cut link it stops at
-/// `BEFORE_CUT`. If the user prefers reduced motion, it is at its final position from the start.
+/// Returns how far `frame` has travelled, eased in and out. With reduced motion, it is at its end from the start.
 fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
-    let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
-    let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
-    let most = if view.links.iter().any(holds) { BEFORE_CUT } else { 1.0 };
-    if less_motion() {
-        return most;
-    }
-    let (sent, arrives) = (frame.sent_at.0 as f64, frame.facts.arrives_at.0 as f64);
-    let linear = if arrives > sent { ((now.0 as f64 - sent) / (arrives - sent)).clamp(0.0, 1.0) } else { 1.0 };
-    // Ease in and out.
-    (linear * linear * (3.0 - 2.0 * linear)).min(most)
+    flight::progress(view, frame, |t| if less_motion() { 1.0 } else { t * t * (3.0 - 2.0 * t) })
 }
 
 /// Chooses on which side of a message's marker at (`x`, `y`) to draw the label `words`. The label must fit within the

@@ -7,7 +7,10 @@ use lab_core::{
 };
 
 use super::{applications, groups, pipelines, producers};
-use crate::state::model::{self, group::Group};
+use crate::{
+    state::model::{self, group::Group},
+    views::widgets::geometry::{Rect, Wire, rect},
+};
 
 const CARD_WIDTH: f64 = 220.0;
 const CARD_GAP: f64 = 40.0;
@@ -17,6 +20,7 @@ const MIN_CARD_GAP: f64 = 20.0;
 /// The height in pixels of a rack's header, which sits above the cards of the rack's brokers.
 const RACK_HEADER: f64 = 28.0;
 const RACK_PADDING: f64 = 6.0;
+const LANE_RADIUS: f64 = 6.0;
 pub const TOP: f64 = 8.0;
 pub const CONTROLLERS_HEIGHT: f64 = 76.0;
 pub const BROKERS_TOP: f64 = TOP + CONTROLLERS_HEIGHT + 32.0;
@@ -25,27 +29,6 @@ pub const PRODUCERS_WIDTH: f64 = 262.0;
 pub const CONSUMERS_LEFT: f64 = PRODUCERS_WIDTH + 18.0;
 pub const HEX_LEFT: f64 = 134.0;
 pub const HEX_PITCH: f64 = 62.0;
-
-pub type Point = (f64, f64);
-
-/// A rectangle in the cluster diagram, in pixels.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Rect {
-    left: f64,
-    top: f64,
-    width: f64,
-    height: f64,
-}
-
-impl Rect {
-    pub(super) fn style(&self) -> String {
-        format!("left:{}px;top:{}px;width:{}px;height:{}px", self.left, self.top, self.width, self.height)
-    }
-
-    pub(super) fn style_within(&self, parent: &Self) -> String {
-        Self { left: self.left - parent.left, top: self.top - parent.top, ..*self }.style()
-    }
-}
 
 /// Returns the height in pixels of the producers' card.
 pub(super) fn producers_height(view: &ClusterView) -> f64 {
@@ -123,13 +106,6 @@ pub struct Geometry {
     consumers: Vec<NodeId>,
 }
 
-/// The line that represents one connection in the cluster diagram, from the node that opened it to the one that
-/// accepted it.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Lane {
-    pub points: Vec<Point>,
-}
-
 impl Geometry {
     /// Lays out the cluster diagram with as much detail as fits into `room`, the available (width, height) in pixels.
     /// Each broker's card gets space for at least `wanted` replicas. If no level of detail fits, the most compact one
@@ -175,25 +151,21 @@ impl Geometry {
 
     pub(super) fn card(&self, broker: NodeId) -> Rect {
         let (left, top) = (self.broker_left(self.broker(broker).unwrap_or_default()), BROKERS_TOP + self.rack_header);
-        Rect { left, top, width: self.card_width, height: self.density.brokers_height() }
+        rect(left, top, self.card_width, self.density.brokers_height())
     }
 
     /// Returns the rectangle drawn around a rack's broker cards, or `None` if `brokers` is empty. `brokers` must be in
     /// left-to-right order.
     pub(super) fn rack_frame(&self, brokers: &[NodeId]) -> Option<Rect> {
         let (first, last) = (self.card(*brokers.first()?), self.card(*brokers.last()?));
-        Some(Rect {
-            left: first.left - RACK_PADDING,
-            top: BROKERS_TOP,
-            width: last.left + last.width - first.left + 2.0 * RACK_PADDING,
-            height: self.rack_header + first.height + RACK_PADDING,
-        })
+        let width = last.right() - first.x + 2.0 * RACK_PADDING;
+        Some(rect(first.x - RACK_PADDING, BROKERS_TOP, width, self.rack_header + first.h + RACK_PADDING))
     }
 
     /// Returns the x position of the heartbeat line from `broker`'s card up to the controllers. The line is centred,
     /// except on a narrow card, where it moves left so that its label fits.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
-        self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
+        self.card(broker).x + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
 
     fn brokers_bottom(&self) -> f64 {
@@ -222,7 +194,7 @@ impl Geometry {
 
     /// Returns the line in the diagram for the connection that node `from` opened to node `to`, or `None` if no such
     /// line is drawn.
-    pub fn lane(&self, from: NodeId, to: NodeId) -> Option<Lane> {
+    pub fn lane(&self, from: NodeId, to: NodeId) -> Option<Wire> {
         let controller = |id| self.controllers.iter().position(|c| *c == id);
         if let (Some(a), Some(b)) = (self.broker(from), self.broker(to)) {
             return Some(self.between_brokers(a, b));
@@ -230,17 +202,17 @@ impl Geometry {
         if let (Some(a), Some(b)) = (controller(from), controller(to)) {
             let x = |i: usize| HEX_LEFT + HEX_PITCH * (i as f64 + 0.5);
             let shift = if a < b { -5.0 } else { 5.0 };
-            let points = vec![
+            let points = [
                 (x(a) + shift, TOP + 5.0),
                 (x(a) + shift, TOP - 1.0),
                 (x(b) + shift, TOP - 1.0),
                 (x(b) + shift, TOP + 5.0),
             ];
-            return Some(Lane { points });
+            return Some(Wire::rounded(&points, LANE_RADIUS));
         }
         if let (Some(_), Some(c)) = (self.broker(from), controller(to)) {
             let x = self.session_x(from) + (c as f64 - (self.controllers.len() as f64 - 1.0) / 2.0) * 30.0;
-            return Some(Lane { points: vec![(x, BROKERS_TOP), (x, TOP + CONTROLLERS_HEIGHT)] });
+            return Some(Wire::rounded(&[(x, BROKERS_TOP), (x, TOP + CONTROLLERS_HEIGHT)], LANE_RADIUS));
         }
         let clients = || self.producers.iter().chain(&self.consumers);
         let client = clients().position(|c| *c == from)?;
@@ -257,7 +229,7 @@ impl Geometry {
         self.broker_left(broker) + 14.0 + (self.card_width - 28.0) * (slot as f64 + 0.5) / slots
     }
 
-    fn between_brokers(&self, from: usize, to: usize) -> Lane {
+    fn between_brokers(&self, from: usize, to: usize) -> Wire {
         let clients = self.producers.len() + self.consumers.len();
         let (low, high) = (from.min(to), from.max(to));
         // Slots go to left neighbours, then clients, then right neighbours, with one per direction for each pair. The
@@ -276,10 +248,10 @@ impl Geometry {
         let depth = (high - low - 1) as f64 * step + if way == 1 { 14.0 } else { 25.0 };
         let bottom = self.brokers_bottom();
         let y = bottom + depth;
-        Lane { points: vec![(x1, bottom), (x1, y), (x2, y), (x2, bottom)] }
+        Wire::rounded(&[(x1, bottom), (x1, y), (x2, y), (x2, bottom)], LANE_RADIUS)
     }
 
-    fn client_lane(&self, client: usize, broker: usize) -> Lane {
+    fn client_lane(&self, client: usize, broker: usize) -> Wire {
         let x2 = self.port(broker, 2 * broker + client);
         let brokers = self.brokers.len().max(1);
         let x1 = match client.checked_sub(self.producers.len()) {
@@ -297,60 +269,6 @@ impl Geometry {
         let top = self.clients_top();
         // Stay below the paths between brokers.
         let y = top - 8.0 - level * (self.density.lanes - 58.0);
-        Lane { points: vec![(x1, top), (x1, y), (x2, y), (x2, self.brokers_bottom())] }
+        Wire::rounded(&[(x1, top), (x1, y), (x2, y), (x2, self.brokers_bottom())], LANE_RADIUS)
     }
-}
-
-impl Lane {
-    pub fn reversed(mut self) -> Self {
-        self.points.reverse();
-        self
-    }
-
-    fn length(&self) -> f64 {
-        self.points.windows(2).map(|p| distance(p[0], p[1])).sum()
-    }
-
-    /// Follows the line from its start for the fraction `share` (0 to 1) of its length. Returns the point reached, and
-    /// the points of the path travelled so far.
-    pub fn at(&self, share: f64) -> (Point, Vec<Point>) {
-        let mut left = self.length() * share.clamp(0.0, 1.0);
-        let mut passed = vec![self.points[0]];
-        for pair in self.points.windows(2) {
-            let step = distance(pair[0], pair[1]);
-            if left <= step {
-                let part = if step > 0.0 { left / step } else { 0.0 };
-                let point = (pair[0].0 + (pair[1].0 - pair[0].0) * part, pair[0].1 + (pair[1].1 - pair[0].1) * part);
-                passed.push(point);
-                return (point, passed);
-            }
-            left -= step;
-            passed.push(pair[1]);
-        }
-        (*passed.last().expect("a lane has points"), passed)
-    }
-}
-
-fn distance(a: Point, b: Point) -> f64 {
-    (a.0 - b.0).abs() + (a.1 - b.1).abs()
-}
-
-/// Returns SVG path data (the `d` attribute) for a line through `points`, with rounded corners.
-pub fn path(points: &[Point]) -> String {
-    let mut text = String::new();
-    for (i, &(x, y)) in points.iter().enumerate() {
-        let corner = (i > 0).then(|| points.get(i + 1)).flatten();
-        match corner {
-            _ if i == 0 => text.push_str(&format!("M{x:.1} {y:.1}")),
-            Some(&next) => {
-                let before = points[i - 1];
-                let radius = 6f64.min(distance(before, (x, y)) / 2.0).min(distance((x, y), next) / 2.0);
-                let toward = |p: Point| (x + (p.0 - x).clamp(-radius, radius), y + (p.1 - y).clamp(-radius, radius));
-                let (a, b) = (toward(before), toward(next));
-                text.push_str(&format!("L{:.1} {:.1}Q{x:.1} {y:.1} {:.1} {:.1}", a.0, a.1, b.0, b.1));
-            }
-            None => text.push_str(&format!("L{x:.1} {y:.1}")),
-        }
-    }
-    text
 }

@@ -14,7 +14,7 @@ use crate::{
         context::use_lab,
         model::group::{Group, Member},
     },
-    views::widgets::group::{count, description, epoch, status},
+    views::widgets::group::{add_label, count, epoch, labelled, status},
 };
 
 /// The height in pixels of the header of a consumer group's card.
@@ -81,10 +81,8 @@ pub fn GroupCard(props: &GroupProps) -> Html {
         .members
         .iter()
         .map(|member| html! { <MemberItem key={member.name.clone()} member={member.clone()} row={props.row} /> });
-    html! {
-        <section {class} role="group" aria-label={format!("Group {}", group.id)} aria-description={description(group)}
-            data-state={group.state.name()} data-generation={group.generation.to_string()} data-lag={group.lag.map(|lag| lag.to_string())}
-            data-coordinator={group.coordinator.map(|id| id.to_string())}>
+    let card = html! {
+        <section {class}>
             <header>
                 <h2 data-word={term}>{ format!("{noun} {}", group.id) }</h2>
                 if !calm || group.coordinator.is_some() { <span class={classes!("badge", (!calm).then_some("fault"))} data-word="rebalance">{ group.state.name() }</span> }
@@ -104,7 +102,8 @@ pub fn GroupCard(props: &GroupProps) -> Html {
                 <p class="micro warn unread">{ for group.unread.iter().map(|share| html! { <span key={share.partition.to_string()}>{ format!("{} {}", share.partition, share.words) }</span> }) }</p>
             }
         </section>
-    }
+    };
+    labelled(group, card)
 }
 
 #[derive(Properties, PartialEq)]
@@ -130,7 +129,7 @@ fn Add(props: &AddProps) -> Html {
         None if live || lab.lesson().is_some() => None,
         None => like.map(|like| Action::AnotherConsumer { like }),
     };
-    let label = if props.first { "Add consumer".to_owned() } else { format!("Add consumer to {}", props.group.id) };
+    let label = add_label(&props.group, !props.first);
     let title = if another.is_some() || live {
         "Start another member of this group"
     } else {

@@ -6,8 +6,11 @@ use lab_core::view::{Action, ClusterView, ConsumerView, LinkView, ProcessState};
 use std::rc::Rc;
 use yew::prelude::*;
 
-use super::geometry::{BROKERS_TOP, CONTROLLERS_HEIGHT, Geometry, Lane, TOP, path};
-use crate::state::{context::use_lab, model};
+use super::geometry::{BROKERS_TOP, CONTROLLERS_HEIGHT, Geometry, TOP};
+use crate::{
+    state::{context::use_lab, model},
+    views::widgets::geometry::Wire,
+};
 
 /// The data for drawing the lines that represent network connections in the cluster diagram. The lines are rendered
 /// again only when this data changes.
@@ -126,7 +129,7 @@ pub fn Lanes(props: &LanesProps) -> Html {
             <g key={format!("{from}-{to}")}>
                 { draw(&lane, state) }
                 // The inspector has buttons for the same actions.
-                if can_cut { <path class="grip" d={path(&lane.points)} {onclick}><title>{ grip }</title></path> }
+                if can_cut { <path class="grip" d={lane.pixel_path()} {onclick}><title>{ grip }</title></path> }
             </g>
         })
     });
@@ -149,7 +152,7 @@ pub fn Delays(props: &LanesProps) -> Html {
     let mut delays: Vec<(f64, f64, u64)> = Vec::new();
     for &(from, to, state) in &props.lanes {
         let State::Slow(ms) = state else { continue };
-        let Some(((x, y), _)) = props.geometry.lane(from, to).map(|lane| lane.at(0.5)) else { continue };
+        let Some((x, y)) = props.geometry.lane(from, to).map(|lane| lane.at(0.5)) else { continue };
         // Above a broker, the session label occupies the right side.
         let broker = props.sessions.iter().find(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
         let (x, y) = broker.map_or((x, y - 4.0), |(id, ..)| (props.geometry.session_x(*id) - 40.0, BROKERS_TOP - 11.0));
@@ -176,9 +179,9 @@ fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u6
     said.push((x, y, ms));
 }
 
-fn draw(lane: &Lane, state: State) -> Html {
-    let d = path(&lane.points);
-    let ((x, y), _) = lane.at(0.5);
+fn draw(lane: &Wire, state: State) -> Html {
+    let d = lane.pixel_path();
+    let (x, y) = lane.at(0.5);
     match state {
         State::Idle => html! { <path class="lane" {d} /> },
         State::Dead => html! { <path class="lane dead" {d} /> },

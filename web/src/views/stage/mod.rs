@@ -209,11 +209,12 @@ fn broker_cards(
         let cards = rack.brokers.iter().filter_map(|id| {
             let card =
                 broker::card(view, view.node(*id)?, headlines, &shown, feet.get(id).cloned().unwrap_or_default());
-            let (picked, style) = (ui.selection == Selection::Node(*id), geometry.card(*id).style_within(&frame));
+            let (picked, style) =
+                (ui.selection == Selection::Node(*id), geometry.card(*id).relative_to(frame).unstacked_style());
             Some(html! { <Broker key={id.0} {card} {picked} {style} is_narrow={geometry.has_narrow_cards()} /> })
         });
         let key = rack.name.clone().unwrap_or_default();
-        Some(html! { <RackGroup {key} rack={rack.clone()} style={frame.style()}>{ for cards }</RackGroup> })
+        Some(html! { <RackGroup {key} rack={rack.clone()} style={frame.unstacked_style()}>{ for cards }</RackGroup> })
     };
     model::rack::racks(view).into_iter().filter_map(rack).collect()
 }

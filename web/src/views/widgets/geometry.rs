@@ -1,4 +1,4 @@
-//! Rectangles, wires and offset axes, in CSS pixels from the scene's top left corner.
+//! Rectangles, wires and offset axes, in CSS pixels from a diagram's top left corner.
 
 use std::fmt::Write as _;
 
@@ -37,6 +37,11 @@ impl Rect {
     /// position in the diagram.
     pub(crate) fn within(self, outer: Self) -> Self {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
+    }
+
+    /// The inverse of [`Self::within`].
+    pub(crate) fn relative_to(self, outer: Self) -> Self {
+        Self { x: self.x - outer.x, y: self.y - outer.y, ..self }
     }
 
     /// Splits the rectangle into `count` equal columns, `gap` pixels apart, and returns the one at `index`.
@@ -80,10 +85,14 @@ const CORNER_RADIUS: f64 = 16.0;
 impl Wire {
     /// Creates a path of straight segments through `corners`, with the corners rounded.
     pub(crate) fn through(corners: &[Point]) -> Self {
+        Self::rounded(corners, CORNER_RADIUS)
+    }
+
+    pub(crate) fn rounded(corners: &[Point], radius: f64) -> Self {
         let mut points: Vec<Point> = corners.first().copied().into_iter().collect();
         for window in corners.windows(3) {
             let (before, corner, after) = (window[0], window[1], window[2]);
-            let radius = CORNER_RADIUS.min(distance(before, corner) / 2.0).min(distance(corner, after) / 2.0);
+            let radius = radius.min(distance(before, corner) / 2.0).min(distance(corner, after) / 2.0);
             let toward = |to: Point| mix(corner, to, radius / distance(corner, to).max(f64::EPSILON));
             let (start, end) = (toward(before), toward(after));
             points.extend(steps(6).map(|t| mix(mix(start, corner, t), mix(corner, end, t), t)));
@@ -153,10 +162,20 @@ impl Wire {
 
     /// Returns this line as SVG path data, for a `path` element's `d` attribute. Coordinates are in tenths of a pixel.
     pub(crate) fn path(&self) -> String {
+        self.path_with("")
+    }
+
+    /// Like [`Self::path`], for an SVG that is drawn in pixels.
+    pub(crate) fn pixel_path(&self) -> String {
+        self.path_with("e-1")
+    }
+
+    fn path_with(&self, exponent: &str) -> String {
         let mut data = String::new();
         for (index, (x, y)) in self.0.iter().enumerate() {
-            // Integers format several times faster than floats; the SVG is drawn in tenths of a pixel.
-            let _ = write!(data, "{}{} {}", if index == 0 { 'M' } else { 'L' }, (x * 10.0) as i32, (y * 10.0) as i32);
+            let command = if index == 0 { 'M' } else { 'L' };
+            // Integers format several times faster than floats.
+            let _ = write!(data, "{command}{}{exponent} {}{exponent}", (x * 10.0) as i32, (y * 10.0) as i32);
         }
         data
     }

@@ -1,4 +1,4 @@
-//! A group's lag status and accessible description.
+//! The parts of a group's box: its accessible name and description, its lag status, and its members' descriptions.
 
 use std::rc::Rc;
 
@@ -80,4 +80,27 @@ pub fn member_description(member: &Member) -> String {
 
 pub(crate) fn list(shares: &[PartitionProgress]) -> String {
     shares.iter().map(|share| share.partition.to_string()).collect::<Vec<_>>().join(",")
+}
+
+/// Gives the `element` that shows `group` the role, name and attributes by which screen readers and scripts find it.
+pub(crate) fn labelled(group: &Group, mut element: Html) -> Html {
+    let Html::VTag(tag) = &mut element else { unreachable!("a group is drawn as one element") };
+    let attributes = [
+        ("role", Some("group".into())),
+        ("aria-label", Some(format!("Group {}", group.id))),
+        ("aria-description", Some(description(group))),
+        ("data-state", Some(group.state.name().into())),
+        ("data-generation", Some(group.generation.to_string())),
+        ("data-lag", group.lag.map(|lag| lag.to_string())),
+        ("data-coordinator", group.coordinator.map(|id| id.to_string())),
+    ];
+    for (name, value) in attributes {
+        value.into_iter().for_each(|value| Rc::make_mut(tag).add_attribute(name, value));
+    }
+    element
+}
+
+/// Returns the accessible name of the button that adds a member, which names the group if it `is_ambiguous`.
+pub(crate) fn add_label(group: &Group, is_ambiguous: bool) -> String {
+    if is_ambiguous { format!("Add consumer to {}", group.id) } else { "Add consumer".into() }
 }

@@ -3,7 +3,10 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{ClusterView, Headline};
+use lab_core::{
+    id::NodeId,
+    view::{ClusterView, Headline, NodeView},
+};
 use yew::prelude::*;
 
 use crate::{
@@ -13,7 +16,7 @@ use crate::{
         model,
         ui::{Selection, UiAction},
     },
-    views::widgets::group::{description, member_description, use_groups},
+    views::widgets::group::{description, labelled, member_description, use_groups},
 };
 
 #[derive(Properties, PartialEq)]
@@ -23,13 +26,28 @@ pub struct MirrorProps {
 
 #[component]
 pub fn Mirror(props: &MirrorProps) -> Html {
-    html! {
-        <div class="hide">
-            { for model::headlines(&props.view).iter().map(|headline| html! {
-                <Partition key={headline.partition.name.to_string()} headline={headline.clone()} />
-            }) }
-        </div>
-    }
+    html! { <div class="hide">{ partitions(&model::headlines(&props.view), true) }</div> }
+}
+
+/// Describes each partition. With `can_inspect`, each has a button that selects it.
+pub(crate) fn partitions(headlines: &[Headline], can_inspect: bool) -> Html {
+    let partition =
+        |it: &Headline| html! { <Partition key={it.partition.name.to_string()} headline={it.clone()} {can_inspect} /> };
+    headlines.iter().map(partition).collect()
+}
+
+/// Returns a broker's accessible name and description, such as `Broker 1` and `alive, leads orders-0`.
+pub(crate) fn broker(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> (String, String) {
+    (format!("Broker {}", node.id), model::broker_description(view, node, headlines))
+}
+
+/// Describes the brokers other than those that are `drawn`.
+pub(crate) fn brokers(view: &ClusterView, headlines: &[Headline], drawn: &[NodeId]) -> Html {
+    let hidden = model::brokers(view).filter(|(node, _)| !drawn.contains(&node.id)).map(|(node, _)| {
+        let (name, text) = broker(view, node, headlines);
+        html! { <section key={node.id.0} role="group" aria-label={name} aria-description={text.clone()}><p>{ text }</p></section> }
+    });
+    hidden.collect()
 }
 
 #[derive(Properties, PartialEq)]
@@ -43,36 +61,26 @@ pub struct WholeProps {
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;
     let headlines = model::headlines(view);
-    let brokers = model::brokers(view).map(|(node, _)| {
-        let words = model::broker_description(view, node, &headlines);
-        html! { <section key={node.id.0} role="group" aria-label={format!("Broker {}", node.id)} aria-description={words.clone()}><p>{ words }</p></section> }
-    });
     let groups = use_groups(&props.snapshot);
     let groups = groups.iter().map(|group| {
-        let words = description(group);
-        html! {
-            <section key={group.id.clone()} role="group" aria-label={format!("Group {}", group.id)} aria-description={words.clone()}
-                data-state={group.state.name()} data-generation={group.generation.to_string()} data-lag={group.lag.map(|lag| lag.to_string())}>
-                <p>{ words }</p>
+        labelled(group, html! {
+            <section key={group.id.clone()}>
+                <p>{ description(group) }</p>
                 <ul aria-label={format!("Members of {}", group.id)}>
                     { for group.members.iter().map(|member| html! {
                         <li key={member.name.clone()} aria-label={format!("Consumer {}", member.name)}>{ format!("{}: {}", member.name, member_description(member)) }</li>
                     }) }
                 </ul>
             </section>
-        }
+        })
     });
-    html! {
-        <>
-            <div class="hide">{ for brokers }{ for groups }</div>
-            <Mirror view={view.clone()} />
-        </>
-    }
+    html! { <div class="hide">{ brokers(view, &headlines, &[]) }<>{ for groups }</>{ partitions(&headlines, true) }</div> }
 }
 
 #[derive(Properties, PartialEq)]
 struct PartitionProps {
     headline: Headline,
+    can_inspect: bool,
 }
 
 #[component]
@@ -90,7 +98,7 @@ fn Partition(props: &PartitionProps) -> Html {
             data-leader={h.partition.leader.to_string()} data-leader-epoch={h.partition.leader_epoch.to_string()}
             data-isr={model::list(&h.partition.isr, ",")} data-hw={h.high_watermark.to_string()} data-leo={h.log_end_offset.to_string()}>
             <p>{ words }</p>
-            <button tabindex="-1" {onclick}>{ format!("Inspect {name}") }</button>
+            if props.can_inspect { <button tabindex="-1" {onclick}>{ format!("Inspect {name}") }</button> }
         </section>
     }
 }

@@ -10,9 +10,12 @@ use crate::{
         scene::{
             canvas::{Canvas, Card},
             context::Cx,
-            controls, mirror, widgets,
+            controls, widgets,
         },
-        widgets::geometry::{Rect, rect},
+        widgets::{
+            geometry::{Rect, rect},
+            mirror,
+        },
     },
 };
 
@@ -118,7 +121,7 @@ pub(super) fn coordinator(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>
         return canvas.card(cx, card, html! { <>{ label }<b class="sc-warning">{ "Unavailable" }</b></> });
     };
     let buttons = controls::process(cx, node.id, &format!("broker {}", node.id), node.process);
-    let (name, description) = mirror::broker(cx, node);
+    let (name, description) = mirror::broker(cx.view, node, &cx.headlines);
     let card =
         Card::new("coordinator", place, classes!("sc-card", "sc-coordinator", widgets::process_class(node.process)));
     let content = html! { <>{ label }<b>{ format!("Broker {}", node.id) }</b>{ buttons }</> };

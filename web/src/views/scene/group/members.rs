@@ -24,7 +24,10 @@ use crate::{
             context::Cx,
             controls, widgets,
         },
-        widgets::geometry::{Point, Rect, Wire, rect},
+        widgets::{
+            geometry::{Point, Rect, Wire, rect},
+            group::{add_label, labelled, status},
+        },
     },
 };
 
@@ -201,7 +204,7 @@ impl Member<'_> {
         // Without rows, the status stands for the target assignment.
         let target =
             self.reconciled(group).filter(|_| self.lines(cx).is_none()).map(|_| format!("target:{}", consumer.name));
-        let card = Rect { x: self.card.x - origin.x, y: self.card.y - origin.y, ..self.card };
+        let card = self.card.relative_to(origin);
         let description = format!("{status}, {}{detail}", count(self.partitions.len(), "partition"));
         html! {
             <li key={consumer.id.0} class={classes!("sc-placed", "sc-card", "sc-member", widgets::process_class(consumer.process), cx.lit(&part))} style={card.style()}
@@ -225,22 +228,20 @@ fn capitalized(text: &str) -> String {
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);
-    let label = if has_others { format!("Add consumer to {}", summary.id) } else { "Add consumer".to_owned() };
+    let label = add_label(summary, has_others);
     let progress = match group.map(|group| &group.committed[..]) {
         _ if !has_others || cx.is_narrow() => None,
         Some([(_, offset)]) => Some(format!("at {offset}")),
         _ => summary.lag.map(|lag| format!("lag {lag}")),
     };
-    let status = summary.status.map(|it| crate::views::widgets::group::status(it, "sc-lag-status", "sc-warning"));
-    canvas.custom(html! {
-        <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()} role="group"
-            aria-label={format!("Group {}", summary.id)} aria-description={crate::views::widgets::group::description(summary)}
-            data-state={summary.state.name()} data-generation={summary.generation.to_string()} data-lag={summary.lag.map(|lag| lag.to_string())}>
+    let status = summary.status.map(|it| status(it, "sc-lag-status", "sc-warning"));
+    canvas.custom(labelled(summary, html! {
+        <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()}>
             <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { if summary.group_type == GroupType::Share { "Share group " } else { "Group " } } } }<b>{ &summary.id }</b><small>{ progress }{ status }</small></div>
             <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
             { controls::add_consumer(cx, add.clone(), label) }
         </div>
-    });
+    }));
     // The top of the group's box represents its coordinator.
     let coordinator = (area.center().0, area.y - 4.0);
     for flight in cx.flying(Hop::Membership) {

@@ -7,7 +7,6 @@ use crate::{
     state::{
         context::{Marked, use_choose, use_marked},
         model::{Record, RecordId, Strip, transaction_description},
-        ui::{Selection, UiAction},
     },
     views::widgets::log::{size::Size, strip::LogStrip},
 };
@@ -46,10 +45,7 @@ pub fn Log(props: &LogProps) -> Html {
             tells += &format!("\n{words}");
         }
         let is_picked = picked.as_ref() == Some(&id);
-        let onclick = {
-            let choose = choose.clone();
-            Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))))
-        };
+        let onclick = super::inspect(&choose, id);
         // Each log has one tab stop, at its last record.
         let tabindex = if record.offset + 1 == strip.log_end { "0" } else { "-1" };
         html! {

@@ -4,3 +4,16 @@ pub(crate) mod interactive;
 pub(crate) mod record;
 pub(crate) mod size;
 pub(crate) mod strip;
+
+use yew::prelude::*;
+
+use crate::state::{
+    model::RecordId,
+    ui::{Selection, UiAction, UiDispatcher},
+};
+
+/// Returns the handler that opens the record `id` in the inspector.
+fn inspect(choose: &UiDispatcher, id: RecordId) -> Callback<MouseEvent> {
+    let choose = choose.clone();
+    Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))))
+}

@@ -8,7 +8,6 @@ use crate::{
     state::{
         context::use_choose,
         model::{RecordId, key::KeyStyle},
-        ui::{Selection, UiAction},
     },
     views::widgets::geometry::Rect,
 };
@@ -222,7 +221,7 @@ pub(crate) fn Placed(props: &PlacedProps) -> Html {
         return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key, false) }</span> };
     };
     let label = format!("Offset {}: {}", id.offset, chip.description());
-    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))));
+    let onclick = super::inspect(&choose, id);
     html! {
         <button {class} {style} {onclick} data-part={part} title={label.clone()} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
             <span class="hide">{ label }</span>{ chip.content(shape, &key, true) }
