@@ -190,7 +190,7 @@ const SHORT: &[(&str, ApiKey)] = &[
 /// before authorization.
 #[test]
 fn every_api_that_clients_ask_has_its_answers() {
-    let asked = |line: &str| {
+    let requested = |line: &str| {
         let (verb, rest) = line.split_once(' ')?;
         let short = SHORT.iter().find(|(short, _)| *short == verb).map(|(_, api)| api.name());
         let named = || rest.split(' ').next().filter(|_| verb.starts_with("ask"));
@@ -199,7 +199,7 @@ fn every_api_that_clients_ask_has_its_answers() {
     let (mut answered, mut refused) = (BTreeSet::new(), BTreeSet::new());
     for file in files::files("answers") {
         let to_whom = if file.ends_with("refused.txt") { &mut refused } else { &mut answered };
-        to_whom.extend(fs::read_to_string(file).unwrap().lines().filter_map(asked));
+        to_whom.extend(fs::read_to_string(file).unwrap().lines().filter_map(requested));
     }
     let comes_first =
         |name: &str| name == "ApiVersions" || name.starts_with("Sasl") || name.ends_with("DelegationToken");
@@ -217,7 +217,7 @@ fn run(text: &str) -> Option<String> {
     let mut asker = TestClient {
         brokers,
         cluster: Cluster::new(brokers)?,
-        asked: NodeId(1),
+        server: NodeId(1),
         who: Principal::Friend,
         last: String::new(),
         producers: BTreeMap::new(),
@@ -249,7 +249,7 @@ struct TestClient {
     brokers: usize,
     cluster: Cluster,
     /// The broker that requests currently go to.
-    asked: NodeId,
+    server: NodeId,
     who: Principal,
     /// The last response, formatted with `Debug`. A test script command with the flag `whole` prints this instead of a
     /// summary.
@@ -319,7 +319,7 @@ impl TestClient {
         let mut frame = Records::Parts(frame::request_parts(version, 1, "answers", request)).bytes().to_vec();
         frame.resize(frame.len() + zeros, 0);
         let frame = Bytes::from(frame);
-        match self.cluster.request(self.asked, frame, self.who) {
+        match self.cluster.request(self.server, frame, self.who) {
             ExternalResponse::Frame(bytes) => {
                 let response = frame::parse_response::<R>(version, &bytes).expect("a response").1;
                 self.last = format!("{response:?}");
@@ -337,7 +337,7 @@ impl TestClient {
         let answer = match verb {
             "brokers" => Ok(format!("{} of them", self.brokers)),
             "other" => {
-                self.asked = NodeId(self.asked.0 % self.brokers as i32 + 1);
+                self.server = NodeId(self.server.0 % self.brokers as i32 + 1);
                 Ok("NONE".into())
             }
             "friend" | "member" | "stranger" => {

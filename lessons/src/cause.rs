@@ -150,10 +150,10 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
     let newest = |is_it: &dyn Fn(&Event) -> bool| events.iter().take(at).rposition(is_it);
     let weighs = |event: &Event| event.at == instant && event.kind.is_interesting();
     // A controller changes many partitions at once, so prefer the partition that the question names.
-    let is_asked =
+    let is_requested =
         |event: &Event| event.kind.partition().is_some_and(|partition| words.contains(&partition.to_string()));
     // If only a record was added or removed, a rule decided the outcome and there is no event to offer.
-    let place = newest(&|event| weighs(event) && is_asked(event)).or_else(|| newest(&weighs))?;
+    let place = newest(&|event| weighs(event) && is_requested(event)).or_else(|| newest(&weighs))?;
     let decided = events[place].clone();
     let mut others: Vec<Event> = Vec::new();
     let mut near: Vec<usize> = (0..events.len()).filter(|i| *i != place && is_told(&events[*i])).collect();

@@ -109,11 +109,11 @@ pub fn all() -> impl Iterator<Item = InterviewQuestion> {
     crate::library::ASKED.iter().map(|&(id, level, text)| InterviewQuestion { id, level, text })
 }
 
-pub(crate) fn asked(id: &str) -> Option<InterviewQuestion> {
-    all().find(|asked| asked.id == id)
+pub(crate) fn interview_question(id: &str) -> Option<InterviewQuestion> {
+    all().find(|entry| entry.id == id)
 }
 
-/// Returns, for every interview question in `asked.md`, how well the lessons teach the key points of its answer.
+/// Returns, for every interview question in `entry.md`, how well the lessons teach the key points of its answer.
 pub fn coverage() -> Vec<Coverage> {
     let lessons = lessons();
     let quizzes: Vec<_> =
@@ -122,13 +122,13 @@ pub fn coverage() -> Vec<Coverage> {
         let of = quizzes.iter().filter(|(_, quiz)| ids(quiz).iter().any(|known| known == id));
         of.map(|(lesson, quiz)| format!("{}/{}", lesson.name, quiz.name)).collect::<Vec<_>>()
     };
-    let row = |asked: InterviewQuestion| {
-        let points = answers::get(asked.id).map(|answer| answer.points.clone()).unwrap_or_default();
+    let row = |entry: InterviewQuestion| {
+        let points = answers::get(entry.id).map(|answer| answer.points.clone()).unwrap_or_default();
         let counts = Counts::of(&points);
         Coverage {
-            asked,
-            covered_by: named(|quiz| &quiz.covers, asked.id),
-            touched_by: named(|quiz| &quiz.touches, asked.id),
+            asked: entry,
+            covered_by: named(|quiz| &quiz.covers, entry.id),
+            touched_by: named(|quiz| &quiz.touches, entry.id),
             status: counts.status(),
             counts,
             points,

@@ -36,7 +36,7 @@ pub struct InterviewOptions {
     pub minutes: usize,
     pub seed: u64,
     /// The urgency of each subject that is due for review. A practice interview asks about the most urgent first. The
-    /// key is a quiz question's `concept`, or a question ID from `asked.md`.
+    /// key is a quiz question's `concept`, or a question ID from `original.md`.
     pub due: BTreeMap<String, u32>,
 }
 
@@ -68,7 +68,7 @@ pub struct Round {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Turn {
-    /// An open-ended interview question. The field `open` is the question's ID in `asked.md`, such as `Q001`.
+    /// An open-ended interview question. The field `open` is the question's ID in `original.md`, such as `Q001`.
     Open {
         open: String,
     },
@@ -92,7 +92,7 @@ pub fn modules() -> Vec<&'static str> {
 }
 
 /// Selects a practice interview's questions like [`select`], but only from the lessons' quizzes. The open-ended
-/// questions of `asked.md` are left out.
+/// questions of `original.md` are left out.
 pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
@@ -151,16 +151,16 @@ impl Round {
     }
 }
 
-/// Returns the follow-up to `asked` in a practice job interview: the same question with one cluster setting changed. If
+/// Returns the follow-up to `original` in a practice job interview: the same question with one cluster setting changed. If
 /// the lesson has no such variant, returns its next quiz question.
 ///
-/// Returns `None` if `asked` is not from `lesson`.
+/// Returns `None` if `original` is not from `lesson`.
 #[deprecated(since = "0.2.0", note = "use `Round::of`")]
-pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
-    let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;
-    Round::of(lesson, &lesson.quizzes[at], asked.seed).second.or_else(|| {
+pub fn follow_up(lesson: &Lesson, original: &Item) -> Option<Item> {
+    let at = lesson.quizzes.iter().position(|template| template.name == original.quiz)?;
+    Round::of(lesson, &lesson.quizzes[at], original.seed).second.or_else(|| {
         let next = &lesson.quizzes[(at + 1) % lesson.quizzes.len()];
-        Some(item(lesson, next, lesson.scenario.clone(), asked.seed, Some("Staying with this cluster:".into())))
+        Some(item(lesson, next, lesson.scenario.clone(), original.seed, Some("Staying with this cluster:".into())))
     })
 }
 
@@ -181,16 +181,16 @@ pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// Simulates the cluster for the interview question `asked`, up to the moment at which the learner is asked.
+/// Simulates the cluster for the interview question `original`, up to the moment at which the learner is asked.
 ///
 /// The returned `Session` replays that run. The `Progress` holds the lesson's variables and the run's observations.
 /// Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
-pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), String> {
-    let mut world = World::new(Scenario::parse(&asked.scenario)?, asked.seed);
+pub fn prepare(lesson: &Lesson, original: &Item) -> Result<(Session, Progress), String> {
+    let mut world = World::new(Scenario::parse(&original.scenario)?, original.seed);
     world.set_checking(false);
     world.run_until(lesson.begins_at);
     let mut progress = Progress::begin(lesson, &world.view());
-    let at_end = lesson.quiz(&asked.quiz).is_some_and(|template| template.at_end);
+    let at_end = lesson.quiz(&original.quiz).is_some_and(|template| template.at_end);
     let script = lesson.scripts.iter().find(|script| at_end && script.fails.is_none());
     let is_reply = |line: &str| line.starts_with("answer ") || line.starts_with("alert ");
     for line in script.iter().flat_map(|script| &script.lines).filter(|line| !is_reply(line)) {
@@ -203,7 +203,7 @@ pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), Str
         world.run_for(SETTLE_MS);
         fork::observe(&world, &mut progress.evidence);
     }
-    let mut session = Session::new(&asked.scenario, asked.seed);
+    let mut session = Session::new(&original.scenario, original.seed);
     session.actions = world.actions().to_vec();
     session.cursor = world.now();
     Ok((session, progress))
@@ -232,12 +232,12 @@ mod tests {
                 let drawn = select_computed(&lessons, &wish(level, seed));
                 assert!(drawn.len() >= 4, "{level}: {}", drawn.len());
                 // A follow-up has a different scenario, so it counts as a distinct question.
-                let asked: Vec<&Item> =
+                let original: Vec<&Item> =
                     drawn.iter().flat_map(|round| [Some(&round.first), round.second.as_ref()]).flatten().collect();
-                assert!(asked.iter().all(|item| item.level == level), "{drawn:?}");
+                assert!(original.iter().all(|item| item.level == level), "{drawn:?}");
                 let distinct: BTreeSet<_> =
-                    asked.iter().map(|item| (&item.lesson, &item.quiz, &item.scenario)).collect();
-                assert_eq!(distinct.len(), asked.len(), "{drawn:?}");
+                    original.iter().map(|item| (&item.lesson, &item.quiz, &item.scenario)).collect();
+                assert_eq!(distinct.len(), original.len(), "{drawn:?}");
             }
         }
         assert_ne!(select_computed(&lessons, &wish("I", 1)), select_computed(&lessons, &wish("I", 2)));
@@ -262,8 +262,9 @@ mod tests {
         for lesson in lessons().into_iter().step_by(5) {
             if let Some(template) = lesson.quizzes.first() {
                 let Round { first, second } = Round::of(&lesson, template, 5);
-                for asked in [Some(first), second].into_iter().flatten() {
-                    let (session, progress) = prepare(&lesson, &asked).unwrap_or_else(|why| panic!("{asked:?}: {why}"));
+                for original in [Some(first), second].into_iter().flatten() {
+                    let (session, progress) =
+                        prepare(&lesson, &original).unwrap_or_else(|why| panic!("{original:?}: {why}"));
                     let mut world = World::new(Scenario::parse(&session.scenario).unwrap(), session.seed);
                     world.set_checking(false);
                     for (at, action) in &session.actions {
@@ -272,9 +273,9 @@ mod tests {
                     }
                     world.run_until(session.cursor);
                     let facts = progress.variables(&lesson);
-                    let question = quiz::ask(&lesson, template, &facts, &progress.evidence, &world, asked.seed)
-                        .unwrap_or_else(|why| panic!("{asked:?}: {why}"));
-                    assert!(question.is_right(&question.right()), "{asked:?}: {question:?}");
+                    let question = quiz::ask(&lesson, template, &facts, &progress.evidence, &world, original.seed)
+                        .unwrap_or_else(|why| panic!("{original:?}: {why}"));
+                    assert!(question.is_right(&question.right()), "{original:?}: {question:?}");
                 }
             }
         }

@@ -54,8 +54,8 @@ pub fn stand_in(lesson: &Lesson, template: &Template, facts: &Variables) -> Resu
         }
     }
     let (seed, differs) = best.ok_or("no seed was tried")?;
-    let asked = item(lesson, template, lesson.scenario.clone(), seed, None);
-    let (session, progress) = interview::prepare(lesson, &asked)?;
+    let original = item(lesson, template, lesson.scenario.clone(), seed, None);
+    let (session, progress) = interview::prepare(lesson, &original)?;
     Ok(StandIn { session, progress, differs })
 }
 

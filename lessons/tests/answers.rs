@@ -1,4 +1,4 @@
-//! `asked.md`: every model answer is complete, and its link and evidence name steps and questions that exist.
+//! `entry.md`: every model answer is complete, and its link and evidence name steps and questions that exist.
 
 use lab_lessons::{
     StepKind,
@@ -53,9 +53,9 @@ fn a_reference_to_an_unknown_step_or_question_is_found() {
 fn every_answer_is_complete() {
     let answers = answers::parse(FILE).expect("asked.md is valid");
     assert_eq!(answers.len(), coverage::all().count());
-    for (index, (answer, asked)) in answers.iter().zip(coverage::all()).enumerate() {
+    for (index, (answer, entry)) in answers.iter().zip(coverage::all()).enumerate() {
         let id = format!("Q{:03}", index + 1);
-        assert_eq!((&*answer.id, &*answer.level, &*answer.question), (&*id, asked.level, asked.text));
+        assert_eq!((&*answer.id, &*answer.level, &*answer.question), (&*id, entry.level, entry.text));
         assert!(interview::modules().contains(&&*answer.module), "{id}: course.toml has no module {:?}", answer.module);
         let sentences = answer.model.split(". ").count();
         assert!((3..=5).contains(&sentences), "{id}: {sentences} sentences");

@@ -16,8 +16,8 @@ pub fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sy
     let mut files = files(folder);
     files.retain(|file| file.file_stem().unwrap().to_string_lossy().contains(&only));
     // Files run one at a time against a real Apache Kafka.
-    let is_asked = env::var_os("KAFKA_PEER").is_some();
-    let threads = if is_asked { 1 } else { thread::available_parallelism().map_or(1, NonZero::get) };
+    let is_requested = env::var_os("KAFKA_PEER").is_some();
+    let threads = if is_requested { 1 } else { thread::available_parallelism().map_or(1, NonZero::get) };
     let (files, print) = (&files, &print);
     let mut different: Vec<String> = thread::scope(|scope| {
         let share = |first| files.iter().skip(first).step_by(threads).filter_map(|file| compare_file(file, print));

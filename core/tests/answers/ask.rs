@@ -40,7 +40,7 @@ impl TestClient {
     pub fn ask_fields(&mut self, line: &str) -> String {
         let (head, body) = line.split_at(line.find('{').expect("{fields}"));
         let words = CommandArgs(head.split_whitespace().collect());
-        let asked = if words.0[0] == "ask-controller" { CONTROLLER } else { self.asked };
+        let server = if words.0[0] == "ask-controller" { CONTROLLER } else { self.server };
         let key = ApiKey::ALL.iter().find(|key| key.name() == words.0[1]).expect("an API of Kafka's");
         let versions = words.0[2].strip_prefix('v').expect("v and a version, or two");
         let (from, to) = versions.split_once('-').unwrap_or((versions, versions));
@@ -48,7 +48,7 @@ impl TestClient {
         let mut lines: Vec<(i16, i16, String)> = Vec::new();
         for version in from..=to {
             let tree = Tree::parse(body, self);
-            let said = self.ask_once(asked, *key, version, &words, &tree);
+            let said = self.ask_once(server, *key, version, &words, &tree);
             match lines.last_mut() {
                 Some((_, last, same)) if *same == said => *last = version,
                 _ => lines.push((version, version, said)),
@@ -62,7 +62,7 @@ impl TestClient {
         printed.trim_end().to_owned()
     }
 
-    fn ask_once(&mut self, asked: NodeId, key: ApiKey, version: i16, words: &CommandArgs<'_>, tree: &Tree) -> String {
+    fn ask_once(&mut self, server: NodeId, key: ApiKey, version: i16, words: &CommandArgs<'_>, tree: &Tree) -> String {
         let schema = key.request_schema().expect("an API that the lab can read and write");
         let mut frame = Writer::new();
         frame.i16(key.code());
@@ -85,7 +85,7 @@ impl TestClient {
         frame.resize((frame.len() + words.number("trailing", 0)).saturating_sub(words.number("cut", 0)), 0);
         let response = match words.get("on") {
             Some(connection) => self.request_on(connection, frame.into()),
-            None => self.cluster.request(asked, frame.into(), self.who),
+            None => self.cluster.request(server, frame.into(), self.who),
         };
         match response {
             ExternalResponse::Frame(_) | ExternalResponse::Nothing if words.flag("unanswered") => {
@@ -100,7 +100,7 @@ impl TestClient {
                     left,
                     sorted: words.flag("sorted"),
                     messages: words.flag("messages"),
-                    controller: asked == CONTROLLER,
+                    controller: server == CONTROLLER,
                     asker: self,
                 };
                 let said = read.fields(schema, schema.flexible.contains(version));
@@ -123,8 +123,8 @@ impl TestClient {
         frame.i16(number(key));
         frame.i16(version);
         frame.put(&[0; 80]);
-        let asked = if words.flag("controller") { CONTROLLER } else { self.asked };
-        match self.cluster.request(asked, frame.into_bytes(), self.who) {
+        let server = if words.flag("controller") { CONTROLLER } else { self.server };
+        match self.cluster.request(server, frame.into_bytes(), self.who) {
             ExternalResponse::Closed => "closed".into(),
             ExternalResponse::Frame(_) => "answered".into(),
             other => format!("{other:?}"),

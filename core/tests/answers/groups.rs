@@ -129,7 +129,7 @@ impl TestClient {
             let request = FindCoordinatorRequest { coordinator_keys: vec![group.into()], ..Default::default() };
             let found = self.request(4, &request)?.coordinators.remove(0);
             if found.error_code == 0 {
-                self.asked = NodeId(found.node_id);
+                self.server = NodeId(found.node_id);
             }
             let request = DescribeGroupsRequest { groups: vec![group.into()], ..Default::default() };
             let served = self.request(5, &request)?.groups[0].error_code;
@@ -271,8 +271,8 @@ impl TestClient {
     /// Fetches the committed offsets of `group`, and returns them as text. The parameter `of` selects the partitions;
     /// `None` selects all.
     fn committed(&mut self, group: &str, of: Option<Vec<OffsetFetchRequestTopics>>) -> CommandResult {
-        let asked = OffsetFetchRequestGroup { group_id: group.into(), topics: of, ..Default::default() };
-        let request = OffsetFetchRequest { groups: vec![asked], ..Default::default() };
+        let requested = OffsetFetchRequestGroup { group_id: group.into(), topics: of, ..Default::default() };
+        let request = OffsetFetchRequest { groups: vec![requested], ..Default::default() };
         let r = self.request(9, &request)?.groups.remove(0);
         if r.error_code != 0 {
             return Ok(name_of(r.error_code));
@@ -302,9 +302,9 @@ impl TestClient {
         }
         let mut request = OffsetFetchRequest::default();
         if version >= 8 {
-            let asked =
+            let requested =
                 |group_id| OffsetFetchRequestGroup { group_id, topics: Some(topics.clone()), ..Default::default() };
-            request.groups = group_ids(words).into_iter().map(asked).collect();
+            request.groups = group_ids(words).into_iter().map(requested).collect();
         } else {
             let old = |t: OffsetFetchRequestTopics| OffsetFetchRequestTopic {
                 name: t.name,

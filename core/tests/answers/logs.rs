@@ -198,7 +198,7 @@ impl TestClient {
         let (topic, partition) = split(partition);
         let version = words.number("version", 12);
         let topic_id = if version >= 13 { self.topic_id(&topic) } else { Uuid::ZERO };
-        let asked = FetchPartition {
+        let requested = FetchPartition {
             partition,
             current_leader_epoch: words.number("epoch", -1),
             fetch_offset: words.number("offset", 0),
@@ -212,7 +212,7 @@ impl TestClient {
             max_bytes: 1 << 20,
             session_id: words.number("session", 0),
             session_epoch: words.number("session-epoch", -1),
-            topics: vec![FetchTopic { topic, topic_id, partitions: vec![asked] }],
+            topics: vec![FetchTopic { topic, topic_id, partitions: vec![requested] }],
             ..Default::default()
         };
         let response = self.request(version, &request)?;
@@ -239,11 +239,11 @@ impl TestClient {
     pub fn stored(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);
-        let asked = FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
+        let requested = FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
         let request = FetchRequest {
             max_bytes: 1 << 20,
             session_epoch: -1,
-            topics: vec![FetchTopic { topic, partitions: vec![asked], ..Default::default() }],
+            topics: vec![FetchTopic { topic, partitions: vec![requested], ..Default::default() }],
             ..Default::default()
         };
         let response = self.request(12, &request)?;
@@ -270,12 +270,12 @@ impl TestClient {
 
     pub fn offsets(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
-        let asked = ListOffsetsPartition {
+        let requested = ListOffsetsPartition {
             partition_index,
             current_leader_epoch: words.number("epoch", -1),
             timestamp: words.number("timestamp", -1),
         };
-        let topics = vec![ListOffsetsTopic { name, partitions: vec![asked] }];
+        let topics = vec![ListOffsetsTopic { name, partitions: vec![requested] }];
         let request = ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
         let response = self.request(words.number("version", 7), &request)?;
         let p = &response.topics[0].partitions[0];
@@ -285,12 +285,12 @@ impl TestClient {
 
     pub fn epoch_end(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
-        let asked = OffsetForLeaderPartition {
+        let requested = OffsetForLeaderPartition {
             partition,
             current_leader_epoch: words.number("epoch", -1),
             leader_epoch: words.number("of", 0),
         };
-        let topics = vec![OffsetForLeaderTopic { topic, partitions: vec![asked] }];
+        let topics = vec![OffsetForLeaderTopic { topic, partitions: vec![requested] }];
         let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
         let response = self.request(4, &request)?;
         let p = &response.topics[0].partitions[0];
@@ -299,8 +299,8 @@ impl TestClient {
 
     pub fn delete_records(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
-        let asked = DeleteRecordsPartition { partition_index, offset: words.number("offset", -1) };
-        let topic = DeleteRecordsTopic { name, partitions: vec![asked] };
+        let requested = DeleteRecordsPartition { partition_index, offset: words.number("offset", -1) };
+        let topic = DeleteRecordsTopic { name, partitions: vec![requested] };
         let request = DeleteRecordsRequest { topics: vec![topic], timeout_ms: 1500 };
         let response = self.request(2, &request)?;
         let part = &response.topics[0].partitions[0];

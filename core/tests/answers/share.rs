@@ -38,7 +38,7 @@ impl TestClient {
 
     /// Sends `frame` on the connection `name`, which it first opens if necessary.
     pub fn request_on(&mut self, name: &str, frame: Bytes) -> ExternalResponse {
-        let (broker, who) = (self.asked, self.who);
+        let (broker, who) = (self.server, self.who);
         let connection = self.connections.entry(name.into()).or_insert_with(|| match &mut self.cluster {
             Cluster::Simulated(world) => {
                 Connection::Simulated(broker, world.connect_as(who.principal(), broker).expect("the broker listens"))

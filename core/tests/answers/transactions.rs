@@ -17,7 +17,7 @@ impl TestClient {
                 FindCoordinatorRequest { key_type: 1, coordinator_keys: vec![id.into()], ..Default::default() };
             let found = self.request(4, &request)?.coordinators.remove(0);
             if found.error_code == 0 {
-                self.asked = NodeId(found.node_id);
+                self.server = NodeId(found.node_id);
             }
             let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };
             let served = ErrorCode::from_code(self.request(0, &request)?.transaction_states[0].error_code);

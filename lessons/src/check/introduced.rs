@@ -37,7 +37,7 @@ struct Reading {
 impl Reading {
     fn lesson(&mut self, lesson: &Lesson) {
         let words = &lesson.words;
-        let mut asked = Vec::new();
+        let mut questions = Vec::new();
         // A scene lesson shows its goals only at the end.
         let goals_after = if lesson.has_scenes() && !lesson.boss { lesson.steps.len() } else { 1 };
         for (i, step) in lesson.steps.iter().enumerate() {
@@ -50,14 +50,14 @@ impl Reading {
             }
             if let StepKind::Predict(quiz) = &step.kind {
                 self.question(lesson, quiz);
-                asked.push(quiz);
+                questions.push(quiz);
             }
         }
         let goals = lesson.goals.iter().map(|goal| format!("goal.{}", goal.name));
         for key in goals.chain(["done", "takeaway", "what-if"].map(String::from)) {
             words.items(&key).iter().chain(words.paragraphs(&key)).for_each(|text| self.text(&key, text, false));
         }
-        for quiz in lesson.quizzes.iter().map(|quiz| &quiz.name).filter(|name| !asked.contains(name)) {
+        for quiz in lesson.quizzes.iter().map(|quiz| &quiz.name).filter(|name| !questions.contains(name)) {
             self.question(lesson, quiz);
         }
     }

@@ -100,7 +100,7 @@ impl Reader<'_> {
             }
         }
         for id in raw.covers.iter().chain(&raw.touches) {
-            if coverage::asked(id.get_ref()).is_none() {
+            if coverage::interview_question(id.get_ref()).is_none() {
                 self.report(
                     source,
                     id,

@@ -85,10 +85,10 @@ impl QuorumArgs {
         }
         let level = i16::from(!voters.is_empty() || has_no_voters);
         match features.get(KRAFT_VERSION) {
-            Some(&asked) if asked != level => Err(Failure::new(format!("Cannot set {KRAFT_VERSION} to {asked}."))
-                .next(format!(
-                    "It is 1 if controller.quorum.voters is empty and one of {OPTIONS} is used, and else 0."
-                ))),
+            Some(&requested) if requested != level => Err(Failure::new(format!(
+                "Cannot set {KRAFT_VERSION} to {requested}."
+            ))
+            .next(format!("It is 1 if controller.quorum.voters is empty and one of {OPTIONS} is used, and else 0."))),
             _ => Ok(voters),
         }
     }

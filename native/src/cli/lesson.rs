@@ -83,10 +83,10 @@ fn coverage(json: bool) {
         println!("{}", serde_json::to_string(&rows).expect("plain data"));
         return;
     }
-    for coverage::Coverage { asked, status, counts, points, .. } in &rows {
+    for coverage::Coverage { asked: entry, status, counts, points, .. } in &rows {
         let share =
             format!("{} simulated, {} text only, {} missing", counts.simulated, counts.text_only, counts.missing);
-        println!("{} {} {:<9}  {share}  {}", asked.id, asked.level, status.label(), asked.text);
+        println!("{} {} {:<9}  {share}  {}", entry.id, entry.level, status.label(), entry.text);
         for point in points.iter().filter(|point| point.evidence.is_none()) {
             println!("{:18}not in any lesson: {}", "", point.text);
         }

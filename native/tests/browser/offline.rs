@@ -51,8 +51,8 @@ async fn a_reload_without_a_network_works() {
     })
     .await;
     // API requests are not served from the cache.
-    let asked = "fetch('/api/session').then(r => 'answered ' + r.status, () => 'nobody')";
-    assert_eq!(page.eval(asked).await, "nobody");
+    let request = "fetch('/api/session').then(r => 'answered ' + r.status, () => 'nobody')";
+    assert_eq!(page.eval(request).await, "nobody");
     page.goto(&live).await;
     page.until("the page says so", "document.querySelector('#cluster').innerText", |text| {
         text.as_str().is_some_and(|text| !text.contains("Broker 1"))

@@ -201,8 +201,8 @@ fn configure(
 }
 
 pub fn delete_records(partition: TopicPartition, before: i64) -> DeleteRecordsRequest {
-    let asked = DeleteRecordsPartition { partition_index: partition.partition, offset: before };
-    let topics = vec![DeleteRecordsTopic { name: partition.topic, partitions: vec![asked] }];
+    let requested = DeleteRecordsPartition { partition_index: partition.partition, offset: before };
+    let topics = vec![DeleteRecordsTopic { name: partition.topic, partitions: vec![requested] }];
     DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS }
 }
 
@@ -211,17 +211,20 @@ pub fn delete_records(partition: TopicPartition, before: i64) -> DeleteRecordsRe
 pub fn reassign(
     moves: impl IntoIterator<Item = (TopicPartition, Option<Vec<i32>>)>,
 ) -> AlterPartitionReassignmentsRequest {
-    let asked = |(partition, replicas): (TopicPartition, _)| ReassignableTopic {
+    let requested = |(partition, replicas): (TopicPartition, _)| ReassignableTopic {
         name: partition.topic,
         partitions: vec![ReassignablePartition { partition_index: partition.partition, replicas }],
     };
-    AlterPartitionReassignmentsRequest { topics: moves.into_iter().map(asked).collect(), ..Default::default() }
+    AlterPartitionReassignmentsRequest { topics: moves.into_iter().map(requested).collect(), ..Default::default() }
 }
 
 /// Builds a preferred leader election request for these partitions.
 pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeadersRequest {
-    let asked = |p: TopicPartition| TopicPartitions { topic: p.topic, partitions: vec![p.partition] };
-    ElectLeadersRequest { topic_partitions: Some(partitions.into_iter().map(asked).collect()), ..Default::default() }
+    let requested = |p: TopicPartition| TopicPartitions { topic: p.topic, partitions: vec![p.partition] };
+    ElectLeadersRequest {
+        topic_partitions: Some(partitions.into_iter().map(requested).collect()),
+        ..Default::default()
+    }
 }
 
 /// A way to send the Kafka request that an [`AdminCommand`] builds. Each implementation decides how the request is

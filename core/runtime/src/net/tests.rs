@@ -37,7 +37,7 @@ struct World {
     conns: BTreeMap<NodeId, ConnId>,
     /// For each node, the (correlation id, API version) of every request that the client has sent and the test has not
     /// responded to yet. The test needs both to build the response.
-    asked: BTreeMap<NodeId, VecDeque<(i32, i16)>>,
+    requests: BTreeMap<NodeId, VecDeque<(i32, i16)>>,
 }
 
 impl World {
@@ -56,7 +56,7 @@ impl World {
             out: Outbox::new(NodeId(0), 0, false),
             now: Time::ZERO,
             conns: BTreeMap::new(),
-            asked: BTreeMap::new(),
+            requests: BTreeMap::new(),
         }
     }
 
@@ -91,7 +91,7 @@ impl World {
             // Responds to the oldest request, or to a later one with `behind`.
             "answer" => {
                 let at = words.number("behind").unwrap_or(0);
-                let (id, version) = self.asked.get_mut(&node).unwrap().remove(at).expect("it was asked");
+                let (id, version) = self.requests.get_mut(&node).unwrap().remove(at).expect("it was asked");
                 let answer = FindCoordinatorResponse::default();
                 self.receive(node, response_parts::<FindCoordinatorRequest>(version, id, &answer));
             }
@@ -114,7 +114,7 @@ impl World {
     }
 
     fn respond_with_versions(&mut self, node: NodeId, words: &CommandArgs<'_>) {
-        let (id, asked) = self.asked.get_mut(&node).unwrap().pop_front().expect("it was asked");
+        let (id, request) = self.requests.get_mut(&node).unwrap().pop_front().expect("it was asked");
         let mut response = ApiVersionsResponse::default();
         for (name, range) in words.others(&[]) {
             let key = ApiKey::ALL.iter().find(|key| key.name() == name).expect("an API's name");
@@ -123,11 +123,11 @@ impl World {
             response.api_keys.push(ApiVersion { api_key: key.code(), min_version, max_version });
         }
         let spoken = response.api_keys.iter().find(|key| key.api_key == ApiKey::ApiVersions.code());
-        let known = spoken.is_none_or(|key| key.max_version >= asked);
+        let known = spoken.is_none_or(|key| key.max_version >= request);
         if !known {
             response.error_code = ErrorCode::UnsupportedVersion.code();
         }
-        let version = if known { asked } else { 0 };
+        let version = if known { request } else { 0 };
         self.receive(node, response_parts::<ApiVersionsRequest>(version, id, &response));
     }
 
@@ -167,7 +167,7 @@ impl World {
             Output::Open { to, .. } => Some(format!("connects to {to}")),
             Output::Identified { conn, peer } => {
                 self.conns.insert(peer, conn);
-                self.asked.insert(peer, VecDeque::new());
+                self.requests.insert(peer, VecDeque::new());
                 None
             }
             Output::Close { conn } => Some(format!("closes the connection to {}", node_of(conn))),
@@ -176,7 +176,7 @@ impl World {
                 let bytes: Bytes = Records::Parts(parts).bytes();
                 let (head, _) = parse_request(&bytes).expect("a request");
                 let (name, version, id) = (head.api_key.name(), head.api_version, head.correlation_id);
-                self.asked.get_mut(&NodeId(node)).unwrap().push_back((id, version));
+                self.requests.get_mut(&NodeId(node)).unwrap().push_back((id, version));
                 Some(format!("sends {name} {version} to {node}, correlation id {id}"))
             }
             other => panic!("a client has no business with {other:?}"),

@@ -14,16 +14,16 @@ use super::{
 };
 use crate::{authorizer::describe_acls, security};
 
-pub(super) fn handle(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
-    if !broker.authorizer.is_standard() || !security::is_valid_acl_request(&asked.reply, &asked.body) {
-        return handle_security(broker, ctx, asked);
+pub(super) fn handle(broker: &mut Broker, ctx: &mut Ctx, raw: RawRequest) -> Result<(), FrameError> {
+    if !broker.authorizer.is_standard() || !security::is_valid_acl_request(&raw.reply, &raw.body) {
+        return handle_security(broker, ctx, raw);
     }
-    if asked.reply.api_key == ApiKey::DescribeAcls {
-        let request = decode_body(asked.reply.version, &asked.body)?;
-        let response = describe_acls(broker.access(&asked.reply), &request);
-        broker.conns.respond::<DescribeAclsRequest>(ctx, &asked.reply, &response);
+    if raw.reply.api_key == ApiKey::DescribeAcls {
+        let request = decode_body(raw.reply.version, &raw.body)?;
+        let response = describe_acls(broker.access(&raw.reply), &request);
+        broker.conns.respond::<DescribeAclsRequest>(ctx, &raw.reply, &response);
     } else {
-        broker.forward(ctx, asked);
+        broker.forward(ctx, raw);
     }
     Ok(())
 }

@@ -80,11 +80,11 @@ impl Broker {
     fn check_partitions(
         &self,
         reply: &Reply,
-        asked: AddPartitionsToTxnTransaction,
+        requested: AddPartitionsToTxnTransaction,
         of_client: bool,
     ) -> (AddPartitionsToTxnResult, Option<Add>) {
-        let id = asked.transactional_id.as_str();
-        let producer = Producer { id: asked.producer_id, epoch: asked.producer_epoch };
+        let id = requested.transactional_id.as_str();
+        let producer = Producer { id: requested.producer_id, epoch: requested.producer_epoch };
         let whole = if of_client && !self.may(reply, Resource::TransactionalId(id)) {
             Some(ErrorCode::TransactionalIdAuthorizationFailed)
         } else {
@@ -100,7 +100,7 @@ impl Broker {
                 None => ErrorCode::None,
             }
         };
-        let mut result = result_of(&asked, check);
+        let mut result = result_of(&requested, check);
         let has_failed = parts(&mut result).any(|part| part.partition_error_code != 0);
         if has_failed {
             // Partitions are added atomically, so one failure fails the others too.
@@ -111,14 +111,14 @@ impl Broker {
             }
             return (result, None);
         }
-        if id.is_empty() && !asked.verify_only {
+        if id.is_empty() && !requested.verify_only {
             parts(&mut result).for_each(|part| part.partition_error_code = ErrorCode::InvalidRequest.code());
             return (result, None);
         }
-        let partitions = asked.topics.iter().flat_map(|topic| {
+        let partitions = requested.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|&partition| TopicPartition::new(topic.name.as_str(), partition))
         });
-        if asked.verify_only {
+        if requested.verify_only {
             let coordinator = &self.transactions.coordinator.runtime;
             let shard = if id.is_empty() {
                 Err(ErrorCode::InvalidRequest)
@@ -130,14 +130,14 @@ impl Broker {
                 let verified = shard.and_then(|shard| shard.verify(id, producer, &partition));
                 verified.err().unwrap_or(ErrorCode::None)
             };
-            result.topic_results = deduplicate_results(result_of(&asked, verify).topic_results);
+            result.topic_results = deduplicate_results(result_of(&requested, verify).topic_results);
             return (result, None);
         }
         let add = Add {
             producer,
             partitions: partitions.collect(),
             transaction_version: if of_client { 0 } else { EPOCH_BUMP },
-            transactional_id: asked.transactional_id,
+            transactional_id: requested.transactional_id,
         };
         (result, Some(add))
     }
@@ -179,10 +179,10 @@ impl Broker {
 }
 
 fn result_of(
-    asked: &AddPartitionsToTxnTransaction,
+    requested: &AddPartitionsToTxnTransaction,
     error: impl Fn(&str, i32) -> ErrorCode,
 ) -> AddPartitionsToTxnResult {
-    let topics = asked.topics.iter().map(|topic| {
+    let topics = requested.topics.iter().map(|topic| {
         let part = |&partition_index: &i32| AddPartitionsToTxnPartitionResult {
             partition_index,
             partition_error_code: error(&topic.name, partition_index).code(),
@@ -190,7 +190,7 @@ fn result_of(
         let results_by_partition = topic.partitions.iter().map(part).collect();
         AddPartitionsToTxnTopicResult { name: topic.name.clone(), results_by_partition }
     });
-    AddPartitionsToTxnResult { transactional_id: asked.transactional_id.clone(), topic_results: topics.collect() }
+    AddPartitionsToTxnResult { transactional_id: requested.transactional_id.clone(), topic_results: topics.collect() }
 }
 
 /// Returns the AddPartitionsToTxn results with each partition listed once, and without topics that have no partitions

@@ -46,17 +46,17 @@ impl PendingChange {
 }
 
 impl Broker {
-    pub(super) fn alter_configs<R: AlterRequest>(&mut self, ctx: &mut Ctx, asked: RawRequest, request: &R) {
+    pub(super) fn alter_configs<R: AlterRequest>(&mut self, ctx: &mut Ctx, raw: RawRequest, request: &R) {
         let changed = request.changes().iter().find_map(|change| self.changed_stores(change, R::WHOLE));
         // The controller rejects a client without permission, which must not learn what the broker's files hold.
-        let Some(dynamic) = changed.filter(|_| self.may(&asked.reply, Resource::Cluster)) else {
-            return self.apply_config_changes(ctx, asked, request, None);
+        let Some(dynamic) = changed.filter(|_| self.may(&raw.reply, Resource::Cluster)) else {
+            return self.apply_config_changes(ctx, raw, request, None);
         };
-        let apply = |broker: &mut Self, ctx: &mut Ctx, asked: RawRequest, bad_store: Option<&str>| {
-            let request: R = frame::decode_body(asked.reply.version, &asked.body).expect("it was decoded before");
-            broker.apply_config_changes(ctx, asked, &request, bad_store);
+        let apply = |broker: &mut Self, ctx: &mut Ctx, raw: RawRequest, bad_store: Option<&str>| {
+            let request: R = frame::decode_body(raw.reply.version, &raw.body).expect("it was decoded before");
+            broker.apply_config_changes(ctx, raw, &request, bad_store);
         };
-        self.checking_stores.insert(ctx.out.job(Job::CheckStores { dynamic }), PendingChange { request: asked, apply });
+        self.checking_stores.insert(ctx.out.job(Job::CheckStores { dynamic }), PendingChange { request: raw, apply });
     }
 
     /// Returns this broker's dynamic store settings after `change`, if it is valid and alters those of a TLS listener
@@ -84,14 +84,14 @@ impl Broker {
     fn apply_config_changes<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
-        asked: RawRequest,
+        raw: RawRequest,
         request: &R,
         bad_store: Option<&str>,
     ) {
         let changes = request.changes();
         // The broker authorizes only changes to its loggers, and the controller all others.
         let changes_loggers = !R::WHOLE && changes.iter().any(|change| change.kind == LOGGER);
-        let may_cluster = changes_loggers && self.may(&asked.reply, Resource::Cluster);
+        let may_cluster = changes_loggers && self.may(&raw.reply, Resource::Cluster);
         let mut answered: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
         if let Some((why, at)) = bad_store.zip(changes.iter().position(|change| self.is_own_resource(change))) {
             // The reason may quote a path of any length, and a response's strings are limited.
@@ -107,12 +107,12 @@ impl Broker {
         }
         if answered.iter().all(Option::is_some) {
             let response = R::response(answered.into_iter().flatten().collect());
-            return self.conns.respond::<R>(ctx, &asked.reply, &response);
+            return self.conns.respond::<R>(ctx, &raw.reply, &response);
         }
         if answered.iter().all(Option::is_none) {
-            return self.forward(ctx, asked);
+            return self.forward(ctx, raw);
         }
-        let RawRequest { reply, body, .. } = asked;
+        let RawRequest { reply, body, .. } = raw;
         let wanted: Vec<bool> = answered.iter().map(Option::is_none).collect();
         let client = reply.client_id.clone().unwrap_or_default();
         let parts = frame::request_parts(reply.version, reply.correlation_id, &client, &request.only(&wanted));
@@ -177,7 +177,7 @@ impl Broker {
             return invalid_request(&format!("Unknown operations type {}", unknown.operation));
         }
         for key in &change.keys {
-            let asked = key.value.as_deref().unwrap_or_default();
+            let raw = key.value.as_deref().unwrap_or_default();
             let value = match key.operation {
                 DELETE => {
                     proposed.remove(&key.name);
@@ -186,9 +186,9 @@ impl Broker {
                 APPEND | SUBTRACT => {
                     let what = if key.operation == APPEND { "append" } else { "subtract" };
                     let before = dynamic_config::list_before(&proposed, &key.name, what)?;
-                    changed_list(before, key.operation, asked)
+                    changed_list(before, key.operation, raw)
                 }
-                _ => asked.to_owned(),
+                _ => raw.to_owned(),
             };
             proposed.insert(key.name.clone(), value);
         }

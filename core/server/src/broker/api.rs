@@ -194,9 +194,9 @@ pub(super) fn handler(key: ApiKey) -> Option<Handler> {
     })
 }
 
-fn handle_local<R: Api>(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
-    let request: R = decode_body(asked.reply.version, &asked.body)?;
-    request.handle(broker, ctx, asked.reply);
+fn handle_local<R: Api>(broker: &mut Broker, ctx: &mut Ctx, raw: RawRequest) -> Result<(), FrameError> {
+    let request: R = decode_body(raw.reply.version, &raw.body)?;
+    request.handle(broker, ctx, raw.reply);
     Ok(())
 }
 
@@ -218,27 +218,27 @@ fn handle_guarded<R: Guarded>(
 
 /// Besides a broker, an administrator with Alter on the cluster may write markers, to abort a hanging transaction
 /// (`KafkaApis.handleWriteTxnMarkersRequest`).
-fn handle_write_txn_markers(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
-    if broker.access(&asked.reply).quietly().allows(Operation::Alter, Resource::Cluster) {
-        handle_local::<WriteTxnMarkersRequest>(broker, ctx, asked)
+fn handle_write_txn_markers(broker: &mut Broker, ctx: &mut Ctx, raw: RawRequest) -> Result<(), FrameError> {
+    if broker.access(&raw.reply).quietly().allows(Operation::Alter, Resource::Cluster) {
+        handle_local::<WriteTxnMarkersRequest>(broker, ctx, raw)
     } else {
-        handle_guarded::<WriteTxnMarkersRequest>(broker, ctx, asked)
+        handle_guarded::<WriteTxnMarkersRequest>(broker, ctx, raw)
     }
 }
 
 fn handle_alter_configs<R: AlterRequest>(
     broker: &mut Broker,
     ctx: &mut Ctx,
-    asked: RawRequest,
+    raw: RawRequest,
 ) -> Result<(), FrameError> {
-    let request: R = decode_body(asked.reply.version, &asked.body)?;
-    broker.alter_configs(ctx, asked, &request);
+    let request: R = decode_body(raw.reply.version, &raw.body)?;
+    broker.alter_configs(ctx, raw, &request);
     Ok(())
 }
 
-fn handle_forwarded(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
-    asked.reply.api_key.check_request(asked.reply.version, &asked.body)?;
-    broker.forward(ctx, asked);
+fn handle_forwarded(broker: &mut Broker, ctx: &mut Ctx, raw: RawRequest) -> Result<(), FrameError> {
+    raw.reply.api_key.check_request(raw.reply.version, &raw.body)?;
+    broker.forward(ctx, raw);
     Ok(())
 }
 
@@ -247,8 +247,8 @@ pub(super) fn handle_security(
     ctx: &mut Ctx,
     RawRequest { reply, body, frame }: RawRequest,
 ) -> Result<(), FrameError> {
-    let asked = security::SecurityContext { reply: &reply, config: &broker.config, listener: Listener::Broker };
-    match security::respond_for(asked, &body, Some(broker.access(&reply))) {
+    let raw = security::SecurityContext { reply: &reply, config: &broker.config, listener: Listener::Broker };
+    match security::respond_for(raw, &body, Some(broker.access(&reply))) {
         Some(parts) => broker.conns.respond_with_frame(ctx, &reply, parts),
         None => {
             broker.conns.note_rejected(ctx, reply.conn, Listener::Broker, &frame);

@@ -33,18 +33,18 @@ impl Api for DeleteRecordsRequest {
 
 /// Returns the topics of a DeleteRecords request with each topic and partition listed once. If a partition is repeated,
 /// its last offset wins. Topics without partitions are dropped.
-fn merged(asked: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
+fn merged(requested: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
     let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Deduplicator::default());
-    for DeleteRecordsTopic { name, partitions } in asked {
-        for asked in partitions {
-            let place = once.place(name.clone(), asked.partition_index);
+    for DeleteRecordsTopic { name, partitions } in requested {
+        for requested in partitions {
+            let place = once.place(name.clone(), requested.partition_index);
             if place.topic == topics.len() {
                 topics.push(DeleteRecordsTopic { name: name.clone(), partitions: Vec::new() });
             }
             let partitions = &mut topics[place.topic].partitions;
             match partitions.get_mut(place.partition) {
-                Some(before) => *before = asked,
-                None => partitions.push(asked),
+                Some(before) => *before = requested,
+                None => partitions.push(requested),
             }
         }
     }

@@ -18,13 +18,13 @@ use crate::metadata::describe_configs::{self, DescribeContext};
 
 impl Api for DescribeConfigsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let asked = DescribeContext {
+        let context = DescribeContext {
             image: &broker.image,
             node: &broker.config,
             loggers: &broker.loggers,
             principal: broker.principal(reply.conn),
         };
-        let response = describe_configs::describe_for(broker.access(&reply), &asked, &self);
+        let response = describe_configs::describe_for(broker.access(&reply), &context, &self);
         broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }

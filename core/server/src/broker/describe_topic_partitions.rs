@@ -55,7 +55,7 @@ fn error_response(request: &DescribeTopicPartitionsRequest, error: ErrorCode) ->
         name: Some(name.clone()),
         ..Default::default()
     };
-    let topics = request.topics.iter().map(|asked| topic(&asked.name)).collect();
+    let topics = request.topics.iter().map(|requested| topic(&requested.name)).collect();
     DescribeTopicPartitionsResponse { topics, ..Default::default() }
 }
 

@@ -46,7 +46,7 @@ impl Api for FetchRequest {
         let (read_committed, max_wait_ms) = (self.isolation_level == 1, u64::try_from(self.max_wait_ms).unwrap_or(0));
         let (now, client) = (ctx.now.mono, broker.locate_consumer(&self, &reply));
         let unknown_isolation = !(0..=1).contains(&self.isolation_level);
-        let asked = if unknown_isolation { self.topics.clone() } else { Vec::new() };
+        let requested = if unknown_isolation { self.topics.clone() } else { Vec::new() };
         if let Some(acls_version) = broker.authorizer.acls_version() {
             broker.replicas.reauthorize_session(session_id, AuthorizedFor { conn: reply.conn, acls_version });
         }
@@ -67,7 +67,7 @@ impl Api for FetchRequest {
                 if !session.incremental {
                     broker.replicas.close_session(session.id);
                 }
-                broker.fetch_failed(ctx, &reply, ErrorCode::UnknownServerError, session_id, asked);
+                broker.fetch_failed(ctx, &reply, ErrorCode::UnknownServerError, session_id, requested);
             }
             Ok((session, mut partitions)) => {
                 // A full response keeps this order, even if it is delayed.
@@ -137,28 +137,28 @@ impl Broker {
     }
 
     /// Sends a Fetch response that fails the whole request with `error` (`FetchRequest.getErrorResponse`). Before
-    /// version 13, it also repeats the error for each partition of the requested topics, given in `asked`.
+    /// version 13, it also repeats the error for each partition of the requested topics, given in `requested`.
     fn fetch_failed(
         &mut self,
         ctx: &mut Ctx,
         reply: &Reply,
         error: ErrorCode,
         session_id: i32,
-        asked: Vec<FetchTopic>,
+        requested: Vec<FetchTopic>,
     ) {
-        let partition = |asked: FetchPartition| PartitionData {
-            partition_index: asked.partition,
+        let partition = |requested: FetchPartition| PartitionData {
+            partition_index: requested.partition,
             error_code: error.code(),
             high_watermark: -1,
             records: Records::Bytes(Bytes::new()),
             ..Default::default()
         };
-        let topic = |asked: FetchTopic| FetchableTopicResponse {
-            topic: asked.topic,
-            partitions: asked.partitions.into_iter().map(partition).collect(),
+        let topic = |requested: FetchTopic| FetchableTopicResponse {
+            topic: requested.topic,
+            partitions: requested.partitions.into_iter().map(partition).collect(),
             ..Default::default()
         };
-        let responses = asked.into_iter().filter(|_| reply.version < BY_ID_SINCE).map(topic).collect();
+        let responses = requested.into_iter().filter(|_| reply.version < BY_ID_SINCE).map(topic).collect();
         let response = FetchResponse { error_code: error.code(), session_id, responses, ..Default::default() };
         self.conns.respond::<FetchRequest>(ctx, reply, &response);
     }

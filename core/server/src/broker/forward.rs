@@ -41,17 +41,17 @@ pub struct Forwarded {
 }
 
 impl Broker {
-    pub(super) fn forward(&mut self, ctx: &mut Ctx, asked: RawRequest) {
-        self.forward_some(ctx, asked, LocalResults::new());
+    pub(super) fn forward(&mut self, ctx: &mut Ctx, raw: RawRequest) {
+        self.forward_some(ctx, raw, LocalResults::new());
     }
 
-    /// Forwards all or part of a client's request to the controller. `asked.frame` must encode the part to forward, and
-    /// `asked.body` the whole request.
+    /// Forwards all or part of a client's request to the controller. `raw.frame` must encode the part to forward, and
+    /// `raw.body` the whole request.
     ///
     /// `answered` holds the results for any config resources that the broker handled itself. They are merged into the
     /// final response.
-    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
-        let RawRequest { reply, frame, body } = asked;
+    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, raw: RawRequest, answered: LocalResults) {
+        let RawRequest { reply, frame, body } = raw;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
         let request = self.envelope(&reply, frame);
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);

@@ -32,7 +32,7 @@ pub struct ProducerIds {
     next: i64,
     left: i32,
     waiting: VecDeque<(Reply, Time)>,
-    asked: bool,
+    is_requested: bool,
     /// Whether the transaction coordinator found the current block of producer IDs exhausted. If so, the broker must
     /// request a new block from the controller.
     wanted: bool,
@@ -128,8 +128,8 @@ impl Broker {
         if due {
             ids.retry_at = None;
         }
-        if (ids.wanted || !ids.waiting.is_empty()) && !ids.asked && due && self.lifecycle.is_registered() {
-            ids.asked = true;
+        if (ids.wanted || !ids.waiting.is_empty()) && !ids.is_requested && due && self.lifecycle.is_registered() {
+            ids.is_requested = true;
             let request = AllocateProducerIdsRequest {
                 broker_id: self.config.node_id.0,
                 broker_epoch: self.lifecycle.broker_epoch,
@@ -147,7 +147,7 @@ impl Broker {
         if response.error_code == ErrorCode::NotController.code() {
             return self.channels.forwarding.retry(ctx, question);
         }
-        self.producer_ids.asked = false;
+        self.producer_ids.is_requested = false;
         if response.error_code == 0 && response.producer_id_len > 0 {
             let (first, count) = (response.producer_id_start, response.producer_id_len);
             (self.producer_ids.next, self.producer_ids.left) = (first, count);

@@ -59,14 +59,20 @@ impl Api for ListOffsetsRequest {
             self.topics.into_iter().partition(|topic| broker.may(&reply, Resource::Topic(&topic.name)));
         for (name, partitions) in by_partition(allowed) {
             let mut answers = Vec::with_capacity(partitions.len());
-            for (asked, twice) in partitions {
+            for (requested, twice) in partitions {
                 let found = if twice {
                     Err(ErrorCode::InvalidRequest)
                 } else {
-                    broker.fetch_offset_for_timestamp(ctx.disk, &name, &asked, (replica, read_committed), reply.version)
+                    broker.fetch_offset_for_timestamp(
+                        ctx.disk,
+                        &name,
+                        &requested,
+                        (replica, read_committed),
+                        reply.version,
+                    )
                 };
                 let mut answer =
-                    ListOffsetsPartitionResponse { partition_index: asked.partition_index, ..Default::default() };
+                    ListOffsetsPartitionResponse { partition_index: requested.partition_index, ..Default::default() };
                 match found {
                     Ok(Some(found)) => {
                         (answer.timestamp, answer.offset) = (found.timestamp, found.offset);
@@ -83,8 +89,8 @@ impl Api for ListOffsetsRequest {
         }
         // Kafka lists the unauthorized topics last, exactly as they were requested.
         let error_code = ErrorCode::TopicAuthorizationFailed.code();
-        let failed = |asked: &ListOffsetsPartition| ListOffsetsPartitionResponse {
-            partition_index: asked.partition_index,
+        let failed = |requested: &ListOffsetsPartition| ListOffsetsPartitionResponse {
+            partition_index: requested.partition_index,
             error_code,
             ..Default::default()
         };
@@ -98,7 +104,7 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// Looks up the offset for one partition entry (`asked`) of a ListOffsets request
+    /// Looks up the offset for one partition entry (`requested`) of a ListOffsets request
     /// (`Partition.fetchOffsetForTimestamp`). Returns the offset with its timestamp and leader epoch, or `Ok(None)` if
     /// no offset matches.
     ///
@@ -108,21 +114,22 @@ impl Broker {
         &self,
         disk: &dyn Disk,
         topic: &str,
-        asked: &ListOffsetsPartition,
+        requested: &ListOffsetsPartition,
         (replica_id, read_committed): (i32, bool),
         version: i16,
     ) -> Result<Option<TimestampOffset>, ErrorCode> {
-        if version < min_version_for(asked.timestamp) {
+        if version < min_version_for(requested.timestamp) {
             return Err(ErrorCode::UnsupportedVersion);
         }
         let topic_id = self.image.topic_id(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let partition = self.replicas.find(&self.image, PartitionKey { topic_id, partition: asked.partition_index })?;
+        let partition =
+            self.replicas.find(&self.image, PartitionKey { topic_id, partition: requested.partition_index })?;
         // With the debugging replica ID, any replica responds from its own log (`ReplicaManager.fetchOffset`).
         let epoch_start = if replica_id == DEBUGGING_REPLICA {
-            partition.check_local(asked.current_leader_epoch)?;
+            partition.check_local(requested.current_leader_epoch)?;
             -1
         } else {
-            partition.check_leader(asked.current_leader_epoch)?.epoch_start_offset
+            partition.check_leader(requested.current_leader_epoch)?.epoch_start_offset
         };
         let from_client = replica_id == CONSUMER_REPLICA;
         let log = &partition.log;
@@ -137,7 +144,7 @@ impl Broker {
         let not_yet = if version >= 5 { ErrorCode::OffsetNotAvailable } else { ErrorCode::LeaderNotAvailable };
         let at = |offset: i64, leader_epoch: i32| Some(TimestampOffset { timestamp: -1, offset, leader_epoch });
         let broken = |error: LookupError| ErrorCode::from_code(error.code());
-        let found = match asked.timestamp {
+        let found = match requested.timestamp {
             LATEST if unsettled => return Err(not_yet),
             LATEST => return Ok(at(readable, partition.leader_epoch())),
             EARLIEST | EARLIEST_LOCAL => {
@@ -156,33 +163,33 @@ impl Broker {
     }
 }
 
-fn error_response(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
-    let partition = |asked: ListOffsetsPartition| ListOffsetsPartitionResponse {
-        partition_index: asked.partition_index,
+fn error_response(requested: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
+    let partition = |requested: ListOffsetsPartition| ListOffsetsPartitionResponse {
+        partition_index: requested.partition_index,
         error_code: ErrorCode::UnknownServerError.code(),
         ..Default::default()
     };
-    let topic = |asked: ListOffsetsTopic| ListOffsetsTopicResponse {
-        name: asked.name,
-        partitions: asked.partitions.into_iter().map(partition).collect(),
+    let topic = |requested: ListOffsetsTopic| ListOffsetsTopicResponse {
+        name: requested.name,
+        partitions: requested.partitions.into_iter().map(partition).collect(),
     };
-    ListOffsetsResponse { topics: asked.into_iter().map(topic).collect(), ..Default::default() }
+    ListOffsetsResponse { topics: requested.into_iter().map(topic).collect(), ..Default::default() }
 }
 
 /// Groups a ListOffsets request's partitions by topic name, listing each partition once. Each partition is paired with
 /// `true` if the request repeated it, so that the caller can reject it (`ListOffsetsRequest.duplicatePartitions`).
-fn by_partition(asked: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
+fn by_partition(requested: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
     let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Deduplicator::default());
-    for ListOffsetsTopic { name, partitions } in asked {
-        for asked in partitions {
-            let place = once.place(name.clone(), asked.partition_index);
+    for ListOffsetsTopic { name, partitions } in requested {
+        for requested in partitions {
+            let place = once.place(name.clone(), requested.partition_index);
             if place.topic == topics.len() {
                 topics.push((name.clone(), Vec::new()));
             }
             let partitions: &mut Vec<(ListOffsetsPartition, bool)> = &mut topics[place.topic].1;
             match partitions.get_mut(place.partition) {
                 Some((_, twice)) => *twice = true,
-                None => partitions.push((asked, false)),
+                None => partitions.push((requested, false)),
             }
         }
     }

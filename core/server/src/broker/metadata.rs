@@ -52,7 +52,9 @@ impl Api for MetadataRequest {
             }
             None => all(),
             Some(Ok(none)) if none.is_empty() && version == 0 => all(),
-            Some(Ok(asked)) => asked.iter().map(|t| broker.topic_metadata(&reply, t, &mut missing)).collect::<Vec<_>>(),
+            Some(Ok(requested)) => {
+                requested.iter().map(|t| broker.topic_metadata(&reply, t, &mut missing)).collect::<Vec<_>>()
+            }
         };
         if creates {
             // A client that may not create the topic gets an authorization error instead of UNKNOWN_TOPIC_OR_PARTITION.
@@ -95,18 +97,18 @@ impl Broker {
     fn topic_metadata(
         &self,
         reply: &Reply,
-        asked: &MetadataRequestTopic,
+        requested: &MetadataRequestTopic,
         missing: &mut Vec<String>,
     ) -> MetadataResponseTopic {
         let refused = |name: Option<String>, error: ErrorCode| MetadataResponseTopic {
             error_code: error.code(),
-            topic_id: asked.topic_id,
+            topic_id: requested.topic_id,
             is_internal: name.as_deref().is_some_and(is_internal),
             name,
             ..Default::default()
         };
-        let Some(name) = &asked.name else {
-            return match self.image.topic_by_id(asked.topic_id) {
+        let Some(name) = &requested.name else {
+            return match self.image.topic_by_id(requested.topic_id) {
                 Some(topic) if !self.may(reply, Resource::Topic(&topic.name)) => {
                     refused(None, ErrorCode::TopicAuthorizationFailed)
                 }
@@ -218,10 +220,10 @@ fn requested_topics(
 
 /// Builds a response with `error` for each requested topic.
 fn error_response(error: ErrorCode, topics: Vec<MetadataRequestTopic>) -> MetadataResponse {
-    let topic = |asked: MetadataRequestTopic| MetadataResponseTopic {
+    let topic = |requested: MetadataRequestTopic| MetadataResponseTopic {
         error_code: error.code(),
-        name: Some(asked.name.unwrap_or_default()),
-        topic_id: asked.topic_id,
+        name: Some(requested.name.unwrap_or_default()),
+        topic_id: requested.topic_id,
         ..Default::default()
     };
     let topics = topics.into_iter().map(topic).collect();

@@ -21,12 +21,12 @@ impl Api for OffsetForLeaderEpochRequest {
         let is_node = broker.access(&reply).quietly().may(Resource::Cluster);
         let topics = self.topics.into_iter().map(|topic| {
             let allowed = is_node || broker.may(&reply, Resource::Topic(&topic.topic));
-            let partitions = topic.partitions.iter().map(|asked| {
+            let partitions = topic.partitions.iter().map(|requested| {
                 let found = match allowed {
-                    true => broker.epoch_end(&topic.topic, asked),
+                    true => broker.epoch_end(&topic.topic, requested),
                     false => Err(ErrorCode::TopicAuthorizationFailed),
                 };
-                let answer = EpochEndOffset { partition: asked.partition, ..Default::default() };
+                let answer = EpochEndOffset { partition: requested.partition, ..Default::default() };
                 match found {
                     Ok(Some((leader_epoch, end_offset))) => EpochEndOffset { leader_epoch, end_offset, ..answer },
                     Ok(None) => answer,
@@ -41,10 +41,10 @@ impl Api for OffsetForLeaderEpochRequest {
 }
 
 impl Broker {
-    fn epoch_end(&self, topic: &str, asked: &OffsetForLeaderPartition) -> Result<Option<(i32, i64)>, ErrorCode> {
+    fn epoch_end(&self, topic: &str, requested: &OffsetForLeaderPartition) -> Result<Option<(i32, i64)>, ErrorCode> {
         let topic_id = self.image.topic_id(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let partition = self.replicas.find(&self.image, PartitionKey { topic_id, partition: asked.partition })?;
-        partition.check_leader(asked.current_leader_epoch)?;
-        Ok(partition.log.end_offset_for_epoch(asked.leader_epoch))
+        let partition = self.replicas.find(&self.image, PartitionKey { topic_id, partition: requested.partition })?;
+        partition.check_leader(requested.current_leader_epoch)?;
+        Ok(partition.log.end_offset_for_epoch(requested.leader_epoch))
     }
 }

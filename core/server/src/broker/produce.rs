@@ -193,8 +193,8 @@ impl Broker {
         known.find_map(|data| request_level_rejection(&data.records.bytes(), version))
     }
 
-    fn topic_of(&self, asked: &TopicProduceData, version: i16) -> Option<&TopicImage> {
-        let id = if version >= BY_ID_SINCE { Some(asked.topic_id) } else { self.image.topic_id(&asked.name) };
+    fn topic_of(&self, requested: &TopicProduceData, version: i16) -> Option<&TopicImage> {
+        let id = if version >= BY_ID_SINCE { Some(requested.topic_id) } else { self.image.topic_id(&requested.name) };
         self.image.topic_by_id(id?)
     }
 

@@ -24,8 +24,8 @@ const EMPTY_SUBSCRIPTION_CHECKSUM: u32 = 0xd4c7_5bde;
 
 impl Api for GetTelemetrySubscriptionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let asked = self.client_instance_id;
-        let client_instance_id = if asked.is_zero() { random_uuid(&mut broker.rng) } else { asked };
+        let requested = self.client_instance_id;
+        let client_instance_id = if requested.is_zero() { random_uuid(&mut broker.rng) } else { requested };
         let response = GetTelemetrySubscriptionsResponse {
             client_instance_id,
             subscription_id: subscription_id(client_instance_id),

@@ -64,12 +64,12 @@ fn alter(
     batch: &mut Batch,
 ) -> Result<ResponsePartitionData, ErrorCode> {
     let partition = topic.partitions.get(&data.partition_index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-    let asked = members(data, version);
-    check(broker, partition, data, &asked, state)?;
+    let requested = members(data, version);
+    check(broker, partition, data, &requested, state)?;
 
     let acceptable = |r: NodeId| state.image.is_active(r);
     let mut change = PartitionChange::new(partition, topic, data.partition_index, &acceptable, state);
-    change.target_isr = asked.iter().map(|m| NodeId(m.broker_id)).collect();
+    change.target_isr = requested.iter().map(|m| NodeId(m.broker_id)).collect();
     change.target_recovery = data.leader_recovery_state;
     let mut after = partition.clone();
     if let Some((record, how)) = change.build() {
@@ -102,12 +102,12 @@ fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
 
 /// Validates the ISR change that `broker` requests for one partition (Kafka:
 /// `ReplicationControlManager.validateAlterPartitionData`). `data` is the partition's entry in the AlterPartition
-/// request, and `asked` is the proposed ISR. Returns the error code if the change must be rejected.
+/// request, and `requested` is the proposed ISR. Returns the error code if the change must be rejected.
 fn check(
     broker: NodeId,
     partition: &PartitionRegistration,
     data: &PartitionData,
-    asked: &[BrokerState],
+    requested: &[BrokerState],
     state: &State<'_>,
 ) -> Result<(), ErrorCode> {
     // The leader has newer metadata than this controller, so another controller must be active.
@@ -125,7 +125,7 @@ fn check(
     if is_stale {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
-    let ids: Vec<i32> = asked.iter().map(|m| m.broker_id).collect();
+    let ids: Vec<i32> = requested.iter().map(|m| m.broker_id).collect();
     let repeated = |(i, id): (usize, &i32)| ids[..i].contains(id);
     let is_replica = |id: &i32| partition.replicas.contains(&NodeId(*id));
     if !ids.iter().all(is_replica) || ids.iter().enumerate().any(repeated) || !ids.contains(&partition.leader) {
@@ -149,14 +149,14 @@ fn check(
             !partition.isr.contains(&broker.id) && state.sessions.get(broker.id).is_some_and(|s| s.disk_is_full);
         is_active && is_same_incarnation && !is_full
     };
-    if asked.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
+    if requested.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
 }
 
 fn describe_isr_change(leader: NodeId, before: &PartitionRegistration, after: &PartitionRegistration) -> String {
     let list = |ids: Vec<&NodeId>| ids.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(", ");
     let out: Vec<_> = before.isr.iter().filter(|id| !after.isr.contains(id)).collect();
     let joined: Vec<_> = after.isr.iter().filter(|id| !before.isr.contains(id)).collect();
-    let asked = match (out.is_empty(), joined.is_empty()) {
+    let requested = match (out.is_empty(), joined.is_empty()) {
         (false, true) => format!("requested by leader {leader}: {} fell behind and left the ISR", list(out)),
         (true, false) => format!("requested by leader {leader}: {} caught up and joined the ISR", list(joined)),
         (false, false) => {
@@ -165,5 +165,5 @@ fn describe_isr_change(leader: NodeId, before: &PartitionRegistration, after: &P
         (true, true) => format!("requested by leader {leader}"),
     };
     let completed = before.is_reassigning() && !after.is_reassigning();
-    if completed { format!("{asked}; the reassignment is complete") } else { asked }
+    if completed { format!("{requested}; the reassignment is complete") } else { requested }
 }

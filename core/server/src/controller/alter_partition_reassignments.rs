@@ -77,19 +77,19 @@ fn topic_responses(
 
 fn alter(
     topic: &ReassignableTopic,
-    asked: &ReassignablePartition,
+    requested: &ReassignablePartition,
     allow_factor_change: bool,
     state: &State<'_>,
     batch: &mut Batch,
 ) -> Result<(), ApiError> {
     let unknown = |what: String| (ErrorCode::UnknownTopicOrPartition, Some(what));
-    let (name, index) = (&topic.name, asked.partition_index);
+    let (name, index) = (&topic.name, requested.partition_index);
     let topic = state.image.topic(name).ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
     let partition =
         topic.partitions.get(&index).ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
     let acceptable = |r: NodeId| state.image.is_active(r);
     let mut change = PartitionChange::new(partition, topic, index, &acceptable, state);
-    let why = match &asked.replicas {
+    let why = match &requested.replicas {
         None => cancel(topic, index, &mut change)?,
         Some(replicas) => {
             check_assignment(replicas, state)?;

@@ -42,27 +42,27 @@ impl Command for AlterClientQuotasRequest {
         let mut answers: Vec<(RequestedEntity, Result<(), ApiError>)> = Vec::new();
         let mut places: BTreeMap<RequestedEntity, usize> = BTreeMap::new();
         for entry in &self.entries {
-            let asked = normalize_entity(&entry.entity);
+            let requested = normalize_entity(&entry.entity);
             let keys_repeat = repeats(&entry.ops);
             // A duplicate entity gets an error, but its first occurrence is still applied.
-            let known = places.get(&asked).copied();
+            let known = places.get(&requested).copied();
             let result = if known.is_some() || keys_repeat {
-                error(ErrorCode::InvalidRequest, format!("Ignoring duplicate entity {}", java_text(&asked)))
+                error(ErrorCode::InvalidRequest, format!("Ignoring duplicate entity {}", java_text(&requested)))
             } else {
-                alter(&asked, &entry.ops, state).map(|records| batch.append(records))
+                alter(&requested, &entry.ops, state).map(|records| batch.append(records))
             };
             match known {
                 Some(place) => answers[place].1 = result,
                 None => {
-                    places.insert(asked.clone(), answers.len());
-                    answers.push((asked, result));
+                    places.insert(requested.clone(), answers.len());
+                    answers.push((requested, result));
                 }
             }
         }
         if self.validate_only {
             batch = Batch::default();
         }
-        let entries = answers.into_iter().map(|(asked, result)| response_entry(asked, result)).collect();
+        let entries = answers.into_iter().map(|(requested, result)| response_entry(requested, result)).collect();
         Decision { batch, response: AlterClientQuotasResponse { entries, ..Default::default() } }
     }
 
@@ -90,21 +90,21 @@ fn repeats(ops: &[OpData]) -> bool {
 }
 
 /// Formats a quota entity for an error message, in the same way as Java's `ClientQuotaEntity.toString`.
-fn java_text(asked: &RequestedEntity) -> String {
+fn java_text(requested: &RequestedEntity) -> String {
     let part = |(kind, name): &(String, Option<String>)| format!("{kind}={}", name.as_deref().unwrap_or("null"));
-    format!("ClientQuotaEntity(entries={{{}}})", asked.iter().map(part).collect::<Vec<_>>().join(", "))
+    format!("ClientQuotaEntity(entries={{{}}})", requested.iter().map(part).collect::<Vec<_>>().join(", "))
 }
 
-fn response_entry(asked: RequestedEntity, result: Result<(), ApiError>) -> ResponseEntryData {
+fn response_entry(requested: RequestedEntity, result: Result<(), ApiError>) -> ResponseEntryData {
     let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));
     let part = |(entity_type, entity_name)| ResponseEntityData { entity_type, entity_name };
-    ResponseEntryData { error_code: error.code(), error_message, entity: asked.into_iter().map(part).collect() }
+    ResponseEntryData { error_code: error.code(), error_message, entity: requested.into_iter().map(part).collect() }
 }
 
 /// Validates the changes `ops` to the quotas of one entity, such as a user, and returns the metadata records that apply
 /// them. Fails if the entity or any one of the changes is invalid.
-fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
-    let entity = entity(asked)?;
+fn alter(requested: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
+    let entity = entity(requested)?;
     let keys = keys_of(&entity)?;
     let mut batch = Batch::default();
     for op in ops {
@@ -125,12 +125,12 @@ fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<B
 
 /// Converts the quota entity named in a request to a `QuotaEntity`. Fails if the entity has no parts, an unknown entity
 /// type or an empty name (Kafka: `ClientQuotaControlManager.validateEntity`).
-fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
-    if asked.is_empty() {
+fn entity(requested: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
+    if requested.is_empty() {
         return error(ErrorCode::InvalidRequest, "Invalid empty client quota entity");
     }
     let mut parts = BTreeMap::new();
-    for (name, value) in asked {
+    for (name, value) in requested {
         let Some(kind) = EntityType::from_name(name) else {
             return error(ErrorCode::InvalidRequest, format!("Unhandled client quota entity type: {name}"));
         };

@@ -179,8 +179,8 @@ fn changed(
         changes.retain(|key, value| current.get(key) != value.as_ref());
     }
     if whole {
-        let asked: BTreeSet<&str> = change.keys.iter().map(|key| key.name.as_str()).collect();
-        let gone = current.keys().filter(|key| !asked.contains(key.as_str()));
+        let requested: BTreeSet<&str> = change.keys.iter().map(|key| key.name.as_str()).collect();
+        let gone = current.keys().filter(|key| !requested.contains(key.as_str()));
         changes.extend(gone.map(|key| (key.clone(), None)));
     }
     Ok(changes)

@@ -77,30 +77,30 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
 /// fails with UNKNOWN_SERVER_ERROR, and so do all later topics. Unlike in Kafka, that topic gets no new partitions at
 /// all.
 fn create_partitions(
-    asked: &CreatePartitionsTopic,
+    requested: &CreatePartitionsTopic,
     state: &mut State<'_>,
     batch: &mut Batch,
     room: &mut usize,
 ) -> Result<(), ApiError> {
-    if !state.may(Resource::Topic(&asked.name)) {
+    if !state.may(Resource::Topic(&requested.name)) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
-    let topic = state.image.topic(&asked.name).ok_or((ErrorCode::UnknownTopicOrPartition, None))?;
+    let topic = state.image.topic(&requested.name).ok_or((ErrorCode::UnknownTopicOrPartition, None))?;
     let have = topic.partitions.len();
-    let count = usize::try_from(asked.count).unwrap_or(0);
+    let count = usize::try_from(requested.count).unwrap_or(0);
     if count == have {
         return error(ErrorCode::InvalidPartitions, format!("Topic already has {have} partition(s)."));
     }
     if count < have {
         let message = format!(
             "The topic {} currently has {have} partition(s); {} would not be an increase.",
-            asked.name, asked.count
+            requested.name, requested.count
         );
         return error(ErrorCode::InvalidPartitions, message);
     }
     let additional = count - have;
     let factor = topic.partitions.values().next().map_or(1, |p| p.replicas.len());
-    let partitions: Vec<PartitionRegistration> = match &asked.assignments {
+    let partitions: Vec<PartitionRegistration> = match &requested.assignments {
         Some(assignments) if assignments.len() != additional => {
             let message = format!(
                 "Attempted to add {additional} additional partition(s), but only {} assignment(s) were specified.",

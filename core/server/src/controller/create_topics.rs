@@ -42,8 +42,8 @@ impl Command for CreateTopicsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
-        let asked = self.topics.iter().filter(|t| t.name != METADATA_TOPIC && !repeated.contains(t.name.as_str()));
-        if let Err((code, message)) = check_total(asked, state.config.num_partitions) {
+        let requested = self.topics.iter().filter(|t| t.name != METADATA_TOPIC && !repeated.contains(t.name.as_str()));
+        if let Err((code, message)) = check_total(requested, state.config.num_partitions) {
             let topics = self.topics.iter().map(|t| failed(&t.name, code, message.clone())).collect();
             return CreateTopicsResponse { topics, ..Default::default() }.into();
         }
@@ -117,7 +117,7 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
-        (0, asked) => asked.max(0),
+        (0, requested) => requested.max(0),
         (assigned, _) => i32::try_from(assigned).unwrap_or(i32::MAX),
     };
     if topics.map(partitions).fold(0, i32::wrapping_add) > MAX_RECORDS as i32 {
@@ -189,7 +189,7 @@ fn placed(topic: &CreatableTopic, state: &mut State<'_>) -> Result<Partitions, A
     if topic.num_partitions < -1 || topic.num_partitions == 0 {
         return error(ErrorCode::InvalidPartitions, "Number of partitions was set to an invalid non-positive value.");
     }
-    let or_default = |asked: i32, default: i32| if asked == -1 { default } else { asked } as usize;
+    let or_default = |requested: i32, default: i32| if requested == -1 { default } else { requested } as usize;
     let partitions = or_default(topic.num_partitions, state.config.num_partitions);
     let factor = or_default(topic.replication_factor.into(), state.config.default_replication_factor.into());
     // The batch size check rejects larger counts. For extreme ones Kafka runs out of memory, which fails the whole
@@ -241,8 +241,8 @@ fn assigned(topic: &CreatableTopic, state: &State<'_>) -> Result<Partitions, Api
 /// other keys get the broker defaults known to this controller.
 fn effective_configs(topic: &CreatableTopic, state: &State<'_>) -> Vec<CreatableTopicConfigs> {
     let describe = |key: &ConfigKey| {
-        let asked = topic.configs.iter().rev().find(|c| c.name == key.name).and_then(|c| c.value.clone());
-        let (value, source) = match asked {
+        let requested = topic.configs.iter().rev().find(|c| c.name == key.name).and_then(|c| c.value.clone());
+        let (value, source) = match requested {
             Some(value) => (Some(value), Source::Topic),
             None if key.internal => return None,
             None => inherited_raw(state.image, key, state.config),

@@ -140,12 +140,12 @@ impl Provided<Uuid> {
     ) -> (Provided<&'a str>, Self) {
         let (mut names, mut ids) = (Provided::new(), Self::new());
         let mut refuse = |name, id, why| responses.push(not_deleted(name, id, ErrorCode::InvalidRequest, Some(why)));
-        for asked in requested_topics(request) {
-            match asked {
+        for requested in requested_topics(request) {
+            match requested {
                 (None, Uuid::ZERO) => refuse(None, Uuid::ZERO, "Neither topic name nor id were specified."),
                 (None, id) => ids.add(id),
                 (Some(name), Uuid::ZERO) => names.add(name),
-                (Some(_), _) => refuse(asked.0, asked.1, "You may not specify both topic name and topic id."),
+                (Some(_), _) => refuse(requested.0, requested.1, "You may not specify both topic name and topic id."),
             }
         }
         names.repeated.iter().for_each(|name| refuse(Some(name), Uuid::ZERO, DUPLICATE_NAME));

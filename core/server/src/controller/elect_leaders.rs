@@ -56,9 +56,9 @@ impl Command for ElectLeadersRequest {
                 .collect(),
             Some(topics) => topics
                 .iter()
-                .map(|asked| ReplicaElectionResult {
-                    topic: asked.topic.clone(),
-                    partition_result: asked.partitions.iter().map(|&id| elect_one(&asked.topic, id)).collect(),
+                .map(|requested| ReplicaElectionResult {
+                    topic: requested.topic.clone(),
+                    partition_result: requested.partitions.iter().map(|&id| elect_one(&requested.topic, id)).collect(),
                 })
                 .collect(),
         };
@@ -75,9 +75,9 @@ fn error_response(request: &ElectLeadersRequest, error: ErrorCode, message: Opti
     let error_code = error.code();
     let refused =
         |&partition_id: &i32| PartitionResult { partition_id, error_code, error_message: message.map(Into::into) };
-    let topics = request.topic_partitions.iter().flatten().map(|asked| ReplicaElectionResult {
-        topic: asked.topic.clone(),
-        partition_result: asked.partitions.iter().map(refused).collect(),
+    let topics = request.topic_partitions.iter().flatten().map(|requested| ReplicaElectionResult {
+        topic: requested.topic.clone(),
+        partition_result: requested.partitions.iter().map(refused).collect(),
     });
     ElectLeadersResponse { error_code, replica_election_results: topics.collect(), ..Default::default() }
 }

@@ -24,7 +24,9 @@ impl Command for ListPartitionReassignmentsRequest {
                 let known = partitions.iter().filter_map(|(&id, chosen)| Some((image.topic_by_id(id)?, chosen)));
                 known.filter_map(|(topic, chosen)| ongoing(topic, chosen)).collect()
             }
-            Some(asked) => asked.iter().filter_map(|t| ongoing(image.topic(&t.name)?, &t.partition_indexes)).collect(),
+            Some(requested) => {
+                requested.iter().filter_map(|t| ongoing(image.topic(&t.name)?, &t.partition_indexes)).collect()
+            }
         };
         ListPartitionReassignmentsResponse { error_message: None, topics, ..Default::default() }.into()
     }

@@ -397,9 +397,9 @@ impl Controller {
                 self.handle_acl_request(ctx, to, body)
             }
             api if security::APIS.contains(&api) => {
-                let asked =
+                let pending =
                     security::SecurityContext { reply: &to, config: &self.config, listener: Listener::Controller };
-                let parts = security::respond_for(asked, body, Some(self.access(&to)))?;
+                let parts = security::respond_for(pending, body, Some(self.access(&to)))?;
                 self.conns.respond_now(ctx, &to, parts);
                 Some(())
             }
@@ -410,8 +410,8 @@ impl Controller {
             }
             ApiKey::DescribeConfigs => self.respond_locally(ctx, &to, body, |controller, request| {
                 let (image, node, loggers) = (&controller.committed, &*controller.config, &controller.loggers);
-                let asked = DescribeContext { image, node, loggers, principal: &to.principal };
-                describe_configs::describe_for(controller.access(&to), &asked, request)
+                let pending = DescribeContext { image, node, loggers, principal: &to.principal };
+                describe_configs::describe_for(controller.access(&to), &pending, request)
             }),
             _ => None,
         }

@@ -111,12 +111,12 @@ impl GroupCoordinator {
             self.runtime.emit(Effect::Gathered(gather, part));
         }
         for (partition, groups) in by_partition {
-            let asked = groups.clone();
+            let requested = groups.clone();
             let served =
                 self.runtime.serve(ctx, image, partition, |shard, env| shard.delete_groups(env, groups, gather));
             if let Err(error) = served {
                 let error_code = error.code();
-                let refused = asked.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
+                let refused = requested.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
                 self.runtime.emit(Effect::Gathered(gather, Part::Deleted(refused.collect())));
             }
         }

@@ -160,12 +160,12 @@ pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
 }
 
 /// Applies an APPEND or SUBTRACT `operation` to a comma-separated config value, and returns the new value. `current` is
-/// the old value, if any, and `asked` lists the items to add or remove (Kafka:
+/// the old value, if any, and `requested` lists the items to add or remove (Kafka:
 /// `ConfigurationControlManager.incrementalAlterConfigResource`).
-pub fn changed_list(current: Option<&str>, operation: i8, asked: &str) -> String {
+pub fn changed_list(current: Option<&str>, operation: i8, requested: &str) -> String {
     let mut items: Vec<&str> = current.map_or_else(Vec::new, split);
     items.retain(|item| !item.is_empty());
-    for item in split(asked) {
+    for item in split(requested) {
         let at = items.iter().position(|known| *known == item);
         match (operation, at) {
             (SUBTRACT, Some(at)) => drop(items.remove(at)),

@@ -43,16 +43,16 @@ pub struct DescribeContext<'a> {
 type Rejection = (ErrorCode, String);
 
 /// Handles a DescribeConfigs `request`, and returns a response with the configs of each requested resource, or that
-/// resource's error. `asked` supplies the node's state and the requesting principal.
-pub fn describe(asked: &DescribeContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
-    let authorizer = Authorizer::new(asked.node);
-    describe_for(authorizer.access_of(asked.image, asked.principal, "", ApiKey::DescribeConfigs), asked, request)
+/// resource's error. `context` supplies the node's state and the requesting principal.
+pub fn describe(context: &DescribeContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
+    let authorizer = Authorizer::new(context.node);
+    describe_for(authorizer.access_of(context.image, context.principal, "", ApiKey::DescribeConfigs), context, request)
 }
 
 /// Like [`describe`], with the permissions of a request whose host is known.
 pub(crate) fn describe_for(
     access: Access<'_>,
-    asked: &DescribeContext<'_>,
+    context: &DescribeContext<'_>,
     request: &DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
     let is_known =
@@ -61,7 +61,7 @@ pub(crate) fn describe_for(
     let all_known = request.resources.iter().all(is_known);
     let result = |resource: &DescribeConfigsResource| {
         let found = if all_known {
-            check(access, resource).and_then(|()| entries(asked, request, resource))
+            check(access, resource).and_then(|()| entries(context, request, resource))
         } else {
             Err((ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message().to_owned()))
         };
@@ -93,42 +93,42 @@ fn check(access: Access<'_>, resource: &DescribeConfigsResource) -> Result<(), R
 }
 
 fn entries(
-    asked: &DescribeContext<'_>,
+    context: &DescribeContext<'_>,
     request: &DescribeConfigsRequest,
     resource: &DescribeConfigsResource,
 ) -> Result<Vec<DescribeConfigsResourceResult>, Rejection> {
     let name = resource.resource_name.as_str();
     let refuse = |why: &str| Err((ErrorCode::InvalidRequest, why.to_owned()));
-    let view = ResourceQuery { asked, request, resource };
+    let view = ResourceQuery { context, request, resource };
     match ResourceType::from_code(resource.resource_type) {
         None if name.is_empty() => refuse("Broker id must not be empty"),
         None => {
-            check_id(name, asked.node, "")?;
+            check_id(name, context.node, "")?;
             Ok(view.loggers())
         }
         Some(ResourceType::Topic) => {
             if let Some(why) = topic_name::invalid(name) {
                 return Err((ErrorCode::InvalidTopicException, format!("Topic name is invalid: {why}")));
             }
-            if asked.image.topic(name).is_none() {
+            if context.image.topic(name).is_none() {
                 return Err((ErrorCode::UnknownTopicOrPartition, String::new()));
             }
-            Ok(view.of_table(Scope::Topic, |key| configs::describe_topic(asked.image, name, key, asked.node)))
+            Ok(view.of_table(Scope::Topic, |key| configs::describe_topic(context.image, name, key, context.node)))
         }
         Some(ResourceType::Broker) if name.is_empty() => Ok(view.all_brokers()),
         Some(ResourceType::Broker) => {
-            check_id(name, asked.node, " or empty string,")?;
+            check_id(name, context.node, " or empty string,")?;
             Ok(view.broker())
         }
         Some(ResourceType::ClientMetrics) if name.is_empty() => {
             refuse("Client metrics subscription name must not be empty")
         }
         Some(ResourceType::ClientMetrics) => {
-            Ok(view.of_table(Scope::ClientMetrics, |key| configs::describe_client_metrics(asked.image, name, key)))
+            Ok(view.of_table(Scope::ClientMetrics, |key| configs::describe_client_metrics(context.image, name, key)))
         }
         Some(ResourceType::Group) if name.is_empty() => refuse("Group name must not be empty"),
         Some(ResourceType::Group) => {
-            Ok(view.of_table(Scope::Group, |key| configs::describe_group(asked.image, name, key, asked.node)))
+            Ok(view.of_table(Scope::Group, |key| configs::describe_group(context.image, name, key, context.node)))
         }
     }
 }
@@ -148,7 +148,7 @@ fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
 
 /// One resource of a DescribeConfigs request, with the context needed to build its config entries.
 struct ResourceQuery<'a> {
-    asked: &'a DescribeContext<'a>,
+    context: &'a DescribeContext<'a>,
     request: &'a DescribeConfigsRequest,
     resource: &'a DescribeConfigsResource,
 }
@@ -168,16 +168,16 @@ impl ResourceQuery<'_> {
                 kind: ResourceType::from_code(self.resource.resource_type).expect("the resource type was validated"),
                 name: self.resource.resource_name.clone(),
             };
-            self.wants(key.name) && (!key.internal || self.asked.image.config(&resource(), key.name).is_some())
+            self.wants(key.name) && (!key.internal || self.context.image.config(&resource(), key.name).is_some())
         };
         let entry = |key: &ConfigKey| self.entry(key.name, key.kind, false, Some(key), describe(key));
         table::keys(scope).iter().filter(is_shown).map(entry).collect()
     }
 
     fn broker(&self) -> Vec<DescribeConfigsResourceResult> {
-        let layers = Layers::of(self.asked.image, self.asked.node);
+        let layers = Layers::of(self.context.image, self.context.node);
         let known = table::keys(Scope::Broker).iter().filter(|key| !key.internal).map(|key| key.name.to_owned());
-        let set = self.asked.node.static_values().map(|(name, _)| name);
+        let set = self.context.node.static_values().map(|(name, _)| name);
         let set = set.chain(layers.broker.keys().cloned()).chain(layers.cluster.keys().cloned());
         let mut names: Vec<String> = known.chain(set).filter(|name| self.wants(name)).collect();
         names.sort();
@@ -188,7 +188,8 @@ impl ResourceQuery<'_> {
     /// Returns the DescribeConfigs entries for the cluster-wide broker defaults. Only keys that were explicitly set are
     /// listed.
     fn all_brokers(&self) -> Vec<DescribeConfigsResourceResult> {
-        let set = self.asked.image.all_configs(&ConfigResource::cluster()).iter().filter(|(name, _)| self.wants(name));
+        let set =
+            self.context.image.all_configs(&ConfigResource::cluster()).iter().filter(|(name, _)| self.wants(name));
         let entry = |(name, value): (&String, &String)| {
             let candidate =
                 configs::Candidate { name: name.clone(), value: value.clone(), source: Source::DefaultBroker };
@@ -240,7 +241,7 @@ impl ResourceQuery<'_> {
             documentation: Some(String::new()),
             ..Default::default()
         };
-        self.asked.loggers.iter().filter(|(name, _)| self.wants(name)).map(entry).collect()
+        self.context.loggers.iter().filter(|(name, _)| self.wants(name)).map(entry).collect()
     }
 }
 

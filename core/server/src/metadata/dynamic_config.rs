@@ -177,12 +177,12 @@ fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
             at_least(max.clone(), min.clone())?;
             // Check the requested value, because the effective value is already clamped to the bounds.
             let raw = |name: &String| layers.broker.get(name).or_else(|| layers.cluster.get(name)).cloned();
-            let asked = raw(&value).and_then(|text| value::integer(value::trim(&text)));
-            let asked = asked.unwrap_or_else(|| number(&value));
-            if asked < number(&min) {
+            let requested = raw(&value).and_then(|text| value::integer(value::trim(&text)));
+            let requested = requested.unwrap_or_else(|| number(&value));
+            if requested < number(&min) {
                 return Err(format!("{value} must be greater than or equal to {min}"));
             }
-            if asked > number(&max) {
+            if requested > number(&max) {
                 return Err(format!("{value} must be less than or equal to {max}"));
             }
             if what == "session.timeout.ms" {

@@ -12,19 +12,19 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 
 use super::{Raft, Role, VoterNode, leader::Progress, respond::TOPIC};
 
-/// Builds the DescribeQuorum response entry for the requested topic `asked`, with UNKNOWN_TOPIC_OR_PARTITION for each
+/// Builds the DescribeQuorum response entry for the requested topic `requested`, with UNKNOWN_TOPIC_OR_PARTITION for each
 /// partition. Used when the request names anything other than the metadata partition
 /// (`DescribeQuorumRequest.getPartitionLevelErrorResponse`).
-fn unknown_partition_response(asked: &TopicData) -> ResponseTopicData {
+fn unknown_partition_response(requested: &TopicData) -> ResponseTopicData {
     let error = ErrorCode::UnknownTopicOrPartition;
-    let partition = |asked: &PartitionData| ResponsePartitionData {
-        partition_index: asked.partition_index,
+    let partition = |requested: &PartitionData| ResponsePartitionData {
+        partition_index: requested.partition_index,
         error_code: error.code(),
         error_message: Some(error.message().to_owned()),
         ..Default::default()
     };
-    let partitions = asked.partitions.iter().map(partition).collect();
-    ResponseTopicData { topic_name: asked.topic_name.clone(), partitions }
+    let partitions = requested.partitions.iter().map(partition).collect();
+    ResponseTopicData { topic_name: requested.topic_name.clone(), partitions }
 }
 
 impl Raft {

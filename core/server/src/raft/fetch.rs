@@ -30,7 +30,7 @@ pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
     pub(super) to: Reply,
-    asked: FetchParams,
+    params: FetchParams,
     pub(super) deadline: Time,
     cause: Option<EventId>,
 }
@@ -76,7 +76,7 @@ impl Raft {
         };
         let replica_id = if to.version < 15 { request.replica_id } else { request.replica_state.replica_id };
         self.identify(ctx, to.conn, replica_id);
-        let asked = FetchParams {
+        let params = FetchParams {
             replica: ReplicaKey { id: NodeId(replica_id), directory_id: partition.replica_directory_id },
             offset: partition.fetch_offset,
             last_fetched_epoch: partition.last_fetched_epoch,
@@ -85,55 +85,55 @@ impl Raft {
             high_watermark: partition.high_watermark,
         };
         if request.max_wait_ms < 0
-            || asked.offset < 0
-            || asked.last_fetched_epoch < 0
-            || asked.last_fetched_epoch > asked.current_leader_epoch
+            || params.offset < 0
+            || params.last_fetched_epoch < 0
+            || params.last_fetched_epoch > params.current_leader_epoch
         {
             let answer = self.fetch_partition(ErrorCode::InvalidRequest);
             self.respond_fetch(ctx, to, answer);
             return;
         }
-        let answer = self.try_fetch(ctx, asked);
-        if request.max_wait_ms == 0 || self.must_respond_now(&answer, asked) {
+        let answer = self.try_fetch(ctx, params);
+        if request.max_wait_ms == 0 || self.must_respond_now(&answer, params) {
             self.respond_fetch(ctx, to, answer);
         } else {
             let deadline = self.now.plus_ms(request.max_wait_ms as u64);
             to.park(ctx);
-            self.parked.push(ParkedFetch { to: to.clone(), asked, deadline, cause: ctx.out.cause() });
+            self.parked.push(ParkedFetch { to: to.clone(), params, deadline, cause: ctx.out.cause() });
         }
     }
 
     /// Whether to send the fetch response `answer` now, rather than wait for new data. True if it has an error,
-    /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `asked` had.
-    fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
+    /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `params` had.
+    fn must_respond_now(&self, answer: &PartitionData, params: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
             || answer.diverging_epoch.epoch >= 0
             || answer.snapshot_id.epoch >= 0
-            || answer.high_watermark > asked.high_watermark
+            || answer.high_watermark > params.high_watermark
     }
 
-    /// Builds the response to a fetch of the metadata log; `asked` holds the request's parameters. The response has
+    /// Builds the response to a fetch of the metadata log; `params` holds the request's parameters. The response has
     /// records, a diverging epoch, a snapshot id or an error. On the leader, this also records the fetching replica's
     /// progress, which may advance the high watermark.
-    fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: FetchParams) -> PartitionData {
-        if let Err(error) = self.check_leader(asked.current_leader_epoch) {
+    fn try_fetch(&mut self, ctx: &mut Ctx<'_>, params: FetchParams) -> PartitionData {
+        if let Err(error) = self.check_leader(params.current_leader_epoch) {
             return self.fetch_partition(error);
         }
-        match self.validate_offset_and_epoch(asked.offset, asked.last_fetched_epoch) {
+        match self.validate_offset_and_epoch(params.offset, params.last_fetched_epoch) {
             Position::Snapshot { end_offset, epoch } => {
-                self.note_fetch(ctx, asked.replica, None);
+                self.note_fetch(ctx, params.replica, None);
                 PartitionData { snapshot_id: SnapshotId { end_offset, epoch }, ..self.fetch_partition(ErrorCode::None) }
             }
             Position::Diverging { epoch, end_offset } => {
-                self.note_fetch(ctx, asked.replica, None);
+                self.note_fetch(ctx, params.replica, None);
                 let diverging_epoch = EpochEndOffset { epoch, end_offset };
                 PartitionData { diverging_epoch, ..self.fetch_partition(ErrorCode::None) }
             }
             Position::Valid => {
-                self.note_fetch(ctx, asked.replica, Some(asked.offset));
+                self.note_fetch(ctx, params.replica, Some(params.offset));
                 self.advance_high_watermark(ctx);
-                match self.log.read(ctx.disk, asked.offset, asked.max_bytes) {
+                match self.log.read(ctx.disk, params.offset, params.max_bytes) {
                     Ok(parts) => {
                         PartitionData { records: Records::Parts(parts), ..self.fetch_partition(ErrorCode::None) }
                     }
@@ -187,7 +187,7 @@ impl Raft {
         let known = self.leader_high_watermark();
         let end_offset = self.log.end_offset();
         let is_due = |fetch: &ParkedFetch| {
-            fetch.deadline <= self.now || fetch.asked.offset < end_offset || known > fetch.asked.high_watermark
+            fetch.deadline <= self.now || fetch.params.offset < end_offset || known > fetch.params.high_watermark
         };
         if !self.parked.iter().any(is_due) {
             return;
@@ -199,7 +199,7 @@ impl Raft {
             if fetch.deadline <= self.now {
                 ctx.out.because(fetch.cause);
             }
-            let answer = self.try_fetch(ctx, fetch.asked);
+            let answer = self.try_fetch(ctx, fetch.params);
             self.complete(ctx, &fetch, answer);
             ctx.out.because(cause);
         }
@@ -208,7 +208,7 @@ impl Raft {
     /// Fails all delayed fetches after losing leadership, so that the replicas find the new leader.
     pub(super) fn reject_parked(&mut self, ctx: &mut Ctx<'_>) {
         for fetch in std::mem::take(&mut self.parked) {
-            let error = self.check_leader(fetch.asked.current_leader_epoch).err();
+            let error = self.check_leader(fetch.params.current_leader_epoch).err();
             let answer = self.fetch_partition(error.unwrap_or(ErrorCode::NotLeaderOrFollower));
             self.complete(ctx, &fetch, answer);
         }

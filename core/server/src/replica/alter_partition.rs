@@ -34,7 +34,7 @@ pub struct AlterPartitionManager {
     waiting: BTreeSet<PartitionKey>,
     /// The ISR change proposed for each partition in the AlterPartition request in flight. `None` if no request is in
     /// flight.
-    asked: Option<BTreeMap<PartitionKey, IsrProposal>>,
+    proposed: Option<BTreeMap<PartitionKey, IsrProposal>>,
     /// The earliest time at which the next AlterPartition request may be sent, if backing off after an error.
     not_before: Option<Time>,
 }
@@ -102,13 +102,15 @@ impl ReplicaManager {
     /// Returns the next AlterPartition request, if changes are pending and no request is in flight or backing off.
     pub fn next_alter_partition_request(&mut self, now: Time) -> Option<AlterPartitionRequest> {
         let questions = &mut self.alter_partition;
-        if questions.asked.is_some() || questions.waiting.is_empty() || questions.not_before.is_some_and(|at| now < at)
+        if questions.proposed.is_some()
+            || questions.waiting.is_empty()
+            || questions.not_before.is_some_and(|at| now < at)
         {
             return None;
         }
         questions.not_before = None;
         let mut topics: BTreeMap<Uuid, Vec<PartitionData>> = BTreeMap::new();
-        let mut asked = BTreeMap::new();
+        let mut proposed = BTreeMap::new();
         for key in std::mem::take(&mut self.alter_partition.waiting) {
             let Some(partition) = self.partitions.get(&key) else { continue };
             let Some(leadership) = partition.leadership() else { continue };
@@ -129,12 +131,12 @@ impl ReplicaManager {
                 leader_recovery_state: RECOVERED,
                 partition_epoch,
             });
-            asked.insert(key, IsrProposal { leader_epoch, partition_epoch, pending });
+            proposed.insert(key, IsrProposal { leader_epoch, partition_epoch, pending });
         }
-        if asked.is_empty() {
+        if proposed.is_empty() {
             return None;
         }
-        self.alter_partition.asked = Some(asked);
+        self.alter_partition.proposed = Some(proposed);
         let topics = topics.into_iter().map(|(topic_id, partitions)| TopicData { topic_id, partitions }).collect();
         Some(AlterPartitionRequest { broker_id: self.local.0, broker_epoch: self.broker_epoch, topics })
     }
@@ -148,36 +150,36 @@ impl ReplicaManager {
         image: &MetadataImage,
         answer: Result<AlterPartitionResponse, ErrorCode>,
     ) {
-        let Some(mut asked) = self.alter_partition.asked.take() else { return };
+        let Some(mut proposed) = self.alter_partition.proposed.take() else { return };
         if let Ok(response) = answer.as_ref().map_err(|&e| e)
             && response.error_code == 0
         {
             for topic in &response.topics {
                 for partition in &topic.partitions {
                     let key = PartitionKey { topic_id: topic.topic_id, partition: partition.partition_index };
-                    if let Some(asked) = asked.remove(&key) {
-                        self.handle_alter_partition_result(ctx, image, key, &asked, partition);
+                    if let Some(proposed) = proposed.remove(&key) {
+                        self.handle_alter_partition_result(ctx, image, key, &proposed, partition);
                     }
                 }
             }
         }
         // Retry the proposals that the response did not cover.
-        for (key, asked) in asked {
-            if self.still_pending(key, &asked) {
+        for (key, proposed) in proposed {
+            if self.still_pending(key, &proposed) {
                 self.retry_alter_partition(ctx, key);
             }
         }
     }
 
-    fn still_pending(&self, key: PartitionKey, asked: &IsrProposal) -> bool {
+    fn still_pending(&self, key: PartitionKey, proposed: &IsrProposal) -> bool {
         self.partitions.get(&key).is_some_and(|p| {
-            p.leader_epoch() == asked.leader_epoch
-                && p.registration.partition_epoch == asked.partition_epoch
-                && p.leadership().and_then(|l| l.pending.as_ref()) == Some(&asked.pending)
+            p.leader_epoch() == proposed.leader_epoch
+                && p.registration.partition_epoch == proposed.partition_epoch
+                && p.leadership().and_then(|l| l.pending.as_ref()) == Some(&proposed.pending)
         })
     }
 
-    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`asked`). Does nothing if
+    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`proposed`). Does nothing if
     /// that proposal is no longer pending (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
     ///
     /// On success, the leader adopts the new ISR. Otherwise the error code determines whether the leader drops the
@@ -187,10 +189,10 @@ impl ReplicaManager {
         ctx: &mut Ctx,
         image: &MetadataImage,
         key: PartitionKey,
-        asked: &IsrProposal,
+        proposed: &IsrProposal,
         answer: &ResponsePartitionData,
     ) {
-        if !self.still_pending(key, asked) {
+        if !self.still_pending(key, proposed) {
             // The metadata log has already delivered a newer state.
             return;
         }
@@ -199,7 +201,7 @@ impl ReplicaManager {
         let Some(leadership) = partition.leadership_mut() else { return };
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
-                if answer.leader_epoch != asked.leader_epoch || answer.partition_epoch < asked.partition_epoch {
+                if answer.leader_epoch != proposed.leader_epoch || answer.partition_epoch < proposed.partition_epoch {
                     return;
                 }
                 let isr = nodes(&answer.isr);

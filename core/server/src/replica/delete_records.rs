@@ -44,11 +44,12 @@ impl ReplicaManager {
         let (mut response, mut waiting) = (DeleteRecordsResponse::default(), Vec::new());
         for (topic_index, topic) in topics.into_iter().enumerate() {
             let mut partitions = Vec::with_capacity(topic.partitions.len());
-            for (partition_index, asked) in topic.partitions.into_iter().enumerate() {
+            for (partition_index, requested) in topic.partitions.into_iter().enumerate() {
                 let mut part =
-                    DeleteRecordsPartitionResult { partition_index: asked.partition_index, ..Default::default() };
-                let key = topic.topic_id.map(|topic_id| PartitionKey { topic_id, partition: asked.partition_index });
-                let moved = key.and_then(|key| Ok((key, self.move_log_start(ctx, image, key, asked.offset)?)));
+                    DeleteRecordsPartitionResult { partition_index: requested.partition_index, ..Default::default() };
+                let key =
+                    topic.topic_id.map(|topic_id| PartitionKey { topic_id, partition: requested.partition_index });
+                let moved = key.and_then(|key| Ok((key, self.move_log_start(ctx, image, key, requested.offset)?)));
                 match moved.and_then(|(key, required)| Ok((key, required, self.low_watermark(image, key)?))) {
                     Ok((key, required_offset, low)) => {
                         set_result(&mut part, Ok(low));

@@ -21,15 +21,15 @@ fn timestamp(error_code: i16) -> i64 {
 
 /// Returns the error for a token request. Only an authenticated client learns that tokens are disabled (Kafka:
 /// `KafkaApis.allowTokenRequests`).
-fn error_code(asked: SecurityContext<'_>) -> i16 {
-    let properties = &asked.config.properties;
-    let name = match (&asked.reply.listener, asked.listener) {
+fn error_code(context: SecurityContext<'_>) -> i16 {
+    let properties = &context.config.properties;
+    let name = match (&context.reply.listener, context.listener) {
         (None, Listener::Controller) => listener::controller_listener(properties),
-        _ => asked.reply.listener_name().into(),
+        _ => context.reply.listener_name().into(),
     };
     let is_authenticated = match listener::protocol(properties, &name).unwrap_or_default() {
         SecurityProtocol::Plaintext => false,
-        SecurityProtocol::Ssl => asked.reply.principal != "User:ANONYMOUS",
+        SecurityProtocol::Ssl => context.reply.principal != "User:ANONYMOUS",
         SecurityProtocol::SaslPlaintext | SecurityProtocol::SaslSsl => true,
     };
     if is_authenticated { ErrorCode::DelegationTokenAuthDisabled } else { ErrorCode::DelegationTokenRequestNotAllowed }
@@ -38,17 +38,17 @@ fn error_code(asked: SecurityContext<'_>) -> i16 {
 
 pub(super) fn create(
     request: &CreateDelegationTokenRequest,
-    asked: SecurityContext<'_>,
+    context: SecurityContext<'_>,
     access: Option<Access<'_>>,
 ) -> Option<CreateDelegationTokenResponse> {
-    let principal = asked.reply.principal.as_str();
+    let principal = context.reply.principal.as_str();
     let (kind, name) = principal.split_once(':').unwrap_or(("User", principal));
     // A request that names an owner is made on that owner's behalf. Kafka fails on an owner without a principal type.
     let named = request.owner_principal_name.as_deref().filter(|owner| !owner.is_empty());
     let (error, owner_type, owner) = match (&request.owner_principal_type, named) {
-        (Some(owner_type), Some(owner)) => (error_code(asked), owner_type.as_str(), owner),
+        (Some(owner_type), Some(owner)) => (error_code(context), owner_type.as_str(), owner),
         (None, Some(_)) => (ErrorCode::UnknownServerError.code(), kind, name),
-        (_, None) => (error_code(asked), kind, name),
+        (_, None) => (error_code(context), kind, name),
     };
     let full_owner = format!("{owner_type}:{owner}");
     let error = if error != ErrorCode::DelegationTokenAuthDisabled.code() {
@@ -73,27 +73,27 @@ pub(super) fn create(
     })
 }
 
-pub(super) fn renew(asked: SecurityContext<'_>) -> Option<RenewDelegationTokenResponse> {
+pub(super) fn renew(context: SecurityContext<'_>) -> Option<RenewDelegationTokenResponse> {
     Some(RenewDelegationTokenResponse {
-        error_code: error_code(asked),
-        expiry_timestamp_ms: timestamp(error_code(asked)),
+        error_code: error_code(context),
+        expiry_timestamp_ms: timestamp(error_code(context)),
         ..Default::default()
     })
 }
 
-pub(super) fn expire(asked: SecurityContext<'_>) -> Option<ExpireDelegationTokenResponse> {
+pub(super) fn expire(context: SecurityContext<'_>) -> Option<ExpireDelegationTokenResponse> {
     Some(ExpireDelegationTokenResponse {
-        error_code: error_code(asked),
-        expiry_timestamp_ms: timestamp(error_code(asked)),
+        error_code: error_code(context),
+        expiry_timestamp_ms: timestamp(error_code(context)),
         ..Default::default()
     })
 }
 
 /// Builds the DescribeDelegationToken error response. A controller returns UNKNOWN_SERVER_ERROR, because Kafka's
 /// controller advertises this API but has no handler for it.
-pub(super) fn describe(asked: SecurityContext<'_>) -> Option<DescribeDelegationTokenResponse> {
-    let error_code = match asked.listener {
-        Listener::Broker => error_code(asked),
+pub(super) fn describe(context: SecurityContext<'_>) -> Option<DescribeDelegationTokenResponse> {
+    let error_code = match context.listener {
+        Listener::Broker => error_code(context),
         Listener::Controller => ErrorCode::UnknownServerError.code(),
     };
     Some(DescribeDelegationTokenResponse { error_code, ..Default::default() })

@@ -72,45 +72,45 @@ pub const APIS: [ApiKey; 9] = [
 /// Handles an ACL, SASL or delegation token request (`body`) by rejecting it, because security is disabled. Returns the
 /// encoded error response. Returns `None` if the request is malformed or belongs to another API, or if Kafka would
 /// close the connection instead of responding.
-pub fn respond(asked: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
-    respond_for(asked, body, None)
+pub fn respond(context: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
+    respond_for(context, body, None)
 }
 
 /// Like [`respond`], and checks the sender's permissions in `access` where Kafka does so before it rejects a request.
-pub(crate) fn respond_for(asked: SecurityContext<'_>, body: &Bytes, access: Option<Access<'_>>) -> Option<Vec<Part>> {
-    match asked.reply.api_key {
-        ApiKey::SaslHandshake => decode_and_respond::<SaslHandshakeRequest>(asked, body, sasl::handshake),
-        ApiKey::SaslAuthenticate => decode_and_respond::<SaslAuthenticateRequest>(asked, body, sasl::authenticate),
+pub(crate) fn respond_for(context: SecurityContext<'_>, body: &Bytes, access: Option<Access<'_>>) -> Option<Vec<Part>> {
+    match context.reply.api_key {
+        ApiKey::SaslHandshake => decode_and_respond::<SaslHandshakeRequest>(context, body, sasl::handshake),
+        ApiKey::SaslAuthenticate => decode_and_respond::<SaslAuthenticateRequest>(context, body, sasl::authenticate),
         ApiKey::DescribeAcls => {
-            decode_and_respond::<DescribeAclsRequest>(asked, body, |r| acls::describe(r, asked.acl_error()))
+            decode_and_respond::<DescribeAclsRequest>(context, body, |r| acls::describe(r, context.acl_error()))
         }
         ApiKey::CreateAcls => {
-            decode_and_respond::<CreateAclsRequest>(asked, body, |r| acls::create(r, asked.acl_error()))
+            decode_and_respond::<CreateAclsRequest>(context, body, |r| acls::create(r, context.acl_error()))
         }
         ApiKey::DeleteAcls => {
-            decode_and_respond::<DeleteAclsRequest>(asked, body, |r| acls::delete(r, asked.acl_error()))
+            decode_and_respond::<DeleteAclsRequest>(context, body, |r| acls::delete(r, context.acl_error()))
         }
-        ApiKey::CreateDelegationToken => decode_and_respond::<CreateDelegationTokenRequest>(asked, body, |r| {
-            delegation_tokens::create(r, asked, access)
+        ApiKey::CreateDelegationToken => decode_and_respond::<CreateDelegationTokenRequest>(context, body, |r| {
+            delegation_tokens::create(r, context, access)
         }),
         ApiKey::RenewDelegationToken => {
-            decode_and_respond::<RenewDelegationTokenRequest>(asked, body, |_| delegation_tokens::renew(asked))
+            decode_and_respond::<RenewDelegationTokenRequest>(context, body, |_| delegation_tokens::renew(context))
         }
         ApiKey::ExpireDelegationToken => {
-            decode_and_respond::<ExpireDelegationTokenRequest>(asked, body, |_| delegation_tokens::expire(asked))
+            decode_and_respond::<ExpireDelegationTokenRequest>(context, body, |_| delegation_tokens::expire(context))
         }
-        ApiKey::DescribeDelegationToken => {
-            decode_and_respond::<DescribeDelegationTokenRequest>(asked, body, |_| delegation_tokens::describe(asked))
-        }
+        ApiKey::DescribeDelegationToken => decode_and_respond::<DescribeDelegationTokenRequest>(context, body, |_| {
+            delegation_tokens::describe(context)
+        }),
         _ => None,
     }
 }
 
 fn decode_and_respond<R: Request>(
-    asked: SecurityContext<'_>,
+    context: SecurityContext<'_>,
     body: &Bytes,
     answer: impl FnOnce(&R) -> Option<R::Response>,
 ) -> Option<Vec<Part>> {
-    let request: R = decode_body(asked.reply.version, body).ok()?;
-    Some(asked.reply.frame::<R>(&answer(&request)?))
+    let request: R = decode_body(context.reply.version, body).ok()?;
+    Some(context.reply.frame::<R>(&answer(&request)?))
 }

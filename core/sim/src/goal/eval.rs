@@ -101,14 +101,14 @@ fn eval_node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError
             Ok(eval_object(on, scope)?.at(&index))
         }
         Node::Call { on: Some(on), name, args } => {
-            let asked = PropertyArgs { evidence, args: scope.values(args)? };
-            Ok(eval_object(on, scope)?.property(&format!("{name}("), &asked))
+            let call = PropertyArgs { evidence, args: scope.values(args)? };
+            Ok(eval_object(on, scope)?.property(&format!("{name}("), &call))
         }
         Node::Call { on: None, name, args } => match function_of(name) {
             Some(function) => (function.call)(&Call { args, scope }),
             None => {
-                let asked = PropertyArgs { evidence, args: scope.values(args)? };
-                Ok(Object::Cluster(&evidence.view).property(&format!("{name}("), &asked))
+                let call = PropertyArgs { evidence, args: scope.values(args)? };
+                Ok(Object::Cluster(&evidence.view).property(&format!("{name}("), &call))
             }
         },
         Node::Event { .. } => {

@@ -119,12 +119,12 @@ impl<'a> Object<'a> {
     }
 
     /// Returns the property `name`, or `Plain(Value::None)` if there is none. The name of a property with arguments
-    /// ends in a parenthesis, as in `owner(`, and the arguments are in `asked`.
-    pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
+    /// ends in a parenthesis, as in `owner(`, and the arguments are in `call`.
+    pub fn property(self, name: &str, call: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
         }
-        property(self.kind(), name).map_or(Self::Plain(Value::None), |property| (property.get)(self, asked))
+        property(self.kind(), name).map_or(Self::Plain(Value::None), |property| (property.get)(self, call))
     }
 
     /// Evaluates `self[index]` in a lesson's goal expression. On `brokers`, it yields the broker with that id; on a

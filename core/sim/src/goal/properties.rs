@@ -51,7 +51,7 @@ pub(super) struct Property {
 /// The row `"name": expr` defines a property with a plain value. The row `"name" is Kind: expr` defines one that refers
 /// to another object, such as a topic; its `expr` must return an `Option`.
 macro_rules! properties {
-    ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
+    ($call:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
         /// All properties that goal expressions can read, with one slice for each kind of object, such as a broker or a
         /// partition.
         #[allow(unused_variables)]
@@ -59,7 +59,7 @@ macro_rules! properties {
             of: Kind::$of,
             name: $name,
             is: properties!(kind $($is)?),
-            get: |thing, $asked| match thing {
+            get: |thing, $call| match thing {
                 $thing => properties!(thing $($is)?, $get),
                 _ => Object::Plain(Value::None),
             },
@@ -71,31 +71,31 @@ macro_rules! properties {
     (thing $is:ident, $get:expr) => { Object::or_none($get) };
 }
 
-properties! { asked;
+properties! { call;
     Cluster: Object::Cluster(view) => {
-        "t(" is Topic: Some(Object::Topic(view, asked.text())),
+        "t(" is Topic: Some(Object::Topic(view, call.text())),
         "topics": paths::topics(view),
         "brokers" is Brokers: Some(Object::Brokers(view)),
         "quorum" is Quorum: Some(Object::Quorum(view)),
-        "prod(" is Producer: view.producers().find(|p| p.name == asked.text()).map(Object::Producer),
+        "prod(" is Producer: view.producers().find(|p| p.name == call.text()).map(Object::Producer),
         "producers": view.producers().map(|p| p.name.clone()).collect::<Vec<_>>(),
-        "consumer(" is Consumer: view.consumers().find(|c| c.name == asked.text()).map(Object::Consumer),
+        "consumer(" is Consumer: view.consumers().find(|c| c.name == call.text()).map(Object::Consumer),
         "consumers": view.consumers().map(|c| c.name.clone()).collect::<Vec<_>>(),
         "application(" is Application:
-            view.applications().find(|a| a.consumer.name == asked.text()).map(Object::Application),
+            view.applications().find(|a| a.consumer.name == call.text()).map(Object::Application),
         "applications": view.applications().map(|a| a.consumer.name.clone()).collect::<Vec<_>>(),
         "table(" is Table: external(view, ExternalKind::Database)
-            .and_then(|database| database.tables.iter().find(|table| table.name == asked.text()).map(Object::Table)),
+            .and_then(|database| database.tables.iter().find(|table| table.name == call.text()).map(Object::Table)),
         "queue(" is Queue: external(view, ExternalKind::QueueBroker)
-            .and_then(|broker| broker.queues.iter().find(|queue| queue.name == asked.text()).map(Object::Queue)),
+            .and_then(|broker| broker.queues.iter().find(|queue| queue.name == call.text()).map(Object::Queue)),
         "registry" is Registry: external(view, ExternalKind::SchemaRegistry).map(Object::Registry),
-        "group(" is Group: Some(Object::Group(view, asked.text())),
+        "group(" is Group: Some(Object::Group(view, call.text())),
         "groups": view.groups().into_iter().map(|group| group.id).collect::<Vec<_>>(),
-        "link(" is Link: asked.node(0).zip(asked.node(1)).map(|(a, b)| Object::Link(view, a, b)),
-        "config(": paths::config(view, &asked.text()),
+        "link(" is Link: call.node(0).zip(call.node(1)).map(|(a, b)| Object::Link(view, a, b)),
+        "config(": paths::config(view, &call.text()),
         "acls": security::acls(view),
-        "quota(": security::quota(view, asked),
-        "learner" is Learner: Some(Object::Learner(&asked.evidence.learner)),
+        "quota(": security::quota(view, call),
+        "learner" is Learner: Some(Object::Learner(&call.evidence.learner)),
         "at_ms": view.at.as_ms(),
         "calm": quiescence::cluster(view),
     }
@@ -116,7 +116,7 @@ properties! { asked;
         "ids": paths::of_topic(view, &topic).iter().map(|h| h.partition.name.partition).collect::<Vec<_>>(),
         "nonempty": paths::of_topic(view, &topic).iter().filter(|h| h.log_end_offset > 0).count(),
         "total": paths::of_topic(view, &topic).iter().map(|h| h.log_end_offset.max(0)).sum::<i64>(),
-        "p(" is Partition: asked.int(0).and_then(|p| partition(view, &topic, p)).map(|p| Object::Partition(view, p)),
+        "p(" is Partition: call.int(0).and_then(|p| partition(view, &topic, p)).map(|p| Object::Partition(view, p)),
     }
     Partition: Object::Partition(view, p) => {
         "leader": (p.leader >= 0).then_some(p.leader),
@@ -134,7 +134,7 @@ properties! { asked;
         "leo": paths::leader(view, &p).map(|r| r.log_end_offset),
         "log_start": paths::leader(view, &p).map(|r| r.log_start_offset),
         "bytes": paths::leader(view, &p).map(|r| r.size_bytes),
-        "r(" is Replica: asked.node(0).and_then(|broker| {
+        "r(" is Replica: call.node(0).and_then(|broker| {
             Some(Object::Replica(view, view.node(broker)?, view.replica(broker, &p.name)?))
         }),
     }
@@ -172,11 +172,11 @@ properties! { asked;
         "mechanism": p.access.mechanism.as_str(),
         "throttle_ms": p.access.throttle_ms,
         "throttled_ms": p.access.throttled_ms,
-        "byte_rate": security::byte_rate(asked.evidence, &p.name),
+        "byte_rate": security::byte_rate(call.evidence, &p.name),
     }
     Consumer: Object::Consumer(c) => {
         "read": c.read,
-        "position(": asked.partition().and_then(|name| c.positions.iter().find(|p| p.name == name)).map(|p| p.position),
+        "position(": call.partition().and_then(|name| c.positions.iter().find(|p| p.name == name)).map(|p| p.position),
         "last_error": c.last_error.as_deref(),
         "exception": security::exception(c.last_error.as_deref()),
         "principal": c.access.principal.as_str(),
@@ -199,7 +199,7 @@ properties! { asked;
         "failed": pipelines::attempts(a).map(|counts| counts.failed).sum::<u64>(),
         "tasks": pipelines::stores(a).map(|store| store.task).collect::<Vec<_>>(),
         "keys": pipelines::entries(a).map(|(key, _)| key.as_str()).collect::<Vec<_>>(),
-        "state(": pipelines::entries(a).find(|(key, _)| *key == asked.text()).map(|(_, value)| number_or_text(value)),
+        "state(": pipelines::entries(a).find(|(key, _)| *key == call.text()).map(|(_, value)| number_or_text(value)),
         "stream_time": pipelines::stores(a).filter_map(|store| store.stream_time).max(),
         "source_position": a.topology.as_ref().and_then(|topology| topology.position),
     }
@@ -209,7 +209,7 @@ properties! { asked;
         "rejected": table.rejected,
         "keys": table.tail.iter().map(|row| row.key.as_str()).collect::<Vec<_>>(),
         "values": table.tail.iter().map(|row| number_or_text(&row.value)).collect::<Vec<_>>(),
-        "value(": table.tail.iter().rfind(|row| row.key == asked.text()).map(|row| number_or_text(&row.value)),
+        "value(": table.tail.iter().rfind(|row| row.key == call.text()).map(|row| number_or_text(&row.value)),
     }
     Queue: Object::Queue(queue) => {
         "depth": queue.ready + queue.unacked,
@@ -219,7 +219,7 @@ properties! { asked;
     }
     Registry: Object::Registry(registry) => {
         "compatibility": registry.compatibility.as_str(),
-        "versions(": registry.schemas.iter().filter(|schema| schema.subject == asked.text()).count(),
+        "versions(": registry.schemas.iter().filter(|schema| schema.subject == call.text()).count(),
     }
     Group: Object::Group(view, id) => {
         "exists": groups::group(view, &id).is_some(),
@@ -235,21 +235,21 @@ properties! { asked;
         "members": groups::member_names(view, &id, |_| true),
         "idle": groups::member_names(view, &id, |member| member.partitions.is_empty()),
         "classic": groups::member_names(view, &id, |member| groups::is_classic(member)),
-        "member(" is Member: groups::member(view, &id, &asked.text()).map(|found| Object::Member(view, Box::new(found))),
-        "owner(": asked.partition().and_then(|partition| groups::owner(view, &id, &partition)),
-        "committed(": asked.partition().and_then(|partition| groups::committed(view, &id, &partition)),
+        "member(" is Member: groups::member(view, &id, &call.text()).map(|found| Object::Member(view, Box::new(found))),
+        "owner(": call.partition().and_then(|partition| groups::owner(view, &id, &partition)),
+        "committed(": call.partition().and_then(|partition| groups::committed(view, &id, &partition)),
         "lag": groups::group(view, &id).map(|group| group.lag),
-        "lag(": asked.partition().and_then(|partition| groups::lag(view, &id, &partition)),
-        "paused_ms": groups::paused_ms(&id, view.at, asked.evidence),
-        "redelivered": records::processing(view, &id, asked.evidence).iter().filter(|it| it.is_done_again).count(),
-        "skipped": records::processing(view, &id, asked.evidence).iter().filter(|it| !it.is_done_again).count(),
+        "lag(": call.partition().and_then(|partition| groups::lag(view, &id, &partition)),
+        "paused_ms": groups::paused_ms(&id, view.at, call.evidence),
+        "redelivered": records::processing(view, &id, call.evidence).iter().filter(|it| it.is_done_again).count(),
+        "skipped": records::processing(view, &id, call.evidence).iter().filter(|it| !it.is_done_again).count(),
         "offsets_partition": groups::group(view, &id).map(|_| partition_for(&id, groups::offsets_partitions(view))),
-        "start_offset(": asked.partition().and_then(|p| shares::partition(view, &id, &p)).map(|p| p.start_offset),
+        "start_offset(": call.partition().and_then(|p| shares::partition(view, &id, &p)).map(|p| p.start_offset),
         "acquired": shares::acquired(view, &id),
         "holders": shares::holders(view, &id),
-        "holder(": shares::record(view, &id, asked).and_then(|range| shares::holder(view, &range)),
-        "delivery_state(": shares::record(view, &id, asked).map(|range| range.state.name()),
-        "delivery_count(": shares::record(view, &id, asked).map(|range| i32::from(range.delivery_count)),
+        "holder(": shares::record(view, &id, call).and_then(|range| shares::holder(view, &range)),
+        "delivery_state(": shares::record(view, &id, call).map(|range| range.state.name()),
+        "delivery_count(": shares::record(view, &id, call).map(|range| i32::from(range.delivery_count)),
     }
     Member: Object::Member(view, member) => {
         "id": member.id.as_str(),
@@ -268,8 +268,8 @@ properties! { asked;
     }
     Learner: Object::Learner(learner) => {
         "stepped": learner.stepped,
-        "answered(": learner.answers.get(&asked.text()).map(|(answer, _)| answer.as_str()),
-        "right(": learner.answers.get(&asked.text()).map(|(_, right)| *right),
+        "answered(": learner.answers.get(&call.text()).map(|(answer, _)| answer.as_str()),
+        "right(": learner.answers.get(&call.text()).map(|(_, right)| *right),
     }
 }
 

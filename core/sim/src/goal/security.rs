@@ -34,8 +34,8 @@ fn acl_text(acl: &AclView) -> String {
 }
 
 /// Returns the quota that the arguments name with an entity and a key, rounded down.
-pub(super) fn quota(view: &ClusterView, asked: &PropertyArgs) -> Option<i64> {
-    let (entity, key) = (asked.text(), asked.args.get(1)?.to_string());
+pub(super) fn quota(view: &ClusterView, call: &PropertyArgs) -> Option<i64> {
+    let (entity, key) = (call.text(), call.args.get(1)?.to_string());
     let mut quotas = view.security.as_ref()?.quotas.iter();
     quotas.find(|quota| quota.entity == entity && quota.key == key).map(|quota| quota.value as i64)
 }

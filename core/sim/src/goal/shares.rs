@@ -11,8 +11,8 @@ pub(super) fn partition(view: &ClusterView, id: &str, partition: &TopicPartition
 }
 
 /// Returns the in-flight range that contains the record named by the arguments: a topic, a partition and an offset.
-pub(super) fn record(view: &ClusterView, id: &str, asked: &PropertyArgs) -> Option<ShareRangeView> {
-    partition(view, id, &asked.partition()?)?.range_at(asked.int(2)?).cloned()
+pub(super) fn record(view: &ClusterView, id: &str, call: &PropertyArgs) -> Option<ShareRangeView> {
+    partition(view, id, &call.partition()?)?.range_at(call.int(2)?).cloned()
 }
 
 /// Returns the number of records that members of share group `id` have acquired and not yet acknowledged.

@@ -114,8 +114,8 @@ impl World {
             self.scenario.check_group_config(key, value)?;
         }
         let server = self.broker_for_command(command).ok_or("no live broker can handle this command")?;
-        let asked = self.record_event(server, None, || EventKind::AdminAsked { line: command.words().join(" ") });
-        self.post(server, command.request(), Some(asked));
+        let cause = self.record_event(server, None, || EventKind::AdminAsked { line: command.words().join(" ") });
+        self.post(server, command.request(), Some(cause));
         Ok(())
     }
 

@@ -160,8 +160,8 @@ impl World {
 
     fn request_voter_change<R: Request>(&mut self, leader: NodeIndex, request: &R, line: String) {
         let frame = Records::Parts(request_parts(0, 0, "admin", request)).bytes();
-        let asked = self.record_event(leader, None, || EventKind::AdminAsked { line });
-        self.post(leader, frame, Some(asked));
+        let cause = self.record_event(leader, None, || EventKind::AdminAsked { line });
+        self.post(leader, frame, Some(cause));
     }
 }
 

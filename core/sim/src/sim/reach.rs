@@ -27,7 +27,7 @@ pub struct Reach {
     events: Vec<(Discriminant<EventKind>, &'static str, String, u64)>,
     /// Maps each (server, connection) to its requests that have no response yet. Needed to decode each response, which
     /// does not name its API or version.
-    asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
+    requests: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
 /// A pending request, as (correlation id, API key, API version).
@@ -69,15 +69,15 @@ impl Reach {
 
     pub(super) fn on_request(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
         if let Ok((head, _)) = parse_request(frame) {
-            let asked = (head.correlation_id, head.api_key, head.api_version);
-            self.asked.entry((id, conn)).or_default().push_back(asked);
+            let request = (head.correlation_id, head.api_key, head.api_version);
+            self.requests.entry((id, conn)).or_default().push_back(request);
         }
     }
 
     pub(super) fn on_response(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
-        let Some(asked) = self.asked.get_mut(&(id, conn)) else { return };
-        let Some(at) = asked.iter().position(|(id, ..)| Some(*id) == peek_correlation_id(frame)) else { return };
-        let (_, api_key, api_version) = asked.remove(at).expect("it was just found");
+        let Some(request) = self.requests.get_mut(&(id, conn)) else { return };
+        let Some(at) = request.iter().position(|(id, ..)| Some(*id) == peek_correlation_id(frame)) else { return };
+        let (_, api_key, api_version) = request.remove(at).expect("it was just found");
         for note in annotate(frame, FrameKind::Response { api_key, api_version }) {
             if note.path.ends_with("error_code") {
                 let error = note.value.split(' ').next().filter(|error| *error != "no").unwrap_or("NONE");
@@ -87,7 +87,7 @@ impl Reach {
     }
 
     pub(super) fn closed(&mut self, id: NodeId, conn: ConnId) {
-        self.asked.remove(&(id, conn));
+        self.requests.remove(&(id, conn));
     }
 
     /// Adds the coverage counts of another fuzzer run to this one.

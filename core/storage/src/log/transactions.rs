@@ -112,8 +112,9 @@ impl Transactions {
     /// If the producer bumps its epoch for every transaction, a verification with the marker's epoch is kept, because
     /// it belongs to the next transaction.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
-        let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
-        if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {
+        let is_of_next =
+            |verification: &Verification| verification.epoch_bump && Some(verification.producer_epoch) == marker_epoch;
+        if self.verifications.get(&producer_id).is_some_and(|verification| !is_of_next(verification)) {
             self.verifications.remove(&producer_id);
         }
     }

@@ -16,7 +16,7 @@ pub struct IsolatedMachine {
     out: Outbox,
     now: Now,
     /// The requests that the state machine under test has sent and that await a response, each with its connection.
-    pub asked: Vec<(ConnId, Bytes)>,
+    pub requests: Vec<(ConnId, Bytes)>,
 }
 
 impl IsolatedMachine {
@@ -24,7 +24,7 @@ impl IsolatedMachine {
         let mut out = Outbox::new(program.node(), 0, false);
         let now = Now { mono: Time::from_ms(1), wall_ms: 1_700_000_000_000 };
         let process = program.start(&mut Ctx { now, disk: &mut disk, out: &mut out })?;
-        let mut lone = Self { process, disk, out, now, asked: Vec::new() };
+        let mut lone = Self { process, disk, out, now, requests: Vec::new() };
         lone.perform();
         Ok(lone)
     }
@@ -49,7 +49,7 @@ impl IsolatedMachine {
     }
 
     /// Performs the outputs of the state machine, such as disk syncs and background jobs, and feeds their results back
-    /// to it until it emits no more. Requests that it sends are stored in `asked`.
+    /// to it until it emits no more. Requests that it sends are stored in `requests`.
     fn perform(&mut self) {
         while !self.out.is_empty() {
             let outputs: Vec<Output> = self.out.drain().collect();
@@ -69,10 +69,10 @@ impl IsolatedMachine {
                     }
                     Output::Send { conn, parts, .. } if conn.is_outbound() => {
                         let frame = self.whole(&parts);
-                        self.asked.push((conn, frame));
+                        self.requests.push((conn, frame));
                     }
                     Output::Close { conn } => {
-                        self.asked.retain(|(asked, _)| *asked != conn);
+                        self.requests.retain(|(requested, _)| *requested != conn);
                         self.handle(Input::Closed { conn });
                     }
                     _ => {}

@@ -54,10 +54,10 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
 /// Gives `lone`, the state machine under test, a random response to a pending request, and asserts that memory use
 /// stays bounded. Occasionally closes the connection instead. If no request is pending, fires the next timer.
 fn respond(rng: &mut Rng, lone: &mut IsolatedMachine, palette: &random::Palette) {
-    if lone.asked.is_empty() {
+    if lone.requests.is_empty() {
         return lone.wake();
     }
-    let (conn, request) = lone.asked.swap_remove(rng.usize(..lone.asked.len()));
+    let (conn, request) = lone.requests.swap_remove(rng.usize(..lone.requests.len()));
     let (head, _) = frame::parse_request(&request).expect("what a machine asks can be read");
     let schema = head.api_key.response_schema().expect("it reads what it asks for");
     let mut frame = head.correlation_id.to_be_bytes().to_vec();

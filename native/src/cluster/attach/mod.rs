@@ -106,11 +106,11 @@ async fn poll_cluster(
     while watched.wait_for(|watchers| *watchers > 0).await.is_ok() {
         every.tick().await;
         // Polling blocks, and must not stall the HTTP server.
-        let asked = tokio::task::spawn_blocking(move || {
+        let task = tokio::task::spawn_blocking(move || {
             let seen = observer.poll();
             (observer, seen)
         });
-        let Ok((back, seen)) = asked.await else { return };
+        let Ok((back, seen)) = task.await else { return };
         observer = back;
         match seen {
             Ok(seen) => {

@@ -85,7 +85,7 @@ pub struct Supervisor {
     untold: Vec<Event>,
     watchers: i32,
     waiting: Vec<PendingAction>,
-    asked: Vec<PendingQuery>,
+    queries: Vec<PendingQuery>,
     frames: Vec<PendingFrame>,
     /// The channel that announces when the cluster is ready, which means that every broker has been registered and
     /// unfenced.
@@ -151,7 +151,7 @@ impl Supervisor {
             untold: Vec::new(),
             watchers: 0,
             waiting: Vec::new(),
-            asked: Vec::new(),
+            queries: Vec::new(),
             frames: Vec::new(),
             ready,
             failed: None,

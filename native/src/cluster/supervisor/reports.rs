@@ -44,28 +44,28 @@ impl Supervisor {
         let alive = self.nodes.values().filter(|n| n.runs() && n.state != ProcessState::Paused);
         let missing: Vec<NodeId> = alive.map(NodeProcess::id).collect();
         missing.iter().for_each(|id| self.nodes[id].order(Order::Report));
-        self.asked.push(PendingQuery { missing, until: Instant::now() + REPORT_TIMEOUT, reply });
+        self.queries.push(PendingQuery { missing, until: Instant::now() + REPORT_TIMEOUT, reply });
         self.complete_queries();
     }
 
     /// Stops waiting for node `id` in all pending status and metrics requests, because the node has sent a full report
     /// or exited. Then responds to each request that has no other node to wait for.
     pub(super) fn mark_reported(&mut self, id: NodeId) {
-        self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
+        self.queries.iter_mut().for_each(|query| query.missing.retain(|missing| *missing != id));
         self.complete_queries();
     }
 
     pub(super) fn complete_queries(&mut self) {
         let now = Instant::now();
         let due: Vec<PendingQuery> =
-            self.asked.extract_if(.., |asked| asked.missing.is_empty() || asked.until < now).collect();
-        for asked in due {
+            self.queries.extract_if(.., |query| query.missing.is_empty() || query.until < now).collect();
+        for query in due {
             let mut view = self.view();
-            view.nodes.iter_mut().for_each(|node| node.is_stale |= asked.missing.contains(&node.id));
+            view.nodes.iter_mut().for_each(|node| node.is_stale |= query.missing.contains(&node.id));
             let current = view.running_controller().filter(|node| !node.is_stale);
             let assignment = current.and_then(|node| node.controller.as_ref()?.active.as_ref());
             // The caller may be gone.
-            match asked.reply {
+            match query.reply {
                 Reply::Status(reply) => drop(reply.send(self.status(&view))),
                 Reply::Figures(reply) => drop(reply.send(self.metrics(&view))),
                 Reply::Assignment(reply) => drop(reply.send(assignment.cloned())),

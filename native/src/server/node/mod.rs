@@ -203,7 +203,7 @@ async fn run_async(
         None => (None, None),
     };
     // Requests from the metrics server. This task holds a sender, so the channel never closes.
-    let (ask_report, mut asked_reports) = mpsc::channel::<oneshot::Sender<NodeMetrics>>(4);
+    let (ask_report, mut report_requests) = mpsc::channel::<oneshot::Sender<NodeMetrics>>(4);
     if let Some((listener, address)) = metrics {
         info!("metrics of node {} are at http://{address}/metrics", config.node.node_id);
         tokio::spawn(endpoint::serve_node(listener, ask_report.clone()));
@@ -225,7 +225,7 @@ async fn run_async(
                 }
             },
             () = sleep_until(node.next_report), if node.writer.is_some() => node.report().await,
-            Some(reply) = asked_reports.recv() => {
+            Some(reply) = report_requests.recv() => {
                 let report = report(&node.machines, Detail::Brief).await;
                 let _ = reply.send(NodeMetrics::of_own_report(config.node.node_id, report));
             }
@@ -258,7 +258,7 @@ struct Supervised {
     watched: bool,
     /// Whether the next report must list partitions, replicas and consumer groups, because the supervisor has requested
     /// them.
-    asked: bool,
+    is_requested: bool,
     ready: bool,
     began: Instant,
 }
@@ -266,12 +266,12 @@ struct Supervised {
 impl Supervised {
     fn new(machines: Vec<Running>, writer: Option<LineWriter>) -> Self {
         let now = Instant::now();
-        Self { machines, writer, next_report: now, watched: false, asked: false, ready: false, began: now }
+        Self { machines, writer, next_report: now, watched: false, is_requested: false, ready: false, began: now }
     }
 
     async fn handle_order(&mut self, order: Order) {
         match order {
-            Order::Report => (self.asked, self.next_report) = (true, Instant::now()),
+            Order::Report => (self.is_requested, self.next_report) = (true, Instant::now()),
             Order::Frame { frame } => {
                 let kept = kept_frame(&self.machines, frame).await;
                 self.send(&NodeMessage::Frame { frame, kept }).await;
@@ -290,7 +290,7 @@ impl Supervised {
     async fn report(&mut self) {
         let detail = if self.watched {
             Detail::Full
-        } else if std::mem::take(&mut self.asked) {
+        } else if std::mem::take(&mut self.is_requested) {
             Detail::Brief
         } else {
             Detail::Bare

@@ -105,8 +105,8 @@ impl Requests {
         let Some(correlation_id) = int(0) else { return };
         let Some(open) = self.open.get_mut(&passing.conn) else { return };
         // Responses are in order, so earlier requests will never get one (acks=0).
-        while let Some((asked, api, at)) = open.pop_front() {
-            if asked == correlation_id {
+        while let Some((requested, api, at)) = open.pop_front() {
+            if requested == correlation_id {
                 self.apis.entry(api).or_insert_with(|| ApiMetrics::new(now)).record(now, now - at);
                 break;
             }

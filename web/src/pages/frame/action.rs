@@ -49,14 +49,14 @@ impl Primary {
         let label =
             || lesson.words.label(&format!("step.{}", step.name), "button").map(|label| course.variables.fill(label));
         let open = course
-            .asked
+            .active
             .as_ref()
-            .filter(|asked| !asked.locked)
-            .and_then(|asked| Some((asked, asked.question.as_ref().ok()?)));
+            .filter(|active| !active.locked)
+            .and_then(|active| Some((active, active.question.as_ref().ok()?)));
         match (&step.kind, scene.phase) {
             _ if course.showing => Self::BackToMyRun,
-            _ if let Some((asked, question)) = open => {
-                if asked.draft.reply(question.kind).is_some() {
+            _ if let Some((active, question)) = open => {
+                if active.draft.reply(question.kind).is_some() {
                     Self::LockIn
                 } else if props.is_summary {
                     Self::after(course)

@@ -82,7 +82,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
             { text }
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
-            if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
+            if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true /> }
             else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
             if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }
         </>

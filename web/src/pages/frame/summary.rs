@@ -61,8 +61,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             if lesson.what_if.is_some() { <WhatIfTable variables={course.variables.clone()} watching={props.watching} /> }
             if !course.questions.is_empty() {
                 <details><summary>{ "Check your understanding" }</summary>
-                    <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
-                    if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
+                    <Questions questions={course.questions.clone()} active={course.active.as_ref().map(|active| active.name.clone())} />
+                    if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true /> }
                 </details>
             }
             { notes }

@@ -24,14 +24,14 @@ use crate::{
 #[component]
 pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
     let heading = use_heading();
-    let Place::Asking { topic, says, asked, sure, .. } = &interview.place else { return Html::default() };
-    let is_computed = asked.question.as_ref().is_ok_and(|question| question.source.is_none());
+    let Place::Asking { topic, says, active, sure, .. } = &interview.place else { return Html::default() };
+    let is_computed = active.question.as_ref().is_ok_and(|question| question.source.is_none());
     html! {
         <article class="ui-card iv-card">
             <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
             // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
             if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
-            <QuestionForm asked={(**asked).clone()} sure={Some(*sure)} />
+            <QuestionForm active={(**active).clone()} sure={Some(*sure)} />
             <Footer sitting={interview.sitting.clone()} />
         </article>
     }
@@ -47,9 +47,9 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
             section.scroll_into_view_with_bool(false);
         }
     });
-    let Some(Place::Asking { asked, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
+    let Some(Place::Asking { active, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
     let subject = Subject::new(*scene, partition.as_ref().unwrap_or(&ui.partition).clone());
-    let has_events = asked.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
+    let has_events = active.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
     let toggle = lab.clone();
     let back = move |_: MouseEvent| {
         // This button is about to disappear, so the focus returns to "Show me".
@@ -64,7 +64,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
                 <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} />
             } else {
                 <p class="ui-health"><Glyph name="info" />{
-                    if has_events && !asked.has_premise { "The cluster before the events in the question." } else { "The cluster that the question describes." }
+                    if has_events && !active.has_premise { "The cluster before the events in the question." } else { "The cluster that the question describes." }
                 }</p>
             }
             <SceneView snapshot={snapshot.clone()} {subject} has_status=false />

@@ -70,7 +70,7 @@ struct Shared {
     /// The name of the lesson whose topics and clients the server should set up, or `None` if the page is not showing a
     /// lesson.
     lesson: Option<String>,
-    lesson_asked: Option<u64>,
+    lesson_requested: Option<u64>,
     lesson_begun: Option<Result<(), String>>,
 }
 

@@ -25,7 +25,7 @@ pub struct Course {
     pub(super) lesson: Rc<Lesson>,
     pub(super) progress: Progress,
     /// The quiz question on screen with the learner's answer so far, if there is one.
-    pub(super) asked: Option<ActiveQuestion>,
+    pub(super) active: Option<ActiveQuestion>,
     begin: ClusterView,
     /// The index of the first cluster event that counts towards the lesson's goals. Earlier events happened before the
     /// lesson began.
@@ -74,7 +74,7 @@ pub struct CourseView {
     /// The learner's score for the lesson, as (number of actions that the learner took, fewest actions needed to pass).
     /// `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
-    pub asked: Option<ActiveQuestion>,
+    pub active: Option<ActiveQuestion>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
     pub questions: Vec<Offered>,
     /// The partition that the current lesson step is about, if any.
@@ -120,7 +120,7 @@ impl Course {
         Self {
             lesson,
             progress,
-            asked: None,
+            active: None,
             from: begin.events,
             begin,
             branch: current(backend),
@@ -215,7 +215,7 @@ impl Course {
     /// Replaces the question on screen with the current step's question, in which the learner predicts what will
     /// happen. Leaves no question on screen if the step has none, or if it was already answered.
     fn predict(&mut self, backend: &Backend) {
-        self.asked = None;
+        self.active = None;
         let lesson = self.lesson.clone();
         if let Some(StepKind::Predict(quiz)) = lesson.steps.get(self.progress.step).map(|step| &step.kind)
             && let Some(template) = lesson.quiz(quiz)
@@ -299,7 +299,7 @@ impl Course {
                 .collect(),
             acts: self.passed_with.map(|acts| (acts, lesson.par())),
             passed: progress.passed,
-            asked: self.asked.clone(),
+            active: self.active.clone(),
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: progress.about(lesson),
             mishaps: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },

@@ -46,7 +46,7 @@ pub struct InterviewView {
 pub enum Place {
     Choosing,
     /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
-    /// question bank, `asked.md`.
+    /// question bank, `active.md`.
     Open(String),
     /// The practice interview is asking a lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {
@@ -56,7 +56,7 @@ pub enum Place {
         /// For a follow-up question, a sentence that tells the learner which setting has changed since the original
         /// question. `None` for any other question.
         says: Option<String>,
-        asked: Box<ActiveQuestion>,
+        active: Box<ActiveQuestion>,
         sure: Option<bool>,
         /// Whether the simulation is running to demonstrate the answer to the current interview question, because the
         /// learner pressed "Show me".
@@ -203,15 +203,15 @@ impl Interview {
     }
 
     fn asking(&self, course: &Course) -> Option<Place> {
-        let (item, asked, lesson) = (self.sitting.item()?, course.asked.as_ref()?, &course.lesson);
+        let (item, active, lesson) = (self.sitting.item()?, course.active.as_ref()?, &course.lesson);
         let (template, showing) = (lesson.quiz(&item.quiz)?, course.back_to.is_some());
         let own = interview::own_topic(template).map(|topic| TopicPartition::new(topic, 0));
-        let partition = || own.or_else(|| asked.about.clone()).or_else(|| course.progress.about(lesson));
+        let partition = || own.or_else(|| active.about.clone()).or_else(|| course.progress.about(lesson));
         let has_scene = showing || interview::is_about_cluster(lesson, template);
         Some(Place::Asking {
             topic: lesson.module.clone(),
             says: item.says.clone(),
-            asked: Box::new(asked.clone()),
+            active: Box::new(active.clone()),
             sure: self.sure,
             showing,
             scene: has_scene.then(|| (interview::scene(lesson, template), partition())),
@@ -284,7 +284,7 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
 /// Returns the practice interview's result for the quiz question on screen, or `None` if there is no such question. The
 /// result holds the question and its explained correct options, but no score yet.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
-    let question = course.asked.as_ref()?.question.as_ref().ok()?;
+    let question = course.active.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
     if question.kind == lab_lessons::Kind::Order {
         right.sort_by_key(|option| option.number);

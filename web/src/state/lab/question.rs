@@ -102,9 +102,9 @@ impl Course {
     pub(super) fn ask(&mut self, backend: &Backend, template: &Template) {
         self.count += 1;
         let facts = self.progress.variables(&self.lesson);
-        let asked =
+        let active =
             backend.compute_question(&self.lesson, template, &facts, &self.progress.evidence, self.seed(backend));
-        let (question, instead) = match asked {
+        let (question, instead) = match active {
             Ok((question, instead)) => (Ok(question), instead),
             Err(QuestionError::NotNow(why)) => (Err(QuestionDelay { why, over: false, again: None }), None),
             Err(QuestionError::Unclear(_)) => {
@@ -115,7 +115,7 @@ impl Course {
         let (name, of) = (template.name.clone(), HistoryPoint::of(backend));
         let draft = question.as_ref().map(Draft::new).unwrap_or_default();
         let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
-        self.asked = Some(ActiveQuestion {
+        self.active = Some(ActiveQuestion {
             name,
             question,
             draft,
@@ -131,11 +131,11 @@ impl Course {
     /// Runs the actions that put the cluster into the situation that the current question assumes (its premise). Does
     /// nothing if there is no premise.
     pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
-        let Some(asked) = &mut self.asked else { return Ok(()) };
-        if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
+        let Some(active) = &mut self.active else { return Ok(()) };
+        if let Some(premise) = active.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
             perform(backend, &premise)?;
             run_until(backend, backend.now().plus_ms(premise.then_ms));
-            (asked.of, asked.has_premise) = (HistoryPoint::of(backend), true);
+            (active.of, active.has_premise) = (HistoryPoint::of(backend), true);
         }
         Ok(())
     }
@@ -143,30 +143,32 @@ impl Course {
     /// Hides the unanswered quiz question while the simulation is playing, and recomputes it at the next pause. If the
     /// cluster changes while paused, shows a notice until the learner requests the question again.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
-        let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
-        match &mut asked.question {
+        let Some(active) = self.active.as_mut().filter(|active| !active.locked && active.instead.is_none()) else {
+            return;
+        };
+        match &mut active.question {
             // Check `playing` too, because a short wait may finish within one frame.
-            Ok(question) if playing || asked.of != HistoryPoint::of(backend) => {
+            Ok(question) if playing || active.of != HistoryPoint::of(backend) => {
                 let why = if playing {
                     "The question returns when the simulation pauses."
                 } else {
                     "The cluster has changed since this question was asked."
                 };
-                let draft = std::mem::take(&mut asked.draft);
+                let draft = std::mem::take(&mut active.draft);
                 let chosen = draft.chosen.iter().map(|i| question.options[*i].text.clone()).collect();
                 let again = playing.then_some((question.stem.clone(), chosen, draft));
-                asked.question = Err(QuestionDelay { why: why.into(), over: !playing, again });
+                active.question = Err(QuestionDelay { why: why.into(), over: !playing, again });
             }
             Ok(_) => {}
             // Recompute the question for the current state. If its text is unchanged, restore the selection.
             Err(QuestionDelay { again: Some(again), .. }) if !playing => {
-                let ((stem, chosen, draft), name) = (std::mem::take(again), asked.name.clone());
+                let ((stem, chosen, draft), name) = (std::mem::take(again), active.name.clone());
                 let lesson = self.lesson.clone();
                 let Some(template) = lesson.quiz(&name) else { return };
                 // The same count gives the same seed.
                 self.count -= 1;
                 self.ask(backend, template);
-                if let Some(ActiveQuestion { question: Ok(question), draft: now, .. }) = &mut self.asked
+                if let Some(ActiveQuestion { question: Ok(question), draft: now, .. }) = &mut self.active
                     && question.stem == stem
                 {
                     let place = |text: &String| question.options.iter().position(|option| option.text == *text);
@@ -178,7 +180,7 @@ impl Course {
             }
             Err(QuestionDelay { again: Some(_), .. }) => {}
             Err(waits) => {
-                let Some(template) = self.lesson.quiz(&asked.name) else { return };
+                let Some(template) = self.lesson.quiz(&active.name) else { return };
                 let facts = self.progress.variables(&self.lesson);
                 let not_now = backend.unmet_precondition(&self.lesson, template, &facts, &self.progress.evidence);
                 *waits = QuestionDelay {
@@ -213,25 +215,25 @@ impl Course {
     /// Applies `edit` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
     /// has been submitted.
     pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
-        if let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked) {
-            edit(&mut asked.draft);
+        if let Some(active) = self.active.as_mut().filter(|active| !active.locked) {
+            edit(&mut active.draft);
         }
     }
 
     /// Submits the learner's answer as final. Returns (answer text, whether it is correct), or `None` if the answer is
     /// incomplete or already submitted.
     pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
-        let asked = self.asked.as_mut().filter(|asked| !asked.locked)?;
-        let question = asked.question.as_ref().ok()?;
-        let text = match asked.draft.reply(question.kind)? {
+        let active = self.active.as_mut().filter(|active| !active.locked)?;
+        let question = active.question.as_ref().ok()?;
+        let text = match active.draft.reply(question.kind)? {
             Reply::Number(typed) => typed.to_string(),
             Reply::Options(chosen) => {
                 chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
             }
         };
-        let right = asked.is_right();
-        asked.locked = true;
-        self.progress.answered(&asked.name, &text, right);
+        let right = active.is_right();
+        active.locked = true;
+        self.progress.answered(&active.name, &text, right);
         Some((text, right))
     }
 
@@ -240,20 +242,22 @@ impl Course {
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
         let facts = self.progress.variables(&self.lesson);
-        let Some(asked) = self.asked.as_mut().filter(|asked| asked.locked && asked.cause.is_none()) else { return };
-        let Some(template) = self.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
+        let Some(active) = self.active.as_mut().filter(|active| active.locked && active.cause.is_none()) else {
+            return;
+        };
+        let Some(template) = self.lesson.quiz(&active.name).filter(|_| active.is_right()) else { return };
         // The search replays the question's lines, so it needs the cluster that they started from.
-        if asked.of == HistoryPoint::of(backend) && !asked.has_premise {
+        if active.of == HistoryPoint::of(backend) && !active.has_premise {
             let evidence = &self.progress.evidence;
             let find = |world| cause(&self.lesson, template, &facts, evidence, world, seed);
-            asked.cause = backend.world().and_then(find);
+            active.cause = backend.world().and_then(find);
         }
     }
 
     /// Demonstrates the answer to the current quiz question ("Show me"). Forks the simulation where the question was
     /// asked, and performs the actions in question. Returns `false` if there is no question.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
-        let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
+        let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.active else { return Ok(false) };
         let here = (current(backend), backend.now());
         if here.0 != of.branch {
             backend.switch(of.branch)?;

@@ -57,9 +57,9 @@ fn sent(
     let Some((producer, request)) = producer(&story[appended], &story[..appended], event) else { return Vec::new() };
     // Several batches may be in flight. The record's batch is the last one sent before the request that caused the
     // append.
-    let asked = story[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
+    let sent = story[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
     let here = |event: &&Event| event.node == producer && event.kind.partition() == Some(&id.partition);
-    let mut before = story[..asked].iter().rev().filter(here);
+    let mut before = story[..sent].iter().rev().filter(here);
     let is_batch = |event: &&Event| matches!(event.kind, EventKind::BatchSent { .. });
     let Some(batch) = before.find(is_batch) else { return Vec::new() };
     // A retried batch's cause is its first attempt, whose cause is the last record added to the batch.

@@ -9,23 +9,23 @@ use crate::{state::context::use_lab, views::widgets::text::filled};
 #[component]
 pub(super) fn Choices(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { asked, question } = props;
+    let AnswerProps { active, question } = props;
     let several = question.kind.takes_several();
     let options = question.options.iter().enumerate().map(|(i, option)| {
         let lab = lab.clone();
-        let chosen = asked.draft.chosen.contains(&i);
+        let chosen = active.draft.chosen.contains(&i);
         // The input is rendered from the state, so that the two always agree.
         let onchange = Callback::from(move |_: Event| lab.draft(|draft| draft.choose(i, several)));
-        let class = match (asked.locked, option.right, chosen) {
+        let class = match (active.locked, option.right, chosen) {
             (true, true, _) => "option happened",
             (true, false, true) => "option missed",
             _ => "option",
         };
         html! {
             <label key={option.name.clone() + &option.text} {class}>
-                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={asked.locked} {onchange} />
+                <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={active.locked} {onchange} />
                 <span class="what">{ filled(&option.text) }</span>
-                if asked.locked { { reason(option, verdict_label(question.kind, option.right, chosen, question.source.is_none())) } }
+                if active.locked { { reason(option, verdict_label(question.kind, option.right, chosen, question.source.is_none())) } }
             </label>
         }
     });

@@ -24,7 +24,7 @@ use crate::state::{
 
 #[derive(Properties, PartialEq)]
 pub struct QuestionFormProps {
-    pub asked: ActiveQuestion,
+    pub active: ActiveQuestion,
     /// Whether the learner is sure of their answer, for the form's "How sure are you?" field. `None` hides the field.
     /// `Some(None)` shows it with nothing selected yet.
     #[prop_or_default]
@@ -39,40 +39,40 @@ pub struct QuestionFormProps {
 /// ordering. They hold the question and the learner's answer so far.
 #[derive(Properties, PartialEq)]
 struct AnswerProps {
-    asked: ActiveQuestion,
+    active: ActiveQuestion,
     question: Question,
 }
 
 #[component]
 pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let lab = use_lab();
-    let asked = &props.asked;
+    let active = &props.active;
     let next = use_node_ref();
-    use_focus_after(asked.locked && !props.is_framed, &next);
-    use_subject(asked);
-    let lock_in = use_scroll_to_lock_in(asked);
+    use_focus_after(active.locked && !props.is_framed, &next);
+    use_subject(active);
+    let lock_in = use_scroll_to_lock_in(active);
     let focus = use_focus_soon();
-    let question = match &asked.question {
+    let question = match &active.question {
         Ok(question) => question.clone(),
-        Err(waits) => return html! { <offered::Waiting name={asked.name.clone()} waits={waits.clone()} {focus} /> },
+        Err(waits) => return html! { <offered::Waiting name={active.name.clone()} waits={waits.clone()} {focus} /> },
     };
     let onsubmit = Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
         lab.lock_in();
     });
-    let answered = asked.draft.reply(question.kind).is_some();
-    let is_later = !question.reveal.actions.is_empty() && !asked.locked && props.sure.is_none();
-    let is_writing = question.kind == Kind::Words && !asked.draft.told;
+    let answered = active.draft.reply(question.kind).is_some();
+    let is_later = !question.reveal.actions.is_empty() && !active.locked && props.sure.is_none();
+    let is_writing = question.kind == Kind::Words && !active.draft.told;
     let (stem, output, code) =
         (crate::views::widgets::text::filled(&question.stem), question.output.clone(), question.code.clone());
-    let answer = AnswerProps { asked: asked.clone(), question };
+    let answer = AnswerProps { active: active.clone(), question };
     html! {
         <form class="question" aria-label="Question" {onsubmit}>
             // The verdict goes on top, because the explanations below would push it out of view.
-            if asked.locked { { verdict(&answer, next) } }
+            if active.locked { { verdict(&answer, next) } }
             <fieldset class="choices">
                 <legend>{ stem }</legend>
-                if let Some(instead) = &asked.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
+                if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
                 if let Some((command, printed)) = output {
                     <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
                     if is_later { <p class="small dim">{ "The diagram shows the cluster before this command was run." }</p> }
@@ -88,9 +88,9 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
                     Kind::Words => html! { <words::OwnWords ..answer /> },
                 } }
             </fieldset>
-            if let Some(cause) = asked.cause.as_ref().filter(|_| !props.is_framed) { <cause::Cause key={asked.name.clone()} question={cause.clone()} /> }
-            if let Some(sure) = props.sure { <Sure {sure} locked={asked.locked} /> }
-            if !asked.locked && !is_writing && !props.is_framed {
+            if let Some(cause) = active.cause.as_ref().filter(|_| !props.is_framed) { <cause::Cause key={active.name.clone()} question={cause.clone()} /> }
+            if let Some(sure) = props.sure { <Sure {sure} locked={active.locked} /> }
+            if !active.locked && !is_writing && !props.is_framed {
                 <button ref={lock_in} class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
             }
         </form>
@@ -109,10 +109,10 @@ fn printed_line(line: &str) -> Html {
 /// A hook that scrolls the "Lock in" button into view once the learner selects a single-choice answer, because a long
 /// question could hide it. Returns the ref to attach to that button.
 #[hook]
-fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
+fn use_scroll_to_lock_in(active: &ActiveQuestion) -> NodeRef {
     let button = use_node_ref();
-    let kind = asked.question.as_ref().map(|question| question.kind);
-    let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && asked.draft.reply(kind).is_some());
+    let kind = active.question.as_ref().map(|question| question.kind);
+    let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && active.draft.reply(kind).is_some());
     use_effect_with((chosen, button.clone()), |(chosen, button)| {
         // Do not scroll the options away from a keyboard user, who reaches the button with Tab.
         let by_keys = || matches!(gloo::utils::document().query_selector(".question :focus-visible"), Ok(Some(_)));
@@ -140,9 +140,9 @@ fn use_focus_after(locked: bool, next: &NodeRef) {
 
 /// A hook that enlarges, in the cluster diagram, the partition that the quiz question mentions, if any.
 #[hook]
-fn use_subject(asked: &ActiveQuestion) {
+fn use_subject(active: &ActiveQuestion) {
     let choose = use_choose();
-    use_effect_with((asked.about.clone(), asked.name.clone(), asked.of), move |(about, ..)| {
+    use_effect_with((active.about.clone(), active.name.clone(), active.of), move |(about, ..)| {
         if let Some(partition) = about {
             choose.dispatch(UiAction::Large(partition.clone()));
         }
@@ -154,9 +154,9 @@ fn use_subject(asked: &ActiveQuestion) {
 ///
 /// `next` marks where the keyboard focus goes: the button, or else the result text.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
-    let AnswerProps { asked, question } = answer;
-    let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
-    let says = match (asked.is_right(), asked.instead.is_some()) {
+    let AnswerProps { active, question } = answer;
+    let nothing_done = active.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
+    let says = match (active.is_right(), active.instead.is_some()) {
         _ if question.source.is_some() => "The answer comes from the source below.",
         _ if nothing_done => "The cluster's current state shows the answer.",
         (true, _) if question.kind == Kind::Words => "You covered every point.",
@@ -166,10 +166,10 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         (true, true) => "The simulated cluster did the same.",
         (false, true) => "The simulated cluster had a different outcome. Read why below, or watch it.",
     };
-    let class = classes!("result", if asked.is_right() { "right" } else { "wrong" });
-    let word = if asked.is_right() { "Correct." } else { "Not quite." };
-    let is_part = match asked.draft.reply(question.kind) {
-        Some(lab_lessons::Reply::Options(chosen)) if question.kind != Kind::Order && !asked.is_right() => {
+    let class = classes!("result", if active.is_right() { "right" } else { "wrong" });
+    let word = if active.is_right() { "Correct." } else { "Not quite." };
+    let is_part = match active.draft.reply(question.kind) {
+        Some(lab_lessons::Reply::Options(chosen)) if question.kind != Kind::Order && !active.is_right() => {
             !chosen.is_empty() && chosen.iter().all(|&i| question.options[i].right)
         }
         _ => false,
@@ -183,7 +183,7 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
             if let Some(source) = &question.source { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
         </>
     };
-    match &asked.instead {
+    match &active.instead {
         Some(instead) => {
             html! { <>{ told }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }
         }

@@ -9,23 +9,23 @@ use crate::{state::context::use_lab, views::widgets::text::filled};
 #[component]
 pub(super) fn Number(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { asked, question } = props;
+    let AnswerProps { active, question } = props;
     let oninput = Callback::from(move |event: InputEvent| {
         let typed = event.target_dyn_into::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
         lab.draft(|draft| draft.typed = typed);
     });
-    let typed = asked.draft.typed.trim().parse::<i64>().ok();
+    let typed = active.draft.typed.trim().parse::<i64>().ok();
     // Explain an incorrect value only if the learner entered it.
     let shown = question.options.iter().filter(|option| option.right || option.number == typed);
     html! {
         <>
             <label class="number"><span>{ "Your number" }</span>
-                <input type="text" inputmode="numeric" autocomplete="off" maxlength="12" value={asked.draft.typed.clone()} disabled={asked.locked} {oninput} />
+                <input type="text" inputmode="numeric" autocomplete="off" maxlength="12" value={active.draft.typed.clone()} disabled={active.locked} {oninput} />
             </label>
-            if !asked.locked && typed.is_none() && !asked.draft.typed.trim().is_empty() {
+            if !active.locked && typed.is_none() && !active.draft.typed.trim().is_empty() {
                 <p class="small dim" role="status">{ "Enter a whole number, using digits only." }</p>
             }
-            if asked.locked {
+            if active.locked {
                 { for shown.map(|option| html! {
                     <div key={option.name.clone()} class={if option.right { "option happened" } else { "option missed" }}>
                         <span class="what">{ filled(&option.text) }</span>

@@ -43,7 +43,7 @@ pub(super) fn Waiting(props: &WaitingProps) -> Html {
 pub struct QuestionsProps {
     pub questions: Vec<Offered>,
     /// The name of the quiz question that is being shown to the learner, or `None` if there is none.
-    pub asked: Option<String>,
+    pub active: Option<String>,
 }
 
 /// Renders one button per concept that the lesson's optional quiz questions cover. Each press asks the next question on
@@ -67,7 +67,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
                 <div class="offers"><span class="small dim">{ "Ask me about" }</span>
                     { for now.iter().map(|(concept, questions)| {
                         // Pick the question after the one on screen, so that each press asks a new one.
-                        let at = questions.iter().position(|q| Some(&q.name) == props.asked.as_ref()).map_or(0, |at| at + 1);
+                        let at = questions.iter().position(|q| Some(&q.name) == props.active.as_ref()).map_or(0, |at| at + 1);
                         let (lab, focus, name) = (lab.clone(), focus.clone(), questions[at % questions.len()].name.clone());
                         let onclick = Callback::from(move |_: MouseEvent| ask(&lab, &name, &focus));
                         html! { <button key={concept.to_string()} class="btn low" {onclick}>{ *concept }</button> }

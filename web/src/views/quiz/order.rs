@@ -9,11 +9,11 @@ use crate::{base::icon::Icon, state::context::use_lab, views::widgets::text::fil
 #[component]
 pub(super) fn Order(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let AnswerProps { asked, question } = props;
+    let AnswerProps { active, question } = props;
     let moved = use_state(String::new);
     let focus = use_focus_soon();
-    let put = &asked.draft.chosen;
-    if asked.locked {
+    let put = &active.draft.chosen;
+    if active.locked {
         let rows = question.in_order().into_iter().enumerate().map(|(place, i)| {
             let (option, stood) = (&question.options[i], put.iter().position(|other| *other == i).unwrap_or_default());
             let (class, told) = match stood == place {

@@ -20,7 +20,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
     let nodes: Vec<Option<i64>> = props.question.options.iter().map(|option| option.number).collect();
     {
         let nodes = nodes.clone();
-        use_effect_with((props.asked.locked, nodes), move |(locked, nodes)| {
+        use_effect_with((props.active.locked, nodes), move |(locked, nodes)| {
             let nodes = nodes.clone();
             let listener = (!locked).then(|| {
                 let window = web_sys::window().expect("a page has a window");
@@ -41,7 +41,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
             move || drop(listener)
         });
     }
-    let chosen = props.asked.draft.chosen.first().and_then(|i| nodes[*i]);
+    let chosen = props.active.draft.chosen.first().and_then(|i| nodes[*i]);
     // Outline the cards with CSS by their node id, so that the stage need not re-render.
     let frame = |node: i64, line: &str| {
         format!("#cluster [data-node=\"{node}\"] {{ outline: {line}; outline-offset: 2px; cursor: pointer }} ")
@@ -50,11 +50,11 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
     style.extend(chosen.map(|node| frame(node, "4px solid var(--leader)")));
     html! {
         <>
-            if !props.asked.locked {
+            if !props.active.locked {
                 <style>{ style }</style>
                 <p class="small dim">{ "Select an outlined node in the diagram, or choose from this list." }</p>
             }
-            <Choices asked={props.asked.clone()} question={props.question.clone()} />
+            <Choices active={props.active.clone()} question={props.question.clone()} />
         </>
     }
 }

@@ -9,7 +9,7 @@ use crate::state::context::use_lab;
 #[component]
 pub(super) fn OwnWords(props: &AnswerProps) -> Html {
     let lab = use_lab();
-    let draft = &props.asked.draft;
+    let draft = &props.active.draft;
     let oninput = {
         let lab = lab.clone();
         Callback::from(move |event: InputEvent| {
@@ -25,7 +25,7 @@ pub(super) fn OwnWords(props: &AnswerProps) -> Html {
             </label>
             if draft.told {
                 <p class="small dim" role="status">{ "Select the statements that your answer included. Some of them are misconceptions." }</p>
-                <Choices asked={props.asked.clone()} question={props.question.clone()} />
+                <Choices active={props.active.clone()} question={props.question.clone()} />
             } else {
                 <button type="button" class="btn" disabled={draft.typed.trim().is_empty()} onclick={compare}>{ "Compare with the key points" }</button>
             }

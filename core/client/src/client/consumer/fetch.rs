@@ -48,12 +48,12 @@ impl Consumer {
             let mut wanted = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
-                (position.busy, position.asked) = (true, position.fetch_offset);
+                (position.busy, position.requested_offset) = (true, position.fetch_offset);
                 if position.replica == ReadReplica::LeaderOnly {
                     request.rack_id.clear();
                 }
                 let known = self.metadata.leader(&partition.topic, partition.partition);
-                let asked = FetchPartition {
+                let requested = FetchPartition {
                     partition: partition.partition,
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
                     fetch_offset: position.fetch_offset.expect("only partitions with a position are fetched"),
@@ -62,13 +62,13 @@ impl Consumer {
                     partition_max_bytes: self.config.max_partition_fetch_bytes,
                     ..FetchPartition::default()
                 };
-                wanted.push((partition.clone(), asked.fetch_offset));
+                wanted.push((partition.clone(), requested.fetch_offset));
                 match request.topics.iter_mut().find(|t| t.topic == partition.topic) {
-                    Some(topic) => topic.partitions.push(asked),
+                    Some(topic) => topic.partitions.push(requested),
                     None => {
                         let topic_id = self.metadata.topic(&partition.topic).map_or_else(Default::default, |t| t.id);
                         let topic = partition.topic.clone();
-                        request.topics.push(FetchTopic { topic, topic_id, partitions: vec![asked] });
+                        request.topics.push(FetchTopic { topic, topic_id, partitions: vec![requested] });
                     }
                 }
             }
@@ -104,7 +104,7 @@ impl Consumer {
         for (partition, fetch_offset) in partitions {
             // Ignore a stale response: the partition was revoked and reassigned, and may have been fetched from another
             // leader since (`FetchCollector.handleInitializeSuccess`).
-            if self.positions.get(partition).is_none_or(|position| position.asked != Some(*fetch_offset)) {
+            if self.positions.get(partition).is_none_or(|position| position.requested_offset != Some(*fetch_offset)) {
                 continue;
             }
             match self.find_partition_data(&response, partition) {
@@ -112,7 +112,7 @@ impl Consumer {
                 // A throttled response is empty. The connection waits for the throttle time (KIP-219).
                 None if response.throttle_time_ms > 0 => {
                     let position = self.positions.get_mut(partition).expect("checked above");
-                    (position.busy, position.asked) = (false, None);
+                    (position.busy, position.requested_offset) = (false, None);
                 }
                 None => self.retry_later(ctx, partition, ErrorCode::UnknownServerError),
             }
@@ -140,7 +140,7 @@ impl Consumer {
         let error = ErrorCode::from_code(answer.error_code);
         self.metadata.note_access(&partition.topic, error);
         let Some(position) = self.positions.get_mut(partition) else { return };
-        if position.asked.take() != position.fetch_offset {
+        if position.requested_offset.take() != position.fetch_offset {
             // A seek happened while the fetch was in flight.
             position.busy = false;
             return;

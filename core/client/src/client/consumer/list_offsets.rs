@@ -30,17 +30,17 @@ impl Consumer {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 position.busy = true;
                 let known = self.metadata.leader(&partition.topic, partition.partition);
-                let asked = ListOffsetsPartition {
+                let requested = ListOffsetsPartition {
                     partition_index: partition.partition,
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
                     timestamp: position.reset_to.expect("the partition has a reset target"),
                 };
-                wanted.push((partition.clone(), asked.timestamp));
+                wanted.push((partition.clone(), requested.timestamp));
                 match request.topics.iter_mut().find(|t| t.name == partition.topic) {
-                    Some(topic) => topic.partitions.push(asked),
+                    Some(topic) => topic.partitions.push(requested),
                     None => {
                         let name = partition.topic.clone();
-                        request.topics.push(ListOffsetsTopic { name, partitions: vec![asked] });
+                        request.topics.push(ListOffsetsTopic { name, partitions: vec![requested] });
                     }
                 }
             }

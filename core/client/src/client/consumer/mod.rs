@@ -291,7 +291,7 @@ impl Consumer {
 
     fn retry_later(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, error: ErrorCode) {
         let Some(position) = self.positions.get_mut(partition) else { return };
-        (position.busy, position.asked) = (false, None);
+        (position.busy, position.requested_offset) = (false, None);
         position.failures += 1;
         if position.replica.follower().is_some() {
             position.replica = ReadReplica::Leader;

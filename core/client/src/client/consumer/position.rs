@@ -20,7 +20,7 @@ pub(super) struct Position {
     /// or a Unix time in milliseconds. `None` if `auto.offset.reset` is `none`.
     pub(super) reset_to: Option<i64>,
     /// The offset requested by the Fetch request in flight, or `None` if there is no such request.
-    pub(super) asked: Option<i64>,
+    pub(super) requested_offset: Option<i64>,
     /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
     /// Tracks which fetched records have LogAppendTime timestamps. Each entry is (offset, whether the records from that
@@ -54,7 +54,7 @@ impl Position {
         Self {
             fetch_offset: committed_offset.or(offset),
             reset_to: timestamp(reset, now_ms),
-            asked: None,
+            requested_offset: None,
             records: VecDeque::new(),
             timestamp_types: Vec::new(),
             paused: false,

@@ -81,9 +81,9 @@ fn reported(error: Option<ErrorCode>) -> (i16, Option<String>) {
 impl Api for DescribeShareGroupOffsetsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let mut groups = Vec::new();
-        for (index, asked) in self.groups.into_iter().enumerate() {
-            let group = Group { group_id: asked.group_id.clone(), ..Default::default() };
-            let group = match broker.share_topics_to_describe(&reply, asked) {
+        for (index, requested) in self.groups.into_iter().enumerate() {
+            let group = Group { group_id: requested.group_id.clone(), ..Default::default() };
+            let group = match broker.share_topics_to_describe(&reply, requested) {
                 Ok(topics) => Group { topics, ..group },
                 Err(error) => Group { error_code: error.code(), ..group },
             };
@@ -112,15 +112,15 @@ impl Broker {
     fn share_topics_to_describe(
         &self,
         reply: &Reply,
-        asked: DescribeShareGroupOffsetsRequestGroup,
+        requested: DescribeShareGroupOffsetsRequestGroup,
     ) -> Result<Vec<Topic>, ErrorCode> {
-        self.check_share_group(reply, &asked.group_id)?;
+        self.check_share_group(reply, &requested.group_id)?;
         let may = |name: &str| self.may(reply, Resource::Topic(name));
-        let topics: Vec<(String, Vec<i32>)> = match asked.topics {
+        let topics: Vec<(String, Vec<i32>)> = match requested.topics {
             Some(topics) => topics.into_iter().map(|topic| (topic.topic_name, topic.partitions)).collect(),
             None => {
                 let all =
-                    by_topic(&self.groups.initialized_share_partitions(&self.image, &asked.group_id)?).into_iter();
+                    by_topic(&self.groups.initialized_share_partitions(&self.image, &requested.group_id)?).into_iter();
                 all.filter_map(|(id, partitions)| Some((self.image.topic_by_id(id)?.name.clone(), partitions)))
                     .filter(|(name, _)| may(name))
                     .collect()
@@ -243,9 +243,9 @@ impl Api for AlterShareGroupOffsetsRequest {
                 &AlterShareGroupOffsetsResponse { error_code, error_message, ..Default::default() },
             );
         }
-        let topics = self.topics.iter().map(|asked| {
-            let topic = broker.share_topic(&reply, &asked.topic_name);
-            let partitions = asked.partitions.iter().map(|part| {
+        let topics = self.topics.iter().map(|requested| {
+            let topic = broker.share_topic(&reply, &requested.topic_name);
+            let partitions = requested.partitions.iter().map(|part| {
                 let found = topic.and_then(|topic| {
                     topic.partitions.get(&part.partition_index).ok_or(ErrorCode::UnknownTopicOrPartition)
                 });
@@ -257,9 +257,9 @@ impl Api for AlterShareGroupOffsetsRequest {
                 }
             });
             // Kafka reports the ID even of a topic that the client may not read.
-            let topic_id = broker.image.topic_id(&asked.topic_name).unwrap_or_default();
+            let topic_id = broker.image.topic_id(&requested.topic_name).unwrap_or_default();
             AlterShareGroupOffsetsResponseTopic {
-                topic_name: asked.topic_name.clone(),
+                topic_name: requested.topic_name.clone(),
                 topic_id,
                 partitions: partitions.collect(),
             }
@@ -279,11 +279,11 @@ impl Api for DeleteShareGroupOffsetsRequest {
                 &DeleteShareGroupOffsetsResponse { error_code, error_message, ..Default::default() },
             );
         }
-        let topics = self.topics.into_iter().map(|asked| {
-            let topic_id = broker.share_topic(&reply, &asked.topic_name).map(|topic| topic.id);
+        let topics = self.topics.into_iter().map(|requested| {
+            let topic_id = broker.share_topic(&reply, &requested.topic_name).map(|topic| topic.id);
             let (error_code, error_message) = reported(topic_id.err());
             DeleteShareGroupOffsetsResponseTopic {
-                topic_name: asked.topic_name,
+                topic_name: requested.topic_name,
                 topic_id: topic_id.unwrap_or_default(),
                 error_code,
                 error_message,

@@ -276,8 +276,9 @@ impl Script {
         let topic_id = image.topic_id(topic).unwrap_or_default();
         let known = image.partition(topic, index);
         let member_epoch = |id: i32| {
-            let asked = words.others(&[]).into_iter().find_map(|(k, v)| (k == format!("epoch-of-{id}")).then_some(v));
-            asked.map_or_else(|| self.epoch(id), |epoch| epoch.parse().unwrap())
+            let requested =
+                words.others(&[]).into_iter().find_map(|(k, v)| (k == format!("epoch-of-{id}")).then_some(v));
+            requested.map_or_else(|| self.epoch(id), |epoch| epoch.parse().unwrap())
         };
         let member = |id: i32| BrokerState { broker_id: id, broker_epoch: member_epoch(id) };
         let data = PartitionData {
@@ -354,14 +355,14 @@ impl Script {
     }
 
     fn reassign(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
-        let asked = words.0.iter().filter(|word| !word.starts_with("version=") && **word != "same-factor");
+        let requested = words.0.iter().filter(|word| !word.starts_with("version=") && **word != "same-factor");
         let topic = |word: &&str| {
             let (partition, replicas) = word.split_once('=').map_or((*word, None), |(p, ids)| (p, Some(list(ids))));
             let (name, partition_index) = split(partition);
             ReassignableTopic { name, partitions: vec![ReassignablePartition { partition_index, replicas }] }
         };
         let request = AlterPartitionReassignmentsRequest {
-            topics: asked.map(topic).collect(),
+            topics: requested.map(topic).collect(),
             allow_replication_factor_change: !words.flag("same-factor"),
             ..Default::default()
         };

@@ -87,9 +87,9 @@ impl Checker {
             return;
         }
         let correlation_id = frame::peek_correlation_id(bytes).unwrap();
-        let asked = self.open.get_mut(&(id, conn)).and_then(|open| open.remove(&correlation_id));
-        let asked = asked.unwrap_or_else(|| panic!("{id} answered {correlation_id} twice, or what nobody asked"));
-        if let PendingRequest(version, Some((epoch, candidate))) = asked {
+        let request = self.open.get_mut(&(id, conn)).and_then(|open| open.remove(&correlation_id));
+        let request = request.unwrap_or_else(|| panic!("{id} answered {correlation_id} twice, or what nobody asked"));
+        if let PendingRequest(version, Some((epoch, candidate))) = request {
             let (_, response) = frame::parse_response::<VoteRequest>(version, bytes).unwrap();
             if response.topics.iter().any(|topic| topic.partitions[0].vote_granted) {
                 self.voted(id, epoch, candidate);

@@ -30,15 +30,15 @@ impl ReplicaManager {
                 let Some(partition) = self.partitions.get(&key) else { return };
                 let timestamp = if step == OffsetResetStep::AsksLatest { LATEST } else { EARLIEST };
                 let (name, leader_epoch) = (&partition.name, partition.leader_epoch());
-                let asked = ListOffsetsPartition {
+                let requested = ListOffsetsPartition {
                     partition_index: name.partition,
                     current_leader_epoch: leader_epoch,
                     timestamp,
                 };
-                let topics = vec![ListOffsetsTopic { name: name.topic.clone(), partitions: vec![asked] }];
+                let topics = vec![ListOffsetsTopic { name: name.topic.clone(), partitions: vec![requested] }];
                 let request = ListOffsetsRequest { replica_id: self.local.0, topics, ..Default::default() };
-                let asked = FetcherRequest::Offset { key, leader_epoch, step };
-                fetcher.network.send(ctx, leader, assumed_version::<ListOffsetsRequest>(), &request, asked);
+                let requested = FetcherRequest::Offset { key, leader_epoch, step };
+                fetcher.network.send(ctx, leader, assumed_version::<ListOffsetsRequest>(), &request, requested);
             }
             _ => {
                 let Some(request) = self.fetch_request(now, leader) else { return };

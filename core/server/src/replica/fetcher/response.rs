@@ -23,11 +23,11 @@ impl ReplicaManager {
         &mut self,
         ctx: &mut Ctx,
         leader: NodeId,
-        asked: FetcherRequest,
+        request: FetcherRequest,
         version: i16,
         bytes: &Bytes,
     ) {
-        let understood = match asked {
+        let understood = match request {
             FetcherRequest::Fetch => parse_response::<FetchRequest>(version, bytes)
                 .map(|(_, response)| self.handle_fetch_response(ctx, leader, response)),
             FetcherRequest::Offset { key, leader_epoch, step } => parse_response::<ListOffsetsRequest>(version, bytes)
@@ -79,10 +79,10 @@ impl ReplicaManager {
         for topic in response.responses {
             for data in topic.partitions {
                 let key = PartitionKey { topic_id: topic.topic_id, partition: data.partition_index };
-                let asked = self.fetchers.get(&leader).and_then(|f| f.session.told.get(&key)).copied();
-                if let Some(asked) = asked {
+                let request = self.fetchers.get(&leader).and_then(|f| f.session.told.get(&key)).copied();
+                if let Some(request) = request {
                     ctx.out.because(cause);
-                    self.process_partition_data(ctx, leader, key, asked, data);
+                    self.process_partition_data(ctx, leader, key, request, data);
                 }
             }
         }
@@ -91,21 +91,21 @@ impl ReplicaManager {
     /// Applies one partition of a leader's Fetch response: appends its records, truncates a diverging log, or handles
     /// its error (`AbstractFetcherThread.processFetchRequest`).
     ///
-    /// The `data` is ignored if the leader, leader epoch or log end offset has changed since the request. `asked` holds
+    /// The `data` is ignored if the leader, leader epoch or log end offset has changed since the request. `request` holds
     /// the epoch and offset that the request sent.
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,
         leader: NodeId,
         key: PartitionKey,
-        asked: SentState,
+        request: SentState,
         data: PartitionData,
     ) {
         let Some(partition) = self.partitions.get_mut(&key) else { return };
         let current = matches!(partition.role, Role::Follower)
             && partition.registration.leader() == Some(leader)
-            && partition.leader_epoch() == asked.leader_epoch
-            && partition.log.log_end_offset() == asked.fetch_offset
+            && partition.leader_epoch() == request.leader_epoch
+            && partition.log.log_end_offset() == request.fetch_offset
             && partition.offline.is_none();
         if !current {
             // The partition's state changed after the request was sent.
@@ -119,7 +119,7 @@ impl ReplicaManager {
                 self.truncate_to_leader(ctx, key, data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
             }
             ErrorCode::None => match self.append_fetched(ctx, key, &data) {
-                Ok(()) => self.check_progress(ctx, leader, key, asked.fetch_offset),
+                Ok(()) => self.check_progress(ctx, leader, key, request.fetch_offset),
                 Err(AppendError::Disk(error)) => {
                     if let Some(partition) = self.partitions.get(&key).filter(|_| error.is_transient()) {
                         ctx.out.note(|| disk_error_event(&partition.name, &error));

@@ -113,24 +113,25 @@ impl Sessions {
         let by_follower = asker.replica.is_some();
         let FetchRequest { session_id, session_epoch, topics, forgotten_topics_data: forgotten, .. } = request;
         // If a partition is listed twice, the last entry wins (`FetchRequest.fetchData`).
-        let (mut asked, mut places) = (Vec::<PlannedPartition>::new(), BTreeMap::new());
+        let (mut requested, mut places) = (Vec::<PlannedPartition>::new(), BTreeMap::new());
         for topic in topics {
             let name: Arc<str> = topic.topic.into();
             for partition in topic.partitions {
                 let planned = planned(&name, topic.topic_id, partition);
-                let place = *places.entry((Arc::clone(&name), topic.topic_id, planned.index)).or_insert(asked.len());
+                let place =
+                    *places.entry((Arc::clone(&name), topic.topic_id, planned.index)).or_insert(requested.len());
                 let planned = PlannedPartition { order: place as u64, ..planned };
-                match asked.get_mut(place) {
+                match requested.get_mut(place) {
                     Some(before) => *before = planned,
-                    None => asked.push(planned),
+                    None => requested.push(planned),
                 }
             }
         }
         if matches!(session_epoch, INITIAL_EPOCH | FINAL_EPOCH) {
             self.close(session_id);
-            asked.iter_mut().for_each(|p| resolve(p, by_id, image));
-            let id = if session_epoch == INITIAL_EPOCH { self.create(&asked, asker, by_id, now) } else { 0 };
-            return Ok((SessionContext { id, incremental: false }, erroneous_last(asked, by_follower)));
+            requested.iter_mut().for_each(|p| resolve(p, by_id, image));
+            let id = if session_epoch == INITIAL_EPOCH { self.create(&requested, asker, by_id, now) } else { 0 };
+            return Ok((SessionContext { id, incremental: false }, erroneous_last(requested, by_follower)));
         }
         let session = self.sessions.get_mut(&session_id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.next_epoch != session_epoch {
@@ -140,7 +141,7 @@ impl Sessions {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
         let follower = session.follower();
-        let mut woken: Vec<PartitionKey> = asked.into_iter().filter_map(|p| session.put(p)).collect();
+        let mut woken: Vec<PartitionKey> = requested.into_iter().filter_map(|p| session.put(p)).collect();
         for topic in forgotten {
             let name: Arc<str> = topic.topic.into();
             let forgotten = topic.partitions.iter().filter_map(|&index| session.remove(topic.topic_id, &name, index));

@@ -59,19 +59,19 @@ impl Quorum {
         }
     }
 
-    /// Checks that `voter` was allowed to grant the Vote request `asked`: it votes once per epoch, and only for a
+    /// Checks that `voter` was allowed to grant the Vote request `request`: it votes once per epoch, and only for a
     /// candidate whose log is at least as up to date as its own. Logs are compared by last epoch, then by end offset
     /// (Raft 5.4.1).
     pub(super) fn vote_granted(
         &mut self,
         voter: NodeId,
-        asked: &PartitionData,
+        request: &PartitionData,
         raft: &Raft,
         disk: &MemDisk,
         found: &mut Findings,
     ) {
-        let (epoch, candidate) = (asked.replica_epoch, asked.replica_id);
-        if !asked.pre_vote {
+        let (epoch, candidate) = (request.replica_epoch, request.replica_id);
+        if !request.pre_vote {
             self.vote_once(voter, epoch, candidate, found);
             if !disk.failed_syncs().is_empty() {
                 check_vote((voter, disk), epoch, Some(candidate), found);
@@ -79,9 +79,9 @@ impl Quorum {
         }
         // Before its response was sent, the voter may have fetched from a leader that won without its vote.
         let batches = raft.batches(disk, raft.log_start_offset(), usize::MAX);
-        let own = batches.iter().map(|b| &b.header).rfind(|h| asked.pre_vote || h.partition_leader_epoch < epoch);
+        let own = batches.iter().map(|b| &b.header).rfind(|h| request.pre_vote || h.partition_leader_epoch < epoch);
         let own = own.map_or((-1, -1), |last| (last.partition_leader_epoch, last.next_offset()));
-        let theirs = (asked.last_offset_epoch, asked.last_offset);
+        let theirs = (request.last_offset_epoch, request.last_offset);
         if own.1 > theirs.1 {
             found.cover("a vote for a shorter log of a later epoch");
         }

@@ -29,7 +29,7 @@ use crate::program::Process;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
     /// Maps each (server, connection) to the requests whose responses are still to be checked, oldest first.
-    asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
+    requests: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
 #[derive(Clone, Debug)]
@@ -108,8 +108,8 @@ impl Responses {
             }
         };
         if let Some(question) = question {
-            let asked = PendingRequest { correlation_id: head.correlation_id, version, question };
-            self.asked.entry((id, conn)).or_default().push_back(asked);
+            let pending = PendingRequest { correlation_id: head.correlation_id, version, question };
+            self.requests.entry((id, conn)).or_default().push_back(pending);
         }
     }
 
@@ -123,21 +123,23 @@ impl Responses {
         (quorum, sessions): (&mut Quorum, &mut Sessions),
         found: &mut Findings,
     ) {
-        let Some(waiting) = self.asked.get_mut(&(server.id, conn)) else { return };
+        let Some(waiting) = self.requests.get_mut(&(server.id, conn)) else { return };
         let correlation_id = peek_correlation_id(frame);
-        let Some(at) = waiting.iter().position(|asked| Some(asked.correlation_id) == correlation_id) else { return };
+        let Some(at) = waiting.iter().position(|pending| Some(pending.correlation_id) == correlation_id) else {
+            return;
+        };
         let PendingRequest { version, question, .. } = waiting.remove(at).expect("it was just found");
         match question {
             WatchedRequest::OffsetCommit { request, generation } => {
                 let Ok((_, response)) = parse_response::<OffsetCommitRequest>(version, frame) else { return };
                 let accepted = response.topics.iter().flat_map(|t| &t.partitions).any(|p| p.error_code == 0);
-                let asked = request.generation_id_or_member_epoch;
-                if asked >= 0 && asked < generation {
+                let pending = request.generation_id_or_member_epoch;
+                if pending >= 0 && pending < generation {
                     found.cover("an offset commit of an older generation");
                 }
-                if accepted && asked >= 0 && asked < generation {
+                if accepted && pending >= 0 && pending < generation {
                     let (group, by) = (&request.group_id, &request.member_id);
-                    let detail = format!("{group}: {by} committed in {asked}, when it was generation {generation}");
+                    let detail = format!("{group}: {by} committed in {pending}, when it was generation {generation}");
                     found.add("an older generation commits no offsets", detail);
                 }
             }
@@ -156,11 +158,11 @@ impl Responses {
                 for topic in &response.topics {
                     for answer in topic.partitions.iter().filter(|p| p.error_code == 0) {
                         let key = PartitionKey { topic_id: topic.topic_id, partition: answer.partition_index };
-                        let asked = request.topics.iter().filter(|t| t.topic_id == topic.topic_id);
-                        let asked = asked.flat_map(|t| &t.partitions).find(|p| p.partition_index == key.partition);
+                        let pending = request.topics.iter().filter(|t| t.topic_id == topic.topic_id);
+                        let pending = pending.flat_map(|t| &t.partitions).find(|p| p.partition_index == key.partition);
                         // The change must apply directly on top of the partition epoch that the leader knew.
-                        if asked.is_some_and(|asked| answer.partition_epoch > asked.partition_epoch + 1) {
-                            let detail = format!("{key:?}: {asked:?} became {answer:?}");
+                        if pending.is_some_and(|pending| answer.partition_epoch > pending.partition_epoch + 1) {
+                            let detail = format!("{key:?}: {pending:?} became {answer:?}");
                             found.add("an ISR asked for on old knowledge is refused", detail);
                         }
                     }
@@ -170,9 +172,9 @@ impl Responses {
                 let Ok((_, response)) = parse_response::<VoteRequest>(version, frame) else { return };
                 let granted =
                     response.topics.first().and_then(|t| t.partitions.first()).is_some_and(|p| p.vote_granted);
-                let asked = request.topics.first().and_then(|t| t.partitions.first());
-                if let (true, Some(asked), Process::Controller(voter)) = (granted, asked, server.process) {
-                    quorum.vote_granted(server.id, asked, voter.raft(), server.disk, found);
+                let pending = request.topics.first().and_then(|t| t.partitions.first());
+                if let (true, Some(pending), Process::Controller(voter)) = (granted, pending, server.process) {
+                    quorum.vote_granted(server.id, pending, voter.raft(), server.disk, found);
                 }
             }
         }
@@ -180,11 +182,11 @@ impl Responses {
 
     /// Discards the requests to server `id` that have no response yet, because the server's process has exited.
     pub(super) fn ended(&mut self, id: NodeId) {
-        self.asked.retain(|(node, _), _| *node != id);
+        self.requests.retain(|(node, _), _| *node != id);
     }
 
     pub(super) fn closed(&mut self, id: NodeId, conn: ConnId) {
-        self.asked.remove(&(id, conn));
+        self.requests.remove(&(id, conn));
     }
 }
 

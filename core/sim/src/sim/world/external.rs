@@ -82,8 +82,8 @@ impl World {
         if !self.nodes[ix].listening {
             return None;
         }
-        self.asked += 1;
-        let conn = ConnId(FIRST_CONN + self.asked);
+        self.external_requests += 1;
+        let conn = ConnId(FIRST_CONN + self.external_requests);
         // The server may close the connection as soon as it opens.
         self.outside = Some(ExternalRequest { conn, answer: ExternalResponse::Nothing });
         self.dispatch(ix, accepted(self, conn), None);
@@ -126,8 +126,8 @@ impl World {
 
     /// Like [`Self::post`], for several `frames` on one connection to the listener at `port`.
     pub(super) fn post_all(&mut self, ix: NodeIndex, port: u16, frames: Vec<Bytes>, cause: Option<EventId>) {
-        self.asked += 1;
-        let conn = ConnId(FIRST_CONN + self.asked);
+        self.external_requests += 1;
+        let conn = ConnId(FIRST_CONN + self.external_requests);
         self.dispatch_or_queue(ix, self.accepted(ix, port, conn, "outside:1".into()));
         for bytes in frames {
             self.dispatch_or_queue(ix, Input::Frame { conn, bytes, cause });

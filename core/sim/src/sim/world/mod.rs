@@ -109,7 +109,7 @@ pub struct World {
     frames_delivered: u64,
     /// The number of requests so far that were sent directly to a server, without a simulated client. Each such request
     /// derives its connection id from this counter.
-    asked: u64,
+    external_requests: u64,
     outside: Option<external::ExternalRequest>,
     pub(in crate::sim) topic_names: TopicNames,
     /// The invariant checkers, or `None` if checking is off.
@@ -247,7 +247,7 @@ impl World {
             violations: Vec::new(),
             violated_at: Vec::new(),
             frames_delivered: 0,
-            asked: 0,
+            external_requests: 0,
             outside: None,
             topic_names: TopicNames::new(),
             checks: Some(Box::default()),

@@ -36,16 +36,16 @@ pub(super) fn AnswerList(props: &AnswerListProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct AnswerPageProps {
-    pub asked: InterviewQuestion,
+    pub question: InterviewQuestion,
 }
 
 #[component]
 pub(super) fn AnswerPage(props: &AnswerPageProps) -> Html {
     let answers = use_answers();
-    let answer = answers.unwrap_or_default().iter().find(|answer| answer.id == props.asked.id);
+    let answer = answers.unwrap_or_default().iter().find(|answer| answer.id == props.question.id);
     html! {
         <div class="hb-answer">
-            <Sheet title={props.asked.text} context="Model answer">
+            <Sheet title={props.question.text} context="Model answer">
                 { answer.map_or_else(|| unavailable("the model answer", answers.is_none()), details) }
             </Sheet>
         </div>

@@ -91,8 +91,8 @@ pub(super) fn Handbook(props: &HandbookProps) -> Html {
     let sheet = match &place {
         Place::Overview => html! { <overview::Overview {is_unknown} /> },
         Place::Module(name) => html! { <module::ModulePage module={name.clone()} target={target.to_owned()} /> },
-        Place::Answers => match coverage::all().find(|asked| asked.id.eq_ignore_ascii_case(target)) {
-            Some(asked) => html! { <answers::AnswerPage {asked} /> },
+        Place::Answers => match coverage::all().find(|question| question.id.eq_ignore_ascii_case(target)) {
+            Some(question) => html! { <answers::AnswerPage {question} /> },
             None => html! { <answers::AnswerList is_unknown={!target.is_empty()} /> },
         },
         Place::Reference(chapter) => reference(*chapter, target),

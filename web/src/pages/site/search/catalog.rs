@@ -107,7 +107,7 @@ pub(super) fn items(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Ve
         .into_iter()
         .flat_map(|(chapter, kind)| chapter.articles().iter().map(move |found| article(chapter, kind, found)));
     let comparisons = pages.iter().flat_map(|page| page.comparisons.iter().map(move |table| comparison(page, table)));
-    let questions = coverage::all().map(|asked| question(&asked, answers));
+    let questions = coverage::all().map(|entry| question(&entry, answers));
     lessons
         .iter()
         .map(lesson)
@@ -165,13 +165,13 @@ fn comparison(page: &Page, table: &Comparison) -> Item {
         .with(Source::Context, rows)
 }
 
-/// Builds the searchable item for `asked`, one of the site's practice interview questions. If `answers` has a sample
+/// Builds the searchable item for `question`, one of the site's practice interview questions. If `answers` has a sample
 /// answer to the question, the answer's text is searchable too. `answers` is empty until the browser has downloaded the
 /// answers.
-fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
-    let answer = answers.iter().find(|answer| answer.id == asked.id);
+fn question(question: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
+    let answer = answers.iter().find(|answer| answer.id == question.id);
     let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
-    Item::new(Kind::Question, &asked.text.replace('`', ""), "Model answer".into(), answer_address(asked.id))
+    Item::new(Kind::Question, &question.text.replace('`', ""), "Model answer".into(), answer_address(question.id))
         .with(Source::Context, texts)
 }
 

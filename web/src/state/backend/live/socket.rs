@@ -86,7 +86,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
             shared.cannot = cannot.into_iter().map(|c| (c.what, c.why)).collect();
             if let Some(lesson) = shared.lesson.clone() {
                 match shared.send(LiveRequest::Lesson { lesson }) {
-                    Ok(id) => shared.lesson_asked = Some(id),
+                    Ok(id) => shared.lesson_requested = Some(id),
                     Err(why) => shared.lesson_begun = Some(Err(why)),
                 }
             }
@@ -118,7 +118,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
             shared.events.drain(..surplus);
             shared.forgotten += surplus;
         }
-        ServerMessage::Done { id, error } if shared.lesson_asked == Some(id) => {
+        ServerMessage::Done { id, error } if shared.lesson_requested == Some(id) => {
             shared.lesson_begun = Some(error.map_or(Ok(()), Err));
         }
         ServerMessage::Done { id, error } => match shared.waiting.remove(&id) {

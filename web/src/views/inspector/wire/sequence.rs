@@ -28,7 +28,7 @@ pub struct SequenceProps {
 pub fn Sequence(props: &SequenceProps) -> Html {
     let Pair { question, answer } = &props.pair;
     let Some(any) = question.as_ref().or(answer.as_ref()) else { return Html::default() };
-    let (asker, asked) =
+    let (asker, request) =
         if any.facts.response { (any.facts.to, any.facts.from) } else { (any.facts.from, any.facts.to) };
     let x = |step: f64| LEFT + (RIGHT - LEFT) * step / 3.0;
     let waited = question.as_ref().zip(answer.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
@@ -36,7 +36,7 @@ pub fn Sequence(props: &SequenceProps) -> Html {
     html! {
         <svg class="sequence" viewBox={format!("0 0 {WIDTH} 92")} role="img" aria-label={words}>
             <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ props.view.name(asker) }</text>
-            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(asked) }</text>
+            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(request) }</text>
             <path class="thin2" d={format!("M{} {CLIENT_Y}H{}M{} {SERVER_Y}H{}", LEFT - 20.0, WIDTH - 16.0, LEFT - 20.0, WIDTH - 16.0)} />
             if let Some(q) = question { { flight(q, props.now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
             if let (Some(_), Some(ms)) = (question, waited) {
