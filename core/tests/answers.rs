@@ -196,15 +196,15 @@ fn every_api_that_clients_ask_has_its_answers() {
         let named = || rest.split(' ').next().filter(|_| verb.starts_with("ask"));
         short.or_else(named).map(str::to_owned)
     };
-    let (mut answered, mut refused) = (BTreeSet::new(), BTreeSet::new());
+    let (mut served, mut refused) = (BTreeSet::new(), BTreeSet::new());
     for file in files::files("answers") {
-        let to_whom = if file.ends_with("refused.txt") { &mut refused } else { &mut answered };
+        let to_whom = if file.ends_with("refused.txt") { &mut refused } else { &mut served };
         to_whom.extend(fs::read_to_string(file).unwrap().lines().filter_map(requested));
     }
     let comes_first =
         |name: &str| name == "ApiVersions" || name.starts_with("Sasl") || name.ends_with("DelegationToken");
     for name in ApiKey::ALL.iter().filter(|api| api.advertised(Listener::Broker).is_some()).map(|api| api.name()) {
-        assert!(answered.contains(name), "no file of testdata/answers asks {name}");
+        assert!(served.contains(name), "no file of testdata/answers asks {name}");
         assert!(comes_first(name) || refused.contains(name), "refused.txt does not ask {name}");
     }
 }
@@ -234,9 +234,9 @@ fn run(text: &str) -> Option<String> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let answer = asker.command(line);
+        let response = asker.command(line);
         printed += "----\n";
-        printed += &answer;
+        printed += &response;
         printed.push('\n');
         if lines.next_if_eq(&"----").is_some() {
             while lines.next_if(|line| !line.is_empty()).is_some() {}
@@ -334,7 +334,7 @@ impl TestClient {
     fn command(&mut self, line: &str) -> String {
         let words = CommandArgs(line.split_whitespace().collect());
         let (verb, what) = (words.0[0], words.0.get(1).copied().unwrap_or_default());
-        let answer = match verb {
+        let response = match verb {
             "brokers" => Ok(format!("{} of them", self.brokers)),
             "other" => {
                 self.server = NodeId(self.server.0 % self.brokers as i32 + 1);
@@ -376,6 +376,6 @@ impl TestClient {
                 .or_else(|| self.group(verb, what, &words))
                 .unwrap_or_else(|| panic!("unknown command {line}")),
         };
-        answer.unwrap_or_else(|why| why)
+        response.unwrap_or_else(|why| why)
     }
 }

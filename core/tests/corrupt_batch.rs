@@ -39,8 +39,8 @@ fn produce(world: &mut World, batch: Bytes) {
     let topic = TopicProduceData { name: "orders".into(), partition_data: vec![data], ..Default::default() };
     let request = ProduceRequest { acks: 1, timeout_ms: 1000, topic_data: vec![topic], ..Default::default() };
     let frame = Records::Parts(frame::request_parts(9, 1, "test", &request)).bytes();
-    let ExternalResponse::Frame(answer) = world.request(NodeId(1), frame, 3000) else { panic!("no answer") };
-    let response = frame::parse_response::<ProduceRequest>(9, &answer).unwrap().1;
+    let ExternalResponse::Frame(result) = world.request(NodeId(1), frame, 3000) else { panic!("no answer") };
+    let response = frame::parse_response::<ProduceRequest>(9, &result).unwrap().1;
     assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "the broker stores it");
 }
 

@@ -321,9 +321,9 @@ fn closes(port: u16, bytes: &[u8]) -> bool {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
     let _ = stream.write_all(bytes);
-    let mut answer = Vec::new();
-    match stream.read_to_end(&mut answer) {
-        Ok(_) => answer.is_empty(),
+    let mut response = Vec::new();
+    match stream.read_to_end(&mut response) {
+        Ok(_) => response.is_empty(),
         Err(error) => error.kind() == std::io::ErrorKind::ConnectionReset,
     }
 }

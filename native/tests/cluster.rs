@@ -47,9 +47,9 @@ fn send_request<R: Request>(port: u16, version: i16, request: &R) -> R::Response
     stream.write_all(&(bytes.len() as u32).to_be_bytes()).and_then(|()| stream.write_all(&bytes)).expect("it reads");
     let mut len = [0; 4];
     stream.read_exact(&mut len).expect("it answers");
-    let mut answer = vec![0; u32::from_be_bytes(len) as usize];
-    stream.read_exact(&mut answer).expect("the whole answer");
-    frame::parse_response::<R>(version, &answer.into()).expect("an answer of that version").1
+    let mut response = vec![0; u32::from_be_bytes(len) as usize];
+    stream.read_exact(&mut response).expect("the whole answer");
+    frame::parse_response::<R>(version, &response.into()).expect("an answer of that version").1
 }
 
 fn lines(from: usize, to: usize) -> Vec<String> {

@@ -105,13 +105,13 @@ fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     });
     assert!(facts.label.contains("orders-"), "{}", facts.label);
     assert_eq!(facts.from, ConnectedClient::id_of("kafka-lab-produce", "127.0.0.1:1"));
-    let answer = page.until("its answer", |page| {
+    let response = page.until("its answer", |page| {
         page.sent.iter().find(|(_, cause, f)| *cause == Some(request) && f.response).map(|(_, _, facts)| facts.clone())
     });
-    assert_eq!((answer.to, answer.correlation_id), (facts.from, facts.correlation_id));
+    assert_eq!((response.to, response.correlation_id), (facts.from, facts.correlation_id));
     page.send(&format!(r#"{{"id":1,"frame":{}}}"#, request.0));
     let bytes = page.until("its bytes", |page| {
-        page.answers.iter().find_map(|answer| match answer {
+        page.responses.iter().find_map(|response| match response {
             ServerMessage::Frame { id: 1, hex, len, .. } => Some((from_hex(hex).unwrap(), *len)),
             _ => None,
         })

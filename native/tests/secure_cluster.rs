@@ -73,8 +73,9 @@ fn a_secured_cluster_admits_its_owner_and_keeps_its_secrets() {
     let token = assert_token_is_required(&cluster);
     let mut page = Page::open_with(cluster.http_port(), &token).expect("the printed token is accepted");
     page.send(r#"{"id":1,"action":"type","line":"kafka-topics --list"}"#);
-    let lists = |answer: &ServerMessage| matches!(answer, ServerMessage::Typed(typed) if typed.said.contains("orders"));
-    page.until("the console to list the topic", |page| page.answers.iter().any(lists).then_some(()));
+    let lists =
+        |response: &ServerMessage| matches!(response, ServerMessage::Typed(typed) if typed.said.contains("orders"));
+    page.until("the console to list the topic", |page| page.responses.iter().any(lists).then_some(()));
     assert_wire_view_is_masked(&cluster, &mut page);
 
     let shown = [
@@ -137,10 +138,10 @@ fn assert_wire_view_is_masked(cluster: &Cluster, page: &mut Page) {
 
 /// Returns the bytes of a frame as text, or nothing if the node no longer has them.
 fn frame_text(page: &mut Page, frame: EventId) -> String {
-    page.answers.clear();
+    page.responses.clear();
     page.send(&format!(r#"{{"id":2,"frame":{}}}"#, frame.0));
     page.until("the frame's bytes", |page| {
-        page.answers.iter().find_map(|answer| match answer {
+        page.responses.iter().find_map(|response| match response {
             ServerMessage::Frame { hex, .. } => Some(String::from_utf8_lossy(&from_hex(hex).unwrap()).into_owned()),
             ServerMessage::Done { id: 2, .. } => Some(String::new()),
             _ => None,

@@ -168,8 +168,8 @@ fn get_with(address: &str, path: &str, headers: &str) -> Result<Vec<u8>> {
 pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T> {
     let end = Instant::now() + limit;
     loop {
-        if let Some(answer) = ask() {
-            return Some(answer);
+        if let Some(value) = ask() {
+            return Some(value);
         }
         if Instant::now() > end || interrupt::is_interrupted() {
             return None;

@@ -185,9 +185,9 @@ impl ReplicaManager {
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
-        answer: Result<AlterPartitionResponse, ErrorCode>,
+        response: Result<AlterPartitionResponse, ErrorCode>,
     ) {
-        self.handle_alter_partition_response(ctx, image, answer)
+        self.handle_alter_partition_response(ctx, image, response)
     }
 
     #[deprecated(since = "0.3.0", note = "renamed to `next_alter_partition_request`")]
@@ -262,23 +262,23 @@ impl Sessions {
     #[deprecated(since = "0.3.0", note = "renamed to `must_respond`")]
     pub fn is_news(
         &mut self,
-        answer: &SessionContext,
+        response: &SessionContext,
         planned: &PlannedPartition,
         data: &PartitionData,
         bytes: usize,
     ) -> bool {
-        self.must_respond(answer, planned, data, bytes)
+        self.must_respond(response, planned, data, bytes)
     }
 
     #[cfg(debug_assertions)]
     #[deprecated(since = "0.3.0", note = "renamed to `was_sent`")]
-    pub fn knows(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
-        self.was_sent(answer, planned, data)
+    pub fn knows(&self, response: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
+        self.was_sent(response, planned, data)
     }
 
     #[deprecated(since = "0.3.0", note = "renamed to `mark_idle`")]
-    pub fn rest(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
-        self.mark_idle(answer, planned)
+    pub fn rest(&mut self, response: &SessionContext, planned: &PlannedPartition) {
+        self.mark_idle(response, planned)
     }
 
     #[cfg(debug_assertions)]

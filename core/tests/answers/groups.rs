@@ -76,8 +76,9 @@ fn bytes(kind: &str, ok: Bytes) -> Bytes {
 
 /// Formats per-partition results, given as (topic, partition index, error code), into one line. They are sorted by
 /// name, because Apache Kafka lists rejected partitions first.
-fn listed<'a>(answers: impl Iterator<Item = (&'a String, i32, i16)>) -> String {
-    let mut all: Vec<String> = answers.map(|(name, index, code)| format!("{name}-{index} {}", name_of(code))).collect();
+fn listed<'a>(responses: impl Iterator<Item = (&'a String, i32, i16)>) -> String {
+    let mut all: Vec<String> =
+        responses.map(|(name, index, code)| format!("{name}-{index} {}", name_of(code))).collect();
     all.sort();
     all.join(", ")
 }

@@ -79,9 +79,9 @@ impl TestClient {
         };
         let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
         let topic = &self.request(7, &request)?.topics[0];
-        let answer = format_error(topic.error_code, &topic.error_message);
+        let response = format_error(topic.error_code, &topic.error_message);
         self.cluster.wait_ms(1000);
-        Ok(answer)
+        Ok(response)
     }
 
     fn replicas(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {

@@ -126,11 +126,11 @@ impl Client {
             log_in_again_at: None,
             is_broken: false,
         };
-        let answer = client.api_versions()?;
-        if answer.error_code != 0 {
-            return Err(kafka_error(&format!("{to} rejected the ApiVersions request"), answer.error_code, None));
+        let response = client.api_versions()?;
+        if response.error_code != 0 {
+            return Err(kafka_error(&format!("{to} rejected the ApiVersions request"), response.error_code, None));
         }
-        client.versions = answer.api_keys;
+        client.versions = response.api_keys;
         client.log_in()?;
         Ok(client)
     }
@@ -274,10 +274,10 @@ impl Client {
         let len =
             len.ok_or_else(|| Failure::new(format!("{} is not a Kafka broker: invalid response size", self.to)))?;
         // Grow the buffer as data arrives instead of trusting the size prefix.
-        let mut answer = Vec::new();
-        stream.take(len as u64).read_to_end(&mut answer).map_err(read_error).doing(what)?;
-        self.is_broken = answer.len() < len;
-        Ok(answer.into())
+        let mut response = Vec::new();
+        stream.take(len as u64).read_to_end(&mut response).map_err(read_error).doing(what)?;
+        self.is_broken = response.len() < len;
+        Ok(response.into())
     }
 
     fn parse<R: Request>(&self, version: i16, response: &Bytes) -> Outcome<R::Response> {

@@ -264,11 +264,11 @@ impl Page {
     /// Evaluates a JavaScript expression in the page and returns its value, awaiting it if it is a promise. Panics if
     /// the expression throws.
     pub async fn eval(&self, expression: &str) -> Value {
-        let answer = self
+        let response = self
             .cdp("Runtime.evaluate", json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }))
             .await;
-        assert!(answer["exceptionDetails"].is_null(), "{expression}: {}", answer["exceptionDetails"]);
-        answer["result"]["value"].clone()
+        assert!(response["exceptionDetails"].is_null(), "{expression}: {}", response["exceptionDetails"]);
+        response["result"]["value"].clone()
     }
 
     /// Presses and releases a key, such as "Enter", " ", "k", "ArrowRight" or "Tab".
@@ -370,8 +370,8 @@ impl Page {
 
     /// Returns the reasons why the browser would not install the page as an app.
     pub async fn install_errors(&self) -> Vec<String> {
-        let answer = self.cdp("Page.getInstallabilityErrors", json!({})).await;
-        answer["installabilityErrors"].as_array().into_iter().flatten().map(ToString::to_string).collect()
+        let response = self.cdp("Page.getInstallabilityErrors", json!({})).await;
+        response["installabilityErrors"].as_array().into_iter().flatten().map(ToString::to_string).collect()
     }
 
     /// Selects a file in a file input, as the browser's file dialog would.
@@ -449,10 +449,10 @@ impl Element<'_> {
 
     pub async fn call(&self, function: &str) -> Value {
         let params = json!({ "objectId": self.object, "functionDeclaration": function, "returnByValue": true });
-        let answer = self.page.cdp("Runtime.callFunctionOn", params).await;
+        let response = self.page.cdp("Runtime.callFunctionOn", params).await;
         self.page.wait_for_render().await;
-        assert!(answer["exceptionDetails"].is_null(), "{function}: {}", answer["exceptionDetails"]);
-        answer["result"]["value"].clone()
+        assert!(response["exceptionDetails"].is_null(), "{function}: {}", response["exceptionDetails"]);
+        response["result"]["value"].clone()
     }
 }
 

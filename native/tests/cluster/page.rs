@@ -23,7 +23,7 @@ pub struct Page {
     /// The cluster events received so far, except for `Sent` events, which describe network frames and are stored in
     /// `sent`.
     pub happened: Vec<EventKind>,
-    pub answers: Vec<ServerMessage>,
+    pub responses: Vec<ServerMessage>,
     pub bytes: usize,
 }
 
@@ -73,7 +73,7 @@ impl Page {
             view: Assembly::default(),
             sent: Vec::new(),
             happened: Vec::new(),
-            answers: Vec::new(),
+            responses: Vec::new(),
             bytes: 0,
         })
     }
@@ -102,7 +102,7 @@ impl Page {
                     }
                 }
             }
-            answer => self.answers.push(answer),
+            response => self.responses.push(response),
         }
     }
 
@@ -134,8 +134,8 @@ impl Page {
     /// Returns the server's response to the request with this `id`: `None` if it has not arrived, `Some(None)` for
     /// success, or `Some(Some(message))` for an error.
     pub fn response(&self, id: u64) -> Option<Option<String>> {
-        self.answers.iter().find_map(|answer| match answer {
-            ServerMessage::Done { id: answered, error } if *answered == id => Some(error.clone()),
+        self.responses.iter().find_map(|response| match response {
+            ServerMessage::Done { id: response_id, error } if *response_id == id => Some(error.clone()),
             _ => None,
         })
     }

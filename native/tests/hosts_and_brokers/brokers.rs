@@ -77,7 +77,7 @@ fn a_broker_is_added_from_the_page_and_takes_over_from_a_drained_one() {
     let added = format!(":{}", cluster.port + 3);
     let lists_it =
         |it: &ServerMessage| matches!(it, ServerMessage::Bootstrap { bootstrap } if bootstrap.ends_with(&added));
-    page.until("the new bootstrap servers", |page| page.answers.iter().any(lists_it).then_some(()));
+    page.until("the new bootstrap servers", |page| page.responses.iter().any(lists_it).then_some(()));
     assert!(page.view().nodes.iter().all(|node| node.rack.as_deref() == (node.id.0 == 4).then_some("b")));
     drop(page);
     let config = fs::read_to_string(cluster.dir.path().join("node-4/server.properties")).unwrap();

@@ -88,7 +88,7 @@ fn find(stream: &mut std::net::TcpStream) -> Result<()> {
 fn init(stream: &mut std::net::TcpStream, id: usize) -> Result<i16> {
     let id = format!("application-{id}");
     let body = [&u16::try_from(id.len())?.to_be_bytes(), id.as_bytes(), &60_000_u32.to_be_bytes()].concat();
-    let answer = call(stream, 22, 1, &body)?;
-    ensure!(answer.len() == 16, "unexpected InitProducerId response size: {} bytes", answer.len());
-    Ok(i16::from_be_bytes([answer[4], answer[5]]))
+    let response = call(stream, 22, 1, &body)?;
+    ensure!(response.len() == 16, "unexpected InitProducerId response size: {} bytes", response.len());
+    Ok(i16::from_be_bytes([response[4], response[5]]))
 }

@@ -168,26 +168,26 @@ fn timed_metadata(address: &str) -> Result<f64> {
 /// partitions of non-internal topics, and how many of those partitions are fully in sync.
 fn metadata(address: &str) -> Result<MetadataSummary> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
-    let mut answer = ResponseReader(&bytes);
-    let mut told = MetadataSummary { brokers: answer.count()?, ..MetadataSummary::default() };
+    let mut response = ResponseReader(&bytes);
+    let mut told = MetadataSummary { brokers: response.count()?, ..MetadataSummary::default() };
     for _ in 0..told.brokers {
-        answer.skip(4)?;
-        answer.string()?;
-        answer.skip(4)?;
-        answer.string()?;
+        response.skip(4)?;
+        response.string()?;
+        response.skip(4)?;
+        response.string()?;
     }
-    answer.skip(4)?;
-    for _ in 0..answer.count()? {
-        answer.skip(2)?;
-        answer.string()?;
-        let internal = answer.skip(1)?[0] != 0;
-        for _ in 0..answer.count()? {
-            answer.skip(6)?;
-            let leader = answer.count()?;
-            let replicas = answer.count()?;
-            answer.skip(4 * replicas)?;
-            let isr = answer.count()?;
-            answer.skip(4 * isr)?;
+    response.skip(4)?;
+    for _ in 0..response.count()? {
+        response.skip(2)?;
+        response.string()?;
+        let internal = response.skip(1)?[0] != 0;
+        for _ in 0..response.count()? {
+            response.skip(6)?;
+            let leader = response.count()?;
+            let replicas = response.count()?;
+            response.skip(4 * replicas)?;
+            let isr = response.count()?;
+            response.skip(4 * isr)?;
             if !internal {
                 told.partitions += 1;
                 told.whole += usize::from(leader != usize::MAX && isr == replicas);

@@ -29,12 +29,12 @@ const DESCRIBE_USERS: i16 = 50;
 const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
     [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
-/// Returns a copy of the response `answer` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
+/// Returns a copy of the response `response` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
 /// and generated ids, times and error messages are replaced with placeholders. Ids seen for the first time are recorded
 /// in `names`.
-pub fn normalize(api: &Api, answer: &Value, names: &mut Names) -> Value {
+pub fn normalize(api: &Api, response: &Value, names: &mut Names) -> Value {
     let fields = &api.response.fields;
-    let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, answer);
+    let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, response);
     Normalizer { key: api.key, names }.normalize_struct(fields, &sorted)
 }
 

@@ -40,7 +40,7 @@ pub struct Outcome {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Received {
-    Answer(Value),
+    Response(Value),
     /// The broker sent no response, which is correct for a Produce request with `acks=0`.
     Nothing,
     Closed,
@@ -51,7 +51,7 @@ pub enum Received {
 impl Received {
     pub fn text(&self, api: &Api, version: i16) -> String {
         match self {
-            Self::Answer(value) => show(&api.response.fields, value, version),
+            Self::Response(value) => show(&api.response.fields, value, version),
             Self::Nothing => "no answer, as asked".into(),
             Self::Closed => "closed".into(),
             Self::Silence => "silence".into(),
@@ -65,7 +65,7 @@ impl Received {
     }
 
     pub fn body(&self) -> &Value {
-        if let Self::Answer(value) = self { value } else { &Value::Null }
+        if let Self::Response(value) = self { value } else { &Value::Null }
     }
 }
 
@@ -100,8 +100,8 @@ impl<'a> Pair<'a> {
         let request = &self.epochs.resolve(api, request);
         self.correlation_id = self.correlation_id.wrapping_add(2);
         let id = self.correlation_id;
-        let unanswered = request.key == 0 && *request.body.get(&api.request.fields, "Acks") == Value::Int(0);
-        let probe = unanswered.then(|| self.request(API_VERSIONS, 0, &json!({})));
+        let has_no_response = request.key == 0 && *request.body.get(&api.request.fields, "Acks") == Value::Int(0);
+        let probe = has_no_response.then(|| self.request(API_VERSIONS, 0, &json!({})));
         for side in [&mut self.kafka, &mut self.lab] {
             (side.connection, side.sender) = (groups::connection(api, request), request.sender);
             if let Some(sender) = request.sender {
@@ -116,7 +116,7 @@ impl<'a> Pair<'a> {
         let known = self.kafka.names.known();
         let mut said = Vec::new();
         for side in [&mut self.kafka, &mut self.lab] {
-            said.push(receive_response(api, request.version, id, unanswered, side, until)?);
+            said.push(receive_response(api, request.version, id, has_no_response, side, until)?);
         }
         // If the sides learned different numbers of values, their symbols would no longer correspond.
         if self.kafka.names.known() != self.lab.names.known() {
@@ -128,7 +128,7 @@ impl<'a> Pair<'a> {
         let is_probe = request.sender.is_some_and(|sender| sender.is_probe);
         let differences = match (&kafka, &lab) {
             _ if is_probe && kafka.denials(api, request.version) == lab.denials(api, request.version) => Vec::new(),
-            (Received::Answer(kafka), Received::Answer(lab)) => {
+            (Received::Response(kafka), Received::Response(lab)) => {
                 diff::diff(&api.response.fields, kafka, lab, request.version)
             }
             _ if kafka == lab => Vec::new(),
@@ -149,7 +149,7 @@ impl<'a> Pair<'a> {
         for _ in 0..100 {
             let outcome = self.exchange(request)?;
             let done = |said: &Received| match said {
-                Received::Answer(value) => !normalize::has_error(&api.response.fields, value),
+                Received::Response(value) => !normalize::has_error(&api.response.fields, value),
                 _ => false,
             };
             if done(&outcome.kafka) && done(&outcome.lab) {
@@ -173,16 +173,16 @@ fn receive_response(
     api: &Api,
     version: i16,
     id: i32,
-    unanswered: bool,
+    has_no_response: bool,
     side: &mut Side,
     until: Instant,
 ) -> Result<Received> {
     Ok(match side.receive(until)? {
         ReadResult::Closed => Received::Closed,
         ReadResult::Silence => Received::Silence,
-        ReadResult::Frame(frame) if unanswered && frame.starts_with(&(id + 1).to_be_bytes()) => Received::Nothing,
+        ReadResult::Frame(frame) if has_no_response && frame.starts_with(&(id + 1).to_be_bytes()) => Received::Nothing,
         ReadResult::Frame(frame) => match read(api, version, id, &frame) {
-            Ok(body) => Received::Answer(normalize::normalize(api, &body, &mut side.names)),
+            Ok(body) => Received::Response(normalize::normalize(api, &body, &mut side.names)),
             Err(error) => Received::Unreadable(format!("{error:#}")),
         },
     })

@@ -96,14 +96,14 @@ impl Side {
             stream.read_exact(&mut frame)?;
             Ok::<_, std::io::Error>(frame)
         };
-        let answer = match read() {
+        let response = match read() {
             Ok(frame) => return Ok(ReadResult::Frame(frame)),
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => ReadResult::Silence,
             Err(_) => ReadResult::Closed,
         };
         // A late response on this connection would be mistaken for the next request's.
         self.streams.remove(&self.connection);
-        Ok(answer)
+        Ok(response)
     }
 }
 

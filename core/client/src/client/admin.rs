@@ -114,8 +114,8 @@ impl Admin {
     /// Handles the response to the current operation. An existing topic counts as success. INVALID_REPLICATION_FACTOR
     /// is retried, because brokers may still be starting.
     fn handle_response(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
-        let answer = self.outcome(version, frame);
-        let error = answer.as_ref().map_or(ErrorCode::UnknownServerError, |(code, _)| ErrorCode::from_code(*code));
+        let response = self.outcome(version, frame);
+        let error = response.as_ref().map_or(ErrorCode::UnknownServerError, |(code, _)| ErrorCode::from_code(*code));
         match error {
             ErrorCode::None | ErrorCode::TopicAlreadyExists => {
                 self.operations.pop_front();
@@ -124,7 +124,7 @@ impl Admin {
                 self.not_before_ms = ctx.ms() + self.config.retry_backoff_ms;
             }
             error => {
-                let why = answer.and_then(|(_, message)| message).unwrap_or_else(|| error.message().into());
+                let why = response.and_then(|(_, message)| message).unwrap_or_else(|| error.message().into());
                 self.last_error = Some(format!("{}: {why}", error.name()));
                 self.operations.pop_front();
             }

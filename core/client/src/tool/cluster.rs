@@ -127,8 +127,8 @@ pub(super) struct ResponseCache {
     /// The seed of the tool's own random values, which must be the same in each run.
     pub seed: u64,
     began_ms: u64,
-    answers: Vec<CachedResponse>,
-    /// The length of `answers` when the newest response arrived, until a Metadata response there has been applied.
+    responses: Vec<CachedResponse>,
+    /// The length of `responses` when the newest response arrived, until a Metadata response there has been applied.
     newest: Option<usize>,
     under_way: bool,
     /// The number of responses cached at the last [`Cluster::checkpoint`]. A retriable error discards only the
@@ -159,7 +159,7 @@ impl ResponseCache {
             seed: client.seed,
             wake_ms: None,
             began_ms: now_ms,
-            answers: Vec::new(),
+            responses: Vec::new(),
             newest: None,
             under_way: false,
             kept: 0,
@@ -182,8 +182,8 @@ impl ResponseCache {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
                     (self.under_way, self.target, self.began_ms) = (false, None, ctx.ms());
-                    self.answers.push(CachedResponse::Frame { version, frame });
-                    self.newest = Some(self.answers.len());
+                    self.responses.push(CachedResponse::Frame { version, frame });
+                    self.newest = Some(self.responses.len());
                 }
                 NetworkEvent::Lost { .. } => self.schedule_retry(ctx.ms()),
                 NetworkEvent::Disconnected { node, .. } => {
@@ -207,7 +207,7 @@ impl ResponseCache {
     fn restart(&mut self, now_ms: u64) {
         // The deadline includes the time that the failed request took.
         self.restarted_ms.get_or_insert(self.began_ms);
-        self.answers.truncate(self.kept);
+        self.responses.truncate(self.kept);
         self.schedule_retry(now_ms);
     }
 
@@ -226,7 +226,7 @@ impl ResponseCache {
 
     fn fail_request(&mut self, code: ErrorCode, why: &str) {
         self.target = None;
-        self.answers.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
+        self.responses.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
     }
 
     pub fn deadline_ms(&self) -> Option<u64> {
@@ -276,13 +276,13 @@ impl Transport for Cluster<'_, '_> {
             }
             to => to,
         };
-        if self.next == self.memory.answers.len()
+        if self.next == self.memory.responses.len()
             && let Some(peer) = self.ready(call, to)
             && let Err(why) = self.send(peer, limit, request)
         {
             self.memory.fail_request(ErrorCode::UnsupportedVersion, &why);
         }
-        let response = match self.memory.answers.get(self.next) {
+        let response = match self.memory.responses.get(self.next) {
             None => return self.wait(),
             Some(CachedResponse::Frame { version, frame }) => {
                 frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
@@ -427,7 +427,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
     /// then resends all requests since the last `checkpoint`, until the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         self.next += 1;
-        let is_newest = self.next == self.memory.answers.len() && self.next > self.memory.kept;
+        let is_newest = self.next == self.memory.responses.len() && self.next > self.memory.kept;
         if !is_transient(code) || !is_newest || self.memory.is_past_retry_deadline(self.ctx.ms()) {
             return Ok(());
         }

@@ -68,18 +68,18 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         _ => ElectLeadersRequest { topic_partitions: None, ..elect([]) },
     };
     let request = ElectLeadersRequest { election_type, ..request };
-    let answer =
-        cluster.request("electLeaders", Destination::Controller, &request, |answer| match answer.error_code {
+    let response =
+        cluster.request("electLeaders", Destination::Controller, &request, |response| match response.error_code {
             // With ZooKeeper, a broker that is not the controller reports that for each partition.
             0 => {
-                let code = first(&answer.replica_election_results, |t| first(&t.partition_result, |p| p.error_code));
+                let code = first(&response.replica_election_results, |t| first(&t.partition_result, |p| p.error_code));
                 if code == ErrorCode::NotController.code() { code } else { 0 }
             }
             code => code,
         })?;
-    check(answer.error_code, None)?;
+    check(response.error_code, None)?;
     let (mut elected, mut valid, mut refused) = (Vec::new(), Vec::new(), 0);
-    for topic in answer.replica_election_results {
+    for topic in response.replica_election_results {
         for result in topic.partition_result {
             let partition = format!("{}-{}", printable(&topic.topic), result.partition_id);
             match ErrorCode::from_code(result.error_code) {

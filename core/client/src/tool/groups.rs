@@ -163,11 +163,11 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
         partitions: vec![OffsetDeleteRequestPartition { partition_index: partition.partition }],
     };
     let request = OffsetDeleteRequest { group_id: group.into(), topics: partitions.iter().map(topic).collect() };
-    let answer = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
+    let response = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
         cluster.request("deleteConsumerGroupOffsets", Destination::Broker(coordinator), &request, |r| r.error_code)
     })?;
-    check(answer.error_code, None)?;
-    let results: Vec<_> = answer.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
+    check(response.error_code, None)?;
+    let results: Vec<_> = response.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
     match results.iter().all(|(_, p)| p.error_code == 0) {
         true => writeln!(out, "Request succeeded for deleting offsets from group {}.", printable(group))?,
         false => out.error("\nError: Encountered some partition-level error, see the follow-up details."),

@@ -59,10 +59,10 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 
 pub(super) fn dirs(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<DescribeLogDirsResult>, Stop> {
     let request = DescribeLogDirsRequest { topics: None };
-    let answer =
-        cluster.request("describeLogDirs", Destination::Broker(broker), &request, |answer| answer.error_code)?;
-    check(answer.error_code, None)?;
-    Ok(answer.results)
+    let response =
+        cluster.request("describeLogDirs", Destination::Broker(broker), &request, |response| response.error_code)?;
+    check(response.error_code, None)?;
+    Ok(response.results)
 }
 
 fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {

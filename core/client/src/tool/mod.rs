@@ -382,11 +382,11 @@ impl Tool {
     /// arrived. This is how the tool resumes after waiting: requests that it made in earlier runs are answered from a
     /// cache.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
-        let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
-        self.out = answers.warnings.clone();
+        let (Run::Asks(run), Work::Asks(cache)) = (&self.spec.run, &mut self.work) else { return };
+        self.out = cache.warnings.clone();
         self.screen.iter_mut().for_each(String::clear);
-        match run(&self.flags, &mut Cluster::new(ctx, answers), &mut self.out) {
-            Err(Stop::Waits) => return answers.update_deadline(ctx.ms()),
+        match run(&self.flags, &mut Cluster::new(ctx, cache), &mut self.out) {
+            Err(Stop::Waits) => return cache.update_deadline(ctx.ms()),
             Err(why) => self.fail(why),
             Ok(()) => self.work = Work::Done,
         }
@@ -434,8 +434,8 @@ impl Machine for Tool {
                 }
                 false
             }
-            Work::Asks(answers) => {
-                if answers.handle(ctx, &input) {
+            Work::Asks(cache) => {
+                if cache.handle(ctx, &input) {
                     self.rerun(ctx);
                 }
                 false
@@ -452,7 +452,7 @@ impl Machine for Tool {
     fn deadline(&self) -> Option<Time> {
         let at_ms = match &self.work {
             Work::Done => None,
-            Work::Asks(answers) => answers.deadline_ms(),
+            Work::Asks(cache) => cache.deadline_ms(),
             Work::Produces(run) => run.producer.deadline().map(Time::as_ms),
             Work::Consumes(consumer) => consumer.deadline_ms(),
         };

@@ -108,7 +108,7 @@ impl Tool {
     pub fn retry_cause(&self) -> Option<String> {
         match &self.work {
             Work::Done => None,
-            Work::Asks(answers) => answers.retry_cause(),
+            Work::Asks(cache) => cache.retry_cause(),
             Work::Produces(run) => run.producer.retry_cause(),
             Work::Consumes(run) => run.consumer.retry_cause(),
         }

@@ -114,11 +114,11 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 /// the details of its reassignment.
 fn ongoing(cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, OngoingPartitionReassignment)>, Stop> {
     let request = ListPartitionReassignmentsRequest::default();
-    let answer =
-        cluster.request("listPartitionReassignments", Destination::Controller, &request, |answer| answer.error_code)?;
-    check(answer.error_code, answer.error_message.as_deref())?;
+    let response = cluster
+        .request("listPartitionReassignments", Destination::Controller, &request, |response| response.error_code)?;
+    check(response.error_code, response.error_message.as_deref())?;
     let mut all = Vec::new();
-    for topic in answer.topics {
+    for topic in response.topics {
         all.extend(topic.partitions.into_iter().map(|p| (TopicPartition::new(&topic.name, p.partition_index), p)));
     }
     Ok(all)
@@ -251,10 +251,10 @@ fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, Str
 }
 
 fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
-    let answer =
-        cluster.request("alterPartitionReassignments", Destination::Controller, request, |answer| answer.error_code)?;
-    check(answer.error_code, answer.error_message.as_deref())?;
-    let mut all = answer.responses.iter().flat_map(|topic| &topic.partitions);
+    let response = cluster
+        .request("alterPartitionReassignments", Destination::Controller, request, |response| response.error_code)?;
+    check(response.error_code, response.error_message.as_deref())?;
+    let mut all = response.responses.iter().flat_map(|topic| &topic.partitions);
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
 }
 

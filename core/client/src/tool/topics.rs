@@ -171,9 +171,9 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         };
         let topics = vec![CreatePartitionsTopic { name, count, assignments }];
         let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
-        let answer = cluster
+        let response = cluster
             .request("createPartitions", Destination::Controller, &request, |a| first(&a.results, |t| t.error_code))?;
-        answer.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
+        response.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())
 }

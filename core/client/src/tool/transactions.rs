@@ -125,10 +125,10 @@ fn list_transactions(
     brokers.sort_unstable();
     let mut all = Vec::new();
     for broker in brokers {
-        let answer =
-            cluster.request("listTransactions", Destination::Broker(broker), request, |answer| answer.error_code)?;
-        check(answer.error_code, None)?;
-        all.extend(answer.transaction_states.into_iter().map(|state| (broker, state)));
+        let response = cluster
+            .request("listTransactions", Destination::Broker(broker), request, |response| response.error_code)?;
+        check(response.error_code, None)?;
+        all.extend(response.transaction_states.into_iter().map(|state| (broker, state)));
     }
     Ok(all)
 }
@@ -174,10 +174,10 @@ fn partitions(state: &TransactionState) -> impl Iterator<Item = TopicPartition> 
 fn describe_transaction(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, TransactionState), Stop> {
     let coordinator = coordinator_of_transactions(id, cluster)?;
     let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };
-    let answer = cluster.request("describeTransactions", Destination::Broker(coordinator), &request, |answer| {
-        first(&answer.transaction_states, |state| state.error_code)
+    let response = cluster.request("describeTransactions", Destination::Broker(coordinator), &request, |response| {
+        first(&response.transaction_states, |state| state.error_code)
     })?;
-    let state = answer.transaction_states.into_iter().next().unwrap_or_default();
+    let state = response.transaction_states.into_iter().next().unwrap_or_default();
     if state.error_code == ErrorCode::TransactionalIdNotFound.code() {
         let text =
             format!("DescribeTransactions request for transactionalId `{id}` failed because the ID could not be found");
@@ -195,9 +195,9 @@ fn terminate(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         transaction_timeout_ms: FENCING_TIMEOUT_MS,
         ..Default::default()
     };
-    let answer =
-        cluster.request("fenceProducer", Destination::Broker(coordinator), &request, |answer| answer.error_code)?;
-    with_context(check(answer.error_code, None), &format!("Failed to force terminate transactionalId `{id}`"))
+    let response =
+        cluster.request("fenceProducer", Destination::Broker(coordinator), &request, |response| response.error_code)?;
+    with_context(check(response.error_code, None), &format!("Failed to force terminate transactionalId `{id}`"))
 }
 
 fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -243,10 +243,10 @@ fn producers(
     };
     let topic = TopicRequest { name: partition.topic.clone(), partition_indexes: vec![partition.partition] };
     let request = DescribeProducersRequest { topics: vec![topic] };
-    let answer = cluster.request("describeProducers", Destination::Broker(broker), &request, |answer| {
-        first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
+    let response = cluster.request("describeProducers", Destination::Broker(broker), &request, |response| {
+        first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
     })?;
-    let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
+    let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
     check(partition.error_code, partition.error_message.as_deref())?;
     Ok(partition.active_producers)
 }
@@ -300,14 +300,14 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         transaction_version: 0,
     };
     let request = WriteTxnMarkersRequest { markers: vec![marker] };
-    let code = |answer: &<WriteTxnMarkersRequest as lab_protocol::wire::api::Request>::Response| {
-        first(&answer.markers, |marker| first(&marker.topics, |t| first(&t.partitions, |p| p.error_code)))
+    let code = |response: &<WriteTxnMarkersRequest as lab_protocol::wire::api::Request>::Response| {
+        first(&response.markers, |marker| first(&marker.topics, |t| first(&t.partitions, |p| p.error_code)))
     };
-    let answer = cluster.retrying(|cluster| {
+    let response = cluster.retrying(|cluster| {
         let leader = leader(&cluster.metadata("abortTransaction", Some(&[&partition.topic]))?, &partition)?;
         cluster.request("abortTransaction", Destination::Broker(leader), &request, code)
     })?;
-    with_context(check(code(&answer), None), "Failed to abort transaction")
+    with_context(check(code(&response), None), "Failed to abort transaction")
 }
 
 fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {

@@ -47,9 +47,9 @@ pub(super) fn api_versions_of(to: Destination, cluster: &mut Cluster<'_, '_>) ->
         client_software_name: "kafka-lab".into(),
         client_software_version: lab_runtime::net::CLIENT_SOFTWARE_VERSION.into(),
     };
-    let answer = cluster.request("apiVersions", to, &request, |answer| answer.error_code)?;
-    check(answer.error_code, None)?;
-    Ok(answer)
+    let response = cluster.request("apiVersions", to, &request, |response| response.error_code)?;
+    check(response.error_code, None)?;
+    Ok(response)
 }
 
 /// Formats one entry of a broker's ApiVersions response as a line of `kafka-broker-api-versions`. The line shows the

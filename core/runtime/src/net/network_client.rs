@@ -264,11 +264,11 @@ impl<T> NetworkClient<T> {
     fn handle_frame(&mut self, ctx: &mut Ctx<'_>, conn: ConnId, bytes: &Bytes) {
         let Some(node) = self.node_of(conn) else { return };
         let connection = self.nodes.get_mut(&node).and_then(|node| node.connection.as_mut()).expect("just found");
-        let answered = frame::peek_correlation_id(bytes);
-        if connection.sasl.as_ref().is_some_and(|session| session.awaits(answered)) {
+        let response_id = frame::peek_correlation_id(bytes);
+        if connection.sasl.as_ref().is_some_and(|session| session.awaits(response_id)) {
             return self.handle_login_response(ctx, node, bytes);
         }
-        if connection.in_flight.front().is_none_or(|oldest| Some(oldest.correlation_id) != answered) {
+        if connection.in_flight.front().is_none_or(|oldest| Some(oldest.correlation_id) != response_id) {
             // The correlation id is unexpected, so nothing more on this connection can be trusted.
             return self.disconnect(ctx, node);
         }

@@ -92,8 +92,8 @@ impl World {
             "answer" => {
                 let at = words.number("behind").unwrap_or(0);
                 let (id, version) = self.requests.get_mut(&node).unwrap().remove(at).expect("it was asked");
-                let answer = FindCoordinatorResponse::default();
-                self.receive(node, response_parts::<FindCoordinatorRequest>(version, id, &answer));
+                let response = FindCoordinatorResponse::default();
+                self.receive(node, response_parts::<FindCoordinatorRequest>(version, id, &response));
             }
             // Sends the node's supported versions, given as `NAME=lowest-highest`. An unsupported ApiVersions version
             // gets an error.

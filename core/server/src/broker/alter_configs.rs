@@ -92,12 +92,12 @@ impl Broker {
         // The broker authorizes only changes to its loggers, and the controller all others.
         let changes_loggers = !R::WHOLE && changes.iter().any(|change| change.kind == LOGGER);
         let may_cluster = changes_loggers && self.may(&raw.reply, Resource::Cluster);
-        let mut answered: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
+        let mut local_results: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
         if let Some((why, at)) = bad_store.zip(changes.iter().position(|change| self.is_own_resource(change))) {
             // The reason may quote a path of any length, and a response's strings are limited.
             let why: String = why.chars().take(1000).collect();
             let why = format!("Validation of dynamic config update of SSLFactory failed: {why}");
-            answered[at].get_or_insert(ResourceResult::new(
+            local_results[at].get_or_insert(ResourceResult::new(
                 &changes[at],
                 invalid_request(&dynamic_config::invalid_change(&why)),
             ));
@@ -105,19 +105,19 @@ impl Broker {
         for event in self.loggers.take_events() {
             ctx.out.note(|| event);
         }
-        if answered.iter().all(Option::is_some) {
-            let response = R::response(answered.into_iter().flatten().collect());
+        if local_results.iter().all(Option::is_some) {
+            let response = R::response(local_results.into_iter().flatten().collect());
             return self.conns.respond::<R>(ctx, &raw.reply, &response);
         }
-        if answered.iter().all(Option::is_none) {
+        if local_results.iter().all(Option::is_none) {
             return self.forward(ctx, raw);
         }
         let RawRequest { reply, body, .. } = raw;
-        let wanted: Vec<bool> = answered.iter().map(Option::is_none).collect();
+        let wanted: Vec<bool> = local_results.iter().map(Option::is_none).collect();
         let client = reply.client_id.clone().unwrap_or_default();
         let parts = frame::request_parts(reply.version, reply.correlation_id, &client, &request.only(&wanted));
         let frame = Records::Parts(parts).bytes();
-        self.forward_some(ctx, RawRequest { reply, frame, body }, answered);
+        self.forward_some(ctx, RawRequest { reply, frame, body }, local_results);
     }
 
     fn preprocess(
@@ -128,7 +128,7 @@ impl Broker {
         may_cluster: bool,
     ) -> LocalResults {
         let repeated = repeated(changes);
-        let mut answer = |change: &ResourceChange| {
+        let mut respond = |change: &ResourceChange| {
             let result = if repeated.contains(&(change.kind, change.name.as_str())) {
                 invalid_request("Each resource must appear at most once.")
             } else {
@@ -150,7 +150,7 @@ impl Broker {
                 Err(refusal) => Some(ResourceResult::new(change, Err(refusal))),
             }
         };
-        changes.iter().map(&mut answer).collect()
+        changes.iter().map(&mut respond).collect()
     }
 
     /// Validates a change to a broker's dynamic configuration (Kafka: `ConfigAdminManager.validateBrokerConfigChange`).
@@ -203,19 +203,19 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
 }
 
 /// Builds the response to a config change that was partly forwarded to the controller, with one result per resource in
-/// `changes`. Each resource gets the broker's own result from `answered`, or else the controller's result from `rest`.
+/// `changes`. Each resource gets the broker's own result from `local_results`, or else the controller's result from `rest`.
 /// A resource with neither gets UNKNOWN_SERVER_ERROR.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
-    answered: LocalResults,
+    local_results: LocalResults,
     rest: Vec<ResourceResult>,
 ) -> R::Response {
     let mut rest: BTreeMap<(i8, String), ResourceResult> =
         rest.into_iter().map(|result| ((result.kind, result.name.clone()), result)).collect();
     let missing = |change: &ResourceChange| ResourceResult::new(change, Err((ErrorCode::UnknownServerError, None)));
-    let one = |(change, answered): (&ResourceChange, Option<ResourceResult>)| {
+    let one = |(change, local_results): (&ResourceChange, Option<ResourceResult>)| {
         let of_controller = || rest.remove(&(change.kind, change.name.clone()));
-        answered.or_else(of_controller).unwrap_or_else(|| missing(change))
+        local_results.or_else(of_controller).unwrap_or_else(|| missing(change))
     };
-    R::response(changes.iter().zip(answered).map(one).collect())
+    R::response(changes.iter().zip(local_results).map(one).collect())
 }

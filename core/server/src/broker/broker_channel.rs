@@ -25,7 +25,7 @@ pub struct BrokerChannel<T> {
     /// The name of the listener to connect to (`inter.broker.listener.name`).
     listener: String,
     waiting: BTreeMap<NodeId, Vec<T>>,
-    answers: Vec<BrokerResponse<T>>,
+    responses: Vec<BrokerResponse<T>>,
 }
 
 /// The outcome of a request that this broker sent to another broker or to itself. It holds the queued items from which
@@ -60,7 +60,7 @@ impl<T> BrokerChannel<T> {
         let network =
             crate::security::log_in_to_brokers(NetworkClient::new(settings, fastrand::Rng::with_seed(0)), config);
         let listener = config.inter_broker_listener_name.clone();
-        Self { network, listener, waiting: BTreeMap::new(), answers: Vec::new() }
+        Self { network, listener, waiting: BTreeMap::new(), responses: Vec::new() }
     }
 
     pub fn enqueue(&mut self, node: NodeId, item: T) {
@@ -82,9 +82,9 @@ impl<T> BrokerChannel<T> {
         for event in self.network.take_events() {
             match event {
                 NetworkEvent::Answer { tag: items, version, frame, .. } => {
-                    self.answers.push(BrokerResponse { items, frame: Some((version, frame)) });
+                    self.responses.push(BrokerResponse { items, frame: Some((version, frame)) });
                 }
-                NetworkEvent::Lost { tag: items, .. } => self.answers.push(BrokerResponse { items, frame: None }),
+                NetworkEvent::Lost { tag: items, .. } => self.responses.push(BrokerResponse { items, frame: None }),
                 // Leadership may have moved, so the caller must look up the destination again.
                 NetworkEvent::Disconnected { node, .. } => self.fail_queued(node),
             }
@@ -93,7 +93,7 @@ impl<T> BrokerChannel<T> {
 
     fn fail_queued(&mut self, node: NodeId) {
         if let Some(items) = self.waiting.remove(&node) {
-            self.answers.push(BrokerResponse { items, frame: None });
+            self.responses.push(BrokerResponse { items, frame: None });
         }
     }
 
@@ -140,7 +140,7 @@ impl<T> BrokerChannel<T> {
     }
 
     pub fn take_responses(&mut self) -> Vec<BrokerResponse<T>> {
-        std::mem::take(&mut self.answers)
+        std::mem::take(&mut self.responses)
     }
 
     pub fn deadline(&self) -> Option<Time> {

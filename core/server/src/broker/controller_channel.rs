@@ -107,18 +107,18 @@ impl<P: Clone> ControllerChannel<P> {
     }
 
     fn take_events(&mut self, now: Time) -> Option<ControllerResponse<P>> {
-        let mut answered = None;
+        let mut completed = None;
         for event in self.network.take_events() {
             match event {
                 NetworkEvent::Answer { tag: question, version, frame, .. } => {
-                    answered = Some(ControllerResponse { question, version, frame });
+                    completed = Some(ControllerResponse { question, version, frame });
                 }
                 // Retry the lost request before any other.
                 NetworkEvent::Lost { tag, .. } => self.waiting.push_front(tag),
                 NetworkEvent::Disconnected { .. } => self.not_before = now.plus_ms(BACKOFF_MS),
             }
         }
-        answered
+        completed
     }
 
     fn disconnect(&mut self, ctx: &mut Ctx) {

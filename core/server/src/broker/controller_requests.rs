@@ -109,44 +109,44 @@ impl Broker {
     /// retried.
     fn handle_controller_response(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         let Some(channel) = self.channels.all_mut().into_iter().find(|c| c.owns(conn)) else { return };
-        let Some(answer) = channel.handle(ctx, input) else { return };
-        match answer.question.purpose.clone() {
-            Purpose::Register => match answer.read::<BrokerRegistrationRequest>() {
-                Some(response) => self.handle_registration_response(ctx, answer.question, &response),
-                None => self.channels.heartbeats.retry(ctx, answer.question),
+        let Some(result) = channel.handle(ctx, input) else { return };
+        match result.question.purpose.clone() {
+            Purpose::Register => match result.read::<BrokerRegistrationRequest>() {
+                Some(response) => self.handle_registration_response(ctx, result.question, &response),
+                None => self.channels.heartbeats.retry(ctx, result.question),
             },
-            Purpose::Heartbeat => match answer.read::<BrokerHeartbeatRequest>() {
-                Some(response) => self.handle_heartbeat_response(ctx, answer.question, &response),
-                None => self.channels.heartbeats.retry(ctx, answer.question),
+            Purpose::Heartbeat => match result.read::<BrokerHeartbeatRequest>() {
+                Some(response) => self.handle_heartbeat_response(ctx, result.question, &response),
+                None => self.channels.heartbeats.retry(ctx, result.question),
             },
-            Purpose::AlterPartition => match answer.read::<AlterPartitionRequest>() {
+            Purpose::AlterPartition => match result.read::<AlterPartitionRequest>() {
                 Some(response) if response.error_code != ErrorCode::NotController.code() => {
                     self.replicas.handle_alter_partition_response(ctx, &self.image, Ok(response));
                 }
-                _ => self.channels.isrs.retry(ctx, answer.question),
+                _ => self.channels.isrs.retry(ctx, result.question),
             },
-            Purpose::ProducerIds => match answer.read::<AllocateProducerIdsRequest>() {
-                Some(response) => self.producer_ids_allocated(ctx, answer.question, &response),
-                None => self.channels.forwarding.retry(ctx, answer.question),
+            Purpose::ProducerIds => match result.read::<AllocateProducerIdsRequest>() {
+                Some(response) => self.producer_ids_allocated(ctx, result.question, &response),
+                None => self.channels.forwarding.retry(ctx, result.question),
             },
-            Purpose::AutoCreate(topics) => match answer.read::<CreateTopicsRequest>() {
+            Purpose::AutoCreate(topics) => match result.read::<CreateTopicsRequest>() {
                 Some(response) if response.topics.iter().any(|t| t.error_code == ErrorCode::NotController.code()) => {
-                    self.channels.forwarding.retry(ctx, answer.question);
+                    self.channels.forwarding.retry(ctx, result.question);
                 }
                 // Whether or not the topics were created, the client learns the outcome when it retries.
                 _ => topics.iter().for_each(|name| {
                     self.creating.remove(name);
                 }),
             },
-            Purpose::AutoCreateForClient(topics) => match answer.read::<EnvelopeRequest>() {
+            Purpose::AutoCreateForClient(topics) => match result.read::<EnvelopeRequest>() {
                 Some(envelope) if envelope.error_code == ErrorCode::NotController.code() => {
-                    self.channels.forwarding.retry(ctx, answer.question);
+                    self.channels.forwarding.retry(ctx, result.question);
                 }
                 _ => self.creating.retain(|name| !topics.contains(name)),
             },
             Purpose::Forward(forwarded) => {
-                let envelope = answer.read::<EnvelopeRequest>();
-                self.handle_envelope_response(ctx, answer.question, forwarded, envelope);
+                let envelope = result.read::<EnvelopeRequest>();
+                self.handle_envelope_response(ctx, result.question, forwarded, envelope);
             }
         }
     }

@@ -37,7 +37,7 @@ pub struct Forwarded {
     body: Bytes,
     /// For a config change, the results for the resources that the broker handled locally. Empty if the whole request
     /// is forwarded.
-    answered: LocalResults,
+    local_results: LocalResults,
 }
 
 impl Broker {
@@ -48,13 +48,18 @@ impl Broker {
     /// Forwards all or part of a client's request to the controller. `raw.frame` must encode the part to forward, and
     /// `raw.body` the whole request.
     ///
-    /// `answered` holds the results for any config resources that the broker handled itself. They are merged into the
+    /// `local_results` holds the results for any config resources that the broker handled itself. They are merged into the
     /// final response.
-    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, raw: RawRequest, answered: LocalResults) {
+    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, raw: RawRequest, local_results: LocalResults) {
         let RawRequest { reply, frame, body } = raw;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
         let request = self.envelope(&reply, frame);
-        self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
+        self.channels.forwarding.send(
+            ctx,
+            &request,
+            Purpose::Forward(Forwarded { reply, body, local_results }),
+            deadline,
+        );
     }
 
     /// Wraps the request `frame` with the principal and address of the client that `reply` belongs to.
@@ -78,7 +83,7 @@ impl Broker {
         let Some(envelope) = envelope else { return self.channels.forwarding.retry(ctx, question) };
         match (ErrorCode::from_code(envelope.error_code), envelope.response_data) {
             // The envelope holds the complete response, with the client's correlation ID.
-            (ErrorCode::None, Some(data)) if !forwarded.answered.is_empty() => {
+            (ErrorCode::None, Some(data)) if !forwarded.local_results.is_empty() => {
                 let merged = match forwarded.reply.api_key {
                     ApiKey::AlterConfigs => self.respond_merged::<AlterConfigsRequest>(ctx, &forwarded, &data),
                     _ => self.respond_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &data),
@@ -102,10 +107,10 @@ impl Broker {
     /// Responds to a partly forwarded config change by merging the broker's own results with the controller's response
     /// frame `data`. Returns `None`, without responding, if `data` or the original request cannot be decoded.
     fn respond_merged<R: AlterRequest>(&mut self, ctx: &mut Ctx, forwarded: &Forwarded, data: &Bytes) -> Option<()> {
-        let Forwarded { reply, body, answered } = forwarded;
+        let Forwarded { reply, body, local_results } = forwarded;
         let (_, response) = frame::parse_response::<R>(reply.version, data).ok()?;
         let request: R = frame::decode_body(reply.version, body).ok()?;
-        let response = merged::<R>(&request.changes(), answered.clone(), R::results(response));
+        let response = merged::<R>(&request.changes(), local_results.clone(), R::results(response));
         self.conns.respond::<R>(ctx, reply, &response);
         Some(())
     }
@@ -119,18 +124,18 @@ impl Broker {
         forwarded: &Forwarded,
         error: &Rejection,
     ) -> Result<(), DecodeError> {
-        let Forwarded { reply, body, answered } = forwarded;
+        let Forwarded { reply, body, local_results } = forwarded;
         let request: R = frame::decode_body(reply.version, body)?;
         let changes = request.changes();
         let rest = changes.iter().map(|change| ResourceResult::new(change, Err(error.clone()))).collect();
-        self.conns.respond::<R>(ctx, reply, &merged::<R>(&changes, answered.clone(), rest));
+        self.conns.respond::<R>(ctx, reply, &merged::<R>(&changes, local_results.clone(), rest));
         Ok(())
     }
 
     /// Fails a forwarded request, responding with `error` for every item in it.
     pub(super) fn reject_forwarded(&mut self, ctx: &mut Ctx, forwarded: Forwarded, error: ErrorCode) {
         let mine = match forwarded.reply.api_key {
-            _ if forwarded.answered.is_empty() => None,
+            _ if forwarded.local_results.is_empty() => None,
             ApiKey::AlterConfigs => Some(self.reject_merged::<AlterConfigsRequest>(ctx, &forwarded, &(error, None))),
             _ => Some(self.reject_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &(error, None))),
         };

@@ -50,7 +50,7 @@ impl Coordinator for Shard {
 
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Effect) {
         match effect {
-            Effect::Answer(reply, answer) => broker.send_group_response(ctx, &reply, answer),
+            Effect::Answer(reply, outcome) => broker.send_group_response(ctx, &reply, outcome),
             Effect::Gathered(id, part) => {
                 let cause = ctx.out.cause();
                 match broker.groups.gathered(id, part, cause) {
@@ -70,8 +70,8 @@ impl Coordinator for Shard {
 }
 
 impl Broker {
-    fn send_group_response(&mut self, ctx: &mut Ctx, reply: &Reply, answer: GroupResponse) {
-        match answer {
+    fn send_group_response(&mut self, ctx: &mut Ctx, reply: &Reply, result: GroupResponse) {
+        match result {
             GroupResponse::Join(response) => self.respond_join_group(ctx, reply, response),
             GroupResponse::Sync(response) => self.conns.respond::<SyncGroupRequest>(ctx, reply, &response),
             GroupResponse::Heartbeat(response) => self.conns.respond::<HeartbeatRequest>(ctx, reply, &response),

@@ -58,7 +58,7 @@ impl Api for ListOffsetsRequest {
         let (allowed, denied): (Vec<_>, Vec<_>) =
             self.topics.into_iter().partition(|topic| broker.may(&reply, Resource::Topic(&topic.name)));
         for (name, partitions) in by_partition(allowed) {
-            let mut answers = Vec::with_capacity(partitions.len());
+            let mut responses = Vec::with_capacity(partitions.len());
             for (requested, twice) in partitions {
                 let found = if twice {
                     Err(ErrorCode::InvalidRequest)
@@ -71,21 +71,21 @@ impl Api for ListOffsetsRequest {
                         reply.version,
                     )
                 };
-                let mut answer =
+                let mut result =
                     ListOffsetsPartitionResponse { partition_index: requested.partition_index, ..Default::default() };
                 match found {
                     Ok(Some(found)) => {
-                        (answer.timestamp, answer.offset) = (found.timestamp, found.offset);
+                        (result.timestamp, result.offset) = (found.timestamp, found.offset);
                         if reply.version >= 4 {
-                            answer.leader_epoch = found.leader_epoch;
+                            result.leader_epoch = found.leader_epoch;
                         }
                     }
                     Ok(None) => {}
-                    Err(error) => answer.error_code = error.code(),
+                    Err(error) => result.error_code = error.code(),
                 }
-                answers.push(answer);
+                responses.push(result);
             }
-            topics.push(ListOffsetsTopicResponse { name, partitions: answers });
+            topics.push(ListOffsetsTopicResponse { name, partitions: responses });
         }
         // Kafka lists the unauthorized topics last, exactly as they were requested.
         let error_code = ErrorCode::TopicAuthorizationFailed.code();

@@ -26,11 +26,11 @@ impl Api for OffsetForLeaderEpochRequest {
                     true => broker.epoch_end(&topic.topic, requested),
                     false => Err(ErrorCode::TopicAuthorizationFailed),
                 };
-                let answer = EpochEndOffset { partition: requested.partition, ..Default::default() };
+                let result = EpochEndOffset { partition: requested.partition, ..Default::default() };
                 match found {
-                    Ok(Some((leader_epoch, end_offset))) => EpochEndOffset { leader_epoch, end_offset, ..answer },
-                    Ok(None) => answer,
-                    Err(error) => EpochEndOffset { error_code: error.code(), ..answer },
+                    Ok(Some((leader_epoch, end_offset))) => EpochEndOffset { leader_epoch, end_offset, ..result },
+                    Ok(None) => result,
+                    Err(error) => EpochEndOffset { error_code: error.code(), ..result },
                 }
             });
             OffsetForLeaderTopicResult { partitions: partitions.collect(), topic: topic.topic }

@@ -171,11 +171,11 @@ fn one_request_at_a_time() {
     assert!(sent(&bench.send_request(12, 2, &MetadataRequest { topics: None, ..Default::default() })).is_empty());
     let outputs = bench.run_for(31_000);
     assert!(has(&outputs, &Output::Unmute { conn: CONN }));
-    let answers = sent(&outputs);
-    assert_eq!(answers.len(), 2, "each is answered once, in order");
-    let (id, response) = frame::parse_response::<CreateTopicsRequest>(7, &answers[0]).unwrap();
+    let responses = sent(&outputs);
+    assert_eq!(responses.len(), 2, "each is answered once, in order");
+    let (id, response) = frame::parse_response::<CreateTopicsRequest>(7, &responses[0]).unwrap();
     assert_eq!((id, response.topics[0].error_code), (1, ErrorCode::RequestTimedOut.code()));
-    let (id, response) = frame::parse_response::<MetadataRequest>(12, &answers[1]).unwrap();
+    let (id, response) = frame::parse_response::<MetadataRequest>(12, &responses[1]).unwrap();
     assert_eq!((id, response.cluster_id.as_deref()), (2, Some("bench")));
 }
 

@@ -94,8 +94,8 @@ impl Broker {
             learned |= self.route_markers(ctx, markers);
         }
         self.transactions.markers.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.transactions.markers.channel.take_responses() {
-            learned |= self.handle_markers_response(ctx, answer);
+        for response in self.transactions.markers.channel.take_responses() {
+            learned |= self.handle_markers_response(ctx, response);
         }
         learned
     }
@@ -135,10 +135,10 @@ impl Broker {
         !gone.is_empty()
     }
 
-    fn handle_markers_response(&mut self, ctx: &mut Ctx, answer: BrokerResponse<LeaderMarkers>) -> bool {
-        let errors = answer.read::<WriteTxnMarkersRequest>().map(errors).unwrap_or_default();
+    fn handle_markers_response(&mut self, ctx: &mut Ctx, response: BrokerResponse<LeaderMarkers>) -> bool {
+        let errors = response.read::<WriteTxnMarkersRequest>().map(errors).unwrap_or_default();
         let mut learned = false;
-        for LeaderMarkers { markers, .. } in answer.items {
+        for LeaderMarkers { markers, .. } in response.items {
             let (mut known, mut again) = (BTreeSet::new(), BTreeSet::new());
             let mut is_over = false;
             for partition in &markers.partitions {

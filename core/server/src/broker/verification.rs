@@ -174,10 +174,10 @@ impl Broker {
             }
         }
         self.transactions.verifier.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.transactions.verifier.channel.take_responses() {
-            let errors = read(&answer);
-            let newest = newest(&answer.items);
-            for verification in answer.items {
+        for response in self.transactions.verifier.channel.take_responses() {
+            let errors = read(&response);
+            let newest = newest(&response.items);
+            for verification in response.items {
                 let is_old = verification.producer.epoch < newest[&verification.transactional_id].epoch;
                 let id = verification.transactional_id.clone();
                 self.complete_verification(ctx, verification, |partition| match &errors {
@@ -318,8 +318,8 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
 
 /// Decodes a coordinator's AddPartitionsToTxn response into each partition's error code, by transactional ID. Returns
 /// `Err` if the whole request failed or no response arrived.
-fn read(answer: &BrokerResponse<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
-    let response = answer.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
+fn read(outcome: &BrokerResponse<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
+    let response = outcome.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(response.error_code) {
         ErrorCode::None => {}
         // Do not expose an inter-broker authorization failure to the client.

@@ -37,13 +37,13 @@ pub(super) struct Active {
     timers: Timers,
 }
 
-/// A response that is held back until the metadata log is committed up to and including `offset`. `answer` is the
+/// A response that is held back until the metadata log is committed up to and including `offset`. `response` is the
 /// encoded response, and `to` is the handle on which to send it.
 #[derive(Clone, Debug)]
 struct DeferredResponse {
     offset: i64,
     to: Reply,
-    answer: Vec<Part>,
+    response: Vec<Part>,
     /// An encoded NOT_CONTROLLER response. It replaces the real response if this controller loses leadership before the
     /// request's metadata records are committed.
     not_controller: Vec<Part>,
@@ -168,17 +168,17 @@ impl Controller {
             self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
             return;
         }
-        let answer = to.frame::<R>(&response);
+        let result = to.frame::<R>(&response);
         let active = self.active.as_mut().expect("only the active controller makes decisions");
         let offset = active.image.offset();
         let is_committed = offset <= self.committed.offset();
         bug!(AnswerBeforeCommit => is_committed = true);
         if is_committed {
-            self.conns.respond_now(ctx, &to, answer);
+            self.conns.respond_now(ctx, &to, result);
             return;
         }
         let not_controller = refused(ErrorCode::NotController);
-        active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
+        active.waiting.push_back(DeferredResponse { offset, to, response: result, not_controller });
     }
 
     /// Calls the closure `decide` with the active controller's state, and returns the closure's result. Returns `None`
@@ -238,7 +238,7 @@ impl Controller {
             && active.waiting.front().is_some_and(|w| w.offset <= committed)
         {
             let waiting = active.waiting.pop_front().expect("the queue is not empty");
-            self.conns.respond_now(ctx, &waiting.to, waiting.answer);
+            self.conns.respond_now(ctx, &waiting.to, waiting.response);
         }
     }
 

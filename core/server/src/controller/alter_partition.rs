@@ -34,7 +34,7 @@ impl Command for AlterPartitionRequest {
         let mut topics = Vec::new();
         for topic in &self.topics {
             let known = state.image.topic_by_id(topic.topic_id);
-            let answer = |partition: &PartitionData| {
+            let respond = |partition: &PartitionData| {
                 let result = match known {
                     Some(known) => alter(broker, known, partition, version, state, &mut batch),
                     None => Err(ErrorCode::UnknownTopicId),
@@ -44,7 +44,7 @@ impl Command for AlterPartitionRequest {
                 data.partition_index = partition.partition_index;
                 data
             };
-            let partitions = topic.partitions.iter().map(answer).collect();
+            let partitions = topic.partitions.iter().map(respond).collect();
             topics.push(ResponseTopicData { topic_id: topic.topic_id, partitions });
         }
         Decision { batch, response: AlterPartitionResponse { topics, ..Default::default() } }

@@ -58,14 +58,14 @@ impl Command for AlterPartitionReassignmentsRequest {
 }
 
 /// Builds the per-partition results of an AlterPartitionReassignments response, in request order. It calls the closure
-/// `answer` once per partition to get that partition's error code and message.
+/// `respond` once per partition to get that partition's error code and message.
 fn topic_responses(
     request: &AlterPartitionReassignmentsRequest,
-    mut answer: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
+    mut respond: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
 ) -> Vec<ReassignableTopicResponse> {
     let mut of_topic = |topic: &ReassignableTopic| {
         let mut of_partition = |partition: &ReassignablePartition| {
-            let (code, error_message) = answer(topic, partition);
+            let (code, error_message) = respond(topic, partition);
             let (partition_index, error_code) = (partition.partition_index, code.code());
             ReassignablePartitionResponse { partition_index, error_code, error_message }
         };

@@ -39,7 +39,7 @@ type RequestedEntity = Vec<(String, Option<String>)>;
 impl Command for AlterClientQuotasRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let mut batch = Batch::default();
-        let mut answers: Vec<(RequestedEntity, Result<(), ApiError>)> = Vec::new();
+        let mut responses: Vec<(RequestedEntity, Result<(), ApiError>)> = Vec::new();
         let mut places: BTreeMap<RequestedEntity, usize> = BTreeMap::new();
         for entry in &self.entries {
             let requested = normalize_entity(&entry.entity);
@@ -52,17 +52,17 @@ impl Command for AlterClientQuotasRequest {
                 alter(&requested, &entry.ops, state).map(|records| batch.append(records))
             };
             match known {
-                Some(place) => answers[place].1 = result,
+                Some(place) => responses[place].1 = result,
                 None => {
-                    places.insert(requested.clone(), answers.len());
-                    answers.push((requested, result));
+                    places.insert(requested.clone(), responses.len());
+                    responses.push((requested, result));
                 }
             }
         }
         if self.validate_only {
             batch = Batch::default();
         }
-        let entries = answers.into_iter().map(|(requested, result)| response_entry(requested, result)).collect();
+        let entries = responses.into_iter().map(|(requested, result)| response_entry(requested, result)).collect();
         Decision { batch, response: AlterClientQuotasResponse { entries, ..Default::default() } }
     }
 

@@ -86,12 +86,12 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
         return error_response(request, ErrorCode::UnknownServerError).into();
     }
     let repeated = repeated(&changes);
-    let mut answered = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     let mut batch = Batch::default();
     let mut results = Vec::new();
     for change in &changes {
         let key = (change.kind, change.name.as_str());
-        if change.kind != LOGGER && !answered.insert(key) {
+        if change.kind != LOGGER && !seen.insert(key) {
             continue;
         }
         let result = if change.kind == LOGGER && !R::WHOLE {

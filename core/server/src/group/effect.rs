@@ -175,7 +175,7 @@ impl Continuation {
     /// Changes the response that this continuation sends, if any, to report `error`.
     pub(super) fn with_error(self, error: ErrorCode) -> Self {
         match self {
-            Self::Answer(reply, answer) => Self::Answer(reply, answer.with_error(error)),
+            Self::Answer(reply, response) => Self::Answer(reply, response.with_error(error)),
             Self::Part { gather, part } => Self::Part { gather, part: part.with_error(error) },
             other => other,
         }
@@ -184,7 +184,7 @@ impl Continuation {
     /// Returns the effect that sends this continuation's response, if it has one.
     pub(super) fn into_effect(self, ctx: &Ctx) -> Option<Effect> {
         match self {
-            Self::Answer(reply, answer) => Some(Effect::Answer(Reply { cause: ctx.out.cause(), ..reply }, answer)),
+            Self::Answer(reply, response) => Some(Effect::Answer(Reply { cause: ctx.out.cause(), ..reply }, response)),
             Self::Part { gather, part } => Some(Effect::Gathered(gather, part)),
             _ => None,
         }

@@ -45,18 +45,18 @@ impl Shard {
                 member: member.clone(),
                 error: error.code(),
             });
-            let answer = super::GroupResponse::from(response).with_error(error);
-            return env.respond(reply, answer);
+            let result = super::GroupResponse::from(response).with_error(error);
+            return env.respond(reply, result);
         }
         let now_ms = env.ctx.now.wall_ms;
         let mut records = Vec::new();
-        for (topic, answered) in request.topics.iter().zip(&mut response.topics) {
-            for (part, answered) in topic.partitions.iter().zip(&mut answered.partitions) {
-                if answered.error_code != 0 {
+        for (topic, outcome) in request.topics.iter().zip(&mut response.topics) {
+            for (part, outcome) in topic.partitions.iter().zip(&mut outcome.partitions) {
+                if outcome.error_code != 0 {
                     continue;
                 }
                 if is_too_large(env.config, part.committed_metadata.as_deref()) {
-                    answered.error_code = ErrorCode::OffsetMetadataTooLarge.code();
+                    outcome.error_code = ErrorCode::OffsetMetadataTooLarge.code();
                     continue;
                 }
                 let (group, member, offset) = (&request.group_id, &request.member_id, part.committed_offset);

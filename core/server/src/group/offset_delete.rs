@@ -45,10 +45,10 @@ impl Shard {
             }
         };
         let (mut records, known) = (Vec::new(), self.offsets.partitions_of(&request.group_id));
-        for (topic, answered) in request.topics.iter().zip(&mut response.topics) {
+        for (topic, result) in request.topics.iter().zip(&mut response.topics) {
             let subscribed =
                 group.map_or(modern_topics.contains(topic.name.as_str()), |group| group.is_subscribed_to(&topic.name));
-            for part in answered.partitions.iter_mut().filter(|p| p.error_code == 0) {
+            for part in result.partitions.iter_mut().filter(|p| p.error_code == 0) {
                 let partition = TopicPartition::new(topic.name.as_str(), part.partition_index);
                 if subscribed {
                     part.error_code = ErrorCode::GroupSubscribedToTopic.code();

@@ -185,12 +185,12 @@ impl CoordinatorShard for Shard {
     fn go_on(&mut self, env: &mut Env, then: Continuation, result: Result<(), ErrorCode>) {
         match then {
             Continuation::Nothing => {}
-            Continuation::Answer(reply, answer) => {
-                let answer = match result {
-                    Ok(()) => answer,
-                    Err(error) => answer.with_error(error),
+            Continuation::Answer(reply, response) => {
+                let response = match result {
+                    Ok(()) => response,
+                    Err(error) => response.with_error(error),
                 };
-                env.respond(reply, answer);
+                env.respond(reply, response);
             }
             Continuation::NewGroup { group } => {
                 if let Err(error) = result
@@ -214,7 +214,7 @@ impl CoordinatorShard for Shard {
                 let (call, other) = *both;
                 match result {
                     Ok(()) => self.send_state_call(env, call),
-                    Err(_) => self.go_on(env, call.then.answer(&call.group), result),
+                    Err(_) => self.go_on(env, call.then.respond(&call.group), result),
                 }
                 self.go_on(env, other, result);
             }

@@ -117,7 +117,7 @@ impl World {
                         };
                         self.with(|c, ctx, image| c.runtime.appended(ctx, image, append, end));
                     }
-                    coordinator::Effect::Own(Effect::Answer(reply, answer)) => self.print_response(&reply, answer),
+                    coordinator::Effect::Own(Effect::Answer(reply, outcome)) => self.print_response(&reply, outcome),
                     coordinator::Effect::Own(Effect::Marked(_, result)) => {
                         writeln!(self.printed, "marked {}", name(result.err().unwrap_or(ErrorCode::None).code()))
                             .unwrap();
@@ -197,9 +197,9 @@ impl World {
         writeln!(self.printed, "{}: {text}", reply.client_id.as_deref().unwrap_or("?")).unwrap();
     }
 
-    fn print_response(&mut self, reply: &Reply, answer: GroupResponse) {
+    fn print_response(&mut self, reply: &Reply, response: GroupResponse) {
         let who = reply.client_id.clone().unwrap_or_default();
-        let text = match answer {
+        let text = match response {
             GroupResponse::Join(r) => {
                 if !r.member_id.is_empty() && (r.error_code == 0 || r.error_code == ErrorCode::MemberIdRequired.code())
                 {

@@ -88,13 +88,13 @@ impl Shard {
         }
         let now_ms = env.ctx.now.wall_ms;
         let mut records = Vec::new();
-        for (topic, answered) in request.topics.iter().zip(&mut response.topics) {
-            for (part, answered) in topic.partitions.iter().zip(&mut answered.partitions) {
-                if answered.error_code != 0 {
+        for (topic, result) in request.topics.iter().zip(&mut response.topics) {
+            for (part, result) in topic.partitions.iter().zip(&mut result.partitions) {
+                if result.error_code != 0 {
                     continue;
                 }
                 if offset_commit::is_too_large(env.config, part.committed_metadata.as_deref()) {
-                    answered.error_code = ErrorCode::OffsetMetadataTooLarge.code();
+                    result.error_code = ErrorCode::OffsetMetadataTooLarge.code();
                     continue;
                 }
                 let key = OffsetCommitKey {

@@ -89,13 +89,13 @@ impl Raft {
             || params.last_fetched_epoch < 0
             || params.last_fetched_epoch > params.current_leader_epoch
         {
-            let answer = self.fetch_partition(ErrorCode::InvalidRequest);
-            self.respond_fetch(ctx, to, answer);
+            let response = self.fetch_partition(ErrorCode::InvalidRequest);
+            self.respond_fetch(ctx, to, response);
             return;
         }
-        let answer = self.try_fetch(ctx, params);
-        if request.max_wait_ms == 0 || self.must_respond_now(&answer, params) {
-            self.respond_fetch(ctx, to, answer);
+        let response = self.try_fetch(ctx, params);
+        if request.max_wait_ms == 0 || self.must_respond_now(&response, params) {
+            self.respond_fetch(ctx, to, response);
         } else {
             let deadline = self.now.plus_ms(request.max_wait_ms as u64);
             to.park(ctx);
@@ -103,14 +103,14 @@ impl Raft {
         }
     }
 
-    /// Whether to send the fetch response `answer` now, rather than wait for new data. True if it has an error,
+    /// Whether to send the fetch response `response` now, rather than wait for new data. True if it has an error,
     /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `params` had.
-    fn must_respond_now(&self, answer: &PartitionData, params: FetchParams) -> bool {
-        answer.error_code != ErrorCode::None.code()
-            || !answer.records.is_empty()
-            || answer.diverging_epoch.epoch >= 0
-            || answer.snapshot_id.epoch >= 0
-            || answer.high_watermark > params.high_watermark
+    fn must_respond_now(&self, response: &PartitionData, params: FetchParams) -> bool {
+        response.error_code != ErrorCode::None.code()
+            || !response.records.is_empty()
+            || response.diverging_epoch.epoch >= 0
+            || response.snapshot_id.epoch >= 0
+            || response.high_watermark > params.high_watermark
     }
 
     /// Builds the response to a fetch of the metadata log; `params` holds the request's parameters. The response has
@@ -199,8 +199,8 @@ impl Raft {
             if fetch.deadline <= self.now {
                 ctx.out.because(fetch.cause);
             }
-            let answer = self.try_fetch(ctx, fetch.params);
-            self.complete(ctx, &fetch, answer);
+            let response = self.try_fetch(ctx, fetch.params);
+            self.complete(ctx, &fetch, response);
             ctx.out.because(cause);
         }
     }
@@ -209,13 +209,13 @@ impl Raft {
     pub(super) fn reject_parked(&mut self, ctx: &mut Ctx<'_>) {
         for fetch in std::mem::take(&mut self.parked) {
             let error = self.check_leader(fetch.params.current_leader_epoch).err();
-            let answer = self.fetch_partition(error.unwrap_or(ErrorCode::NotLeaderOrFollower));
-            self.complete(ctx, &fetch, answer);
+            let response = self.fetch_partition(error.unwrap_or(ErrorCode::NotLeaderOrFollower));
+            self.complete(ctx, &fetch, response);
         }
     }
 
-    fn complete(&mut self, ctx: &mut Ctx<'_>, fetch: &ParkedFetch, answer: PartitionData) {
-        self.respond_fetch(ctx, &fetch.to, answer);
+    fn complete(&mut self, ctx: &mut Ctx<'_>, fetch: &ParkedFetch, response: PartitionData) {
+        self.respond_fetch(ctx, &fetch.to, response);
         if self.store.is_durable() {
             fetch.to.unpark(ctx);
         }

@@ -142,16 +142,16 @@ impl ReplicaManager {
     }
 
     /// Handles the controller's response to the AlterPartition request in flight, and applies each partition's result.
-    /// `answer` is `Err` if the request failed without a response. If a proposed ISR change got no result and is still
+    /// `result` is `Err` if the request failed without a response. If a proposed ISR change got no result and is still
     /// pending, it is sent again.
     pub fn handle_alter_partition_response(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
-        answer: Result<AlterPartitionResponse, ErrorCode>,
+        result: Result<AlterPartitionResponse, ErrorCode>,
     ) {
         let Some(mut proposed) = self.alter_partition.proposed.take() else { return };
-        if let Ok(response) = answer.as_ref().map_err(|&e| e)
+        if let Ok(response) = result.as_ref().map_err(|&e| e)
             && response.error_code == 0
         {
             for topic in &response.topics {
@@ -179,7 +179,7 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`proposed`). Does nothing if
+    /// Handles the controller's result (`response`) for one partition's proposed ISR change (`proposed`). Does nothing if
     /// that proposal is no longer pending (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
     ///
     /// On success, the leader adopts the new ISR. Otherwise the error code determines whether the leader drops the
@@ -190,7 +190,7 @@ impl ReplicaManager {
         image: &MetadataImage,
         key: PartitionKey,
         proposed: &IsrProposal,
-        answer: &ResponsePartitionData,
+        response: &ResponsePartitionData,
     ) {
         if !self.still_pending(key, proposed) {
             // The metadata log has already delivered a newer state.
@@ -199,15 +199,16 @@ impl ReplicaManager {
         let partition = self.partitions.get_mut(&key).expect("it is pending");
         let replicas = partition.registration.replicas.clone();
         let Some(leadership) = partition.leadership_mut() else { return };
-        match ErrorCode::from_code(answer.error_code) {
+        match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
-                if answer.leader_epoch != proposed.leader_epoch || answer.partition_epoch < proposed.partition_epoch {
+                if response.leader_epoch != proposed.leader_epoch || response.partition_epoch < proposed.partition_epoch
+                {
                     return;
                 }
-                let isr = nodes(&answer.isr);
+                let isr = nodes(&response.isr);
                 leadership.confirm(self.local, &replicas, isr.clone());
                 partition.registration.isr = isr;
-                partition.registration.partition_epoch = answer.partition_epoch;
+                partition.registration.partition_epoch = response.partition_epoch;
                 self.advance_high_watermark(ctx, image, key);
                 self.touch(ctx, key);
             }

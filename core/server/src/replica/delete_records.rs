@@ -64,7 +64,7 @@ impl ReplicaManager {
             response.topics.push(DeleteRecordsTopicResult { name: topic.name, partitions });
         }
         if waiting.is_empty() {
-            self.answers.push(CompletedResponse::DeleteRecords(reply, response));
+            self.responses.push(CompletedResponse::DeleteRecords(reply, response));
         } else {
             let deadline = ctx.now.mono.plus_ms(timeout_ms);
             self.purgatory.park_deletion(ParkedDeletion { reply, deadline, response, waiting });
@@ -131,7 +131,7 @@ impl ReplicaManager {
             }
             decided
         });
-        self.answers
+        self.responses
             .extend(done.into_iter().map(|parked| CompletedResponse::DeleteRecords(parked.reply, parked.response)));
     }
 
@@ -141,7 +141,7 @@ impl ReplicaManager {
         for waiting in &parked.waiting {
             part_of(&mut parked.response, waiting).error_code = ErrorCode::RequestTimedOut.code();
         }
-        self.answers.push(CompletedResponse::DeleteRecords(parked.reply, parked.response));
+        self.responses.push(CompletedResponse::DeleteRecords(parked.reply, parked.response));
     }
 }
 

@@ -498,7 +498,7 @@ impl ReplicaManager {
             .map(|(node_id, host, port, rack)| NodeEndpoint { node_id, host, port, rack })
             .collect();
         let reply = Reply { cause: ctx.out.cause(), ..reply };
-        self.answers.push(CompletedResponse::Fetch(reply, response));
+        self.responses.push(CompletedResponse::Fetch(reply, response));
     }
 }
 

@@ -90,7 +90,7 @@ pub struct ReplicaManager {
     /// The partitions that the current input, such as a request, has changed, each with the trace event that caused the
     /// change. Their delayed requests are checked once, after the input has been handled.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
-    pub(super) answers: Vec<CompletedResponse>,
+    pub(super) responses: Vec<CompletedResponse>,
 
     /// The partitions that have changed since the last periodic log checkpoint. At the next checkpoint, only these are
     /// checked for a rolled segment that must be synced to disk.
@@ -159,7 +159,7 @@ impl ReplicaManager {
             alter_partition: AlterPartitionManager::default(),
             broker_epoch: -1,
             dirty: BTreeMap::new(),
-            answers: Vec::new(),
+            responses: Vec::new(),
             fetch_quota: QuotaManager::default(),
             leader_quota: ReplicationQuota::new(&config),
             follower_quota: ReplicationQuota::new(&config),
@@ -360,7 +360,7 @@ impl ReplicaManager {
     /// Removes and returns the completed Produce, Fetch and DeleteRecords responses, oldest first, for the broker to
     /// send.
     pub fn take_responses(&mut self) -> Vec<CompletedResponse> {
-        std::mem::take(&mut self.answers)
+        std::mem::take(&mut self.responses)
     }
 
     /// Completes the delayed requests that have timed out, and runs the periodic tasks that are due: ISR shrinking,

@@ -93,7 +93,7 @@ impl PlannedBatch {
 /// The result of handling a Produce request: whether the response is sent immediately, later or never.
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
-    Answered(Reply, ProduceResponse),
+    Responded(Reply, ProduceResponse),
     /// The request is waiting for replication or for a flush. `ReplicaManager::take_responses` returns its response
     /// later.
     Parked,
@@ -114,7 +114,7 @@ impl ReplicaManager {
         let mut response = ProduceResponse::default();
         let (mut waiting, mut failed) = (Vec::new(), false);
         for (topic_index, topic) in topics.into_iter().enumerate() {
-            let mut answered =
+            let mut result =
                 TopicProduceResponse { name: topic.name, topic_id: topic.topic_id, partition_responses: Vec::new() };
             for (partition_index, planned) in topic.partitions.into_iter().enumerate() {
                 let stored = planned.batch.and_then(|batch| {
@@ -142,9 +142,9 @@ impl ReplicaManager {
                         self.reject(image, version, planned.index, planned.key, refusal)
                     }
                 };
-                answered.partition_responses.push(part);
+                result.partition_responses.push(part);
             }
-            response.responses.push(answered);
+            response.responses.push(result);
         }
         response.node_endpoints = endpoints(image, &response, &reply);
         reply.cause = ctx.out.cause();
@@ -154,7 +154,7 @@ impl ReplicaManager {
         if waiting.is_empty() {
             self.trace_response(ctx, image, &response);
             reply.cause = ctx.out.cause();
-            return ProduceOutcome::Answered(reply, response);
+            return ProduceOutcome::Responded(reply, response);
         }
         let (purgatory, deadline) = match acks {
             ACKS_ALL => (&mut self.purgatory, ctx.now.mono.plus_ms(timeout_ms)),
@@ -379,7 +379,7 @@ impl ReplicaManager {
                 parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
                 self.trace_response(ctx, image, &parked.response);
                 parked.reply.cause = ctx.out.cause();
-                self.answers.push(CompletedResponse::Produce(parked.reply, parked.response));
+                self.responses.push(CompletedResponse::Produce(parked.reply, parked.response));
             }
         }
     }
@@ -394,7 +394,7 @@ impl ReplicaManager {
         parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
         self.trace_response(ctx, image, &parked.response);
         parked.reply.cause = ctx.out.cause();
-        self.answers.push(CompletedResponse::Produce(parked.reply, parked.response));
+        self.responses.push(CompletedResponse::Produce(parked.reply, parked.response));
     }
 
     fn trace_response(&self, ctx: &mut Ctx, image: &MetadataImage, response: &ProduceResponse) {

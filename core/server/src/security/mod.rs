@@ -109,8 +109,8 @@ pub(crate) fn respond_for(context: SecurityContext<'_>, body: &Bytes, access: Op
 fn decode_and_respond<R: Request>(
     context: SecurityContext<'_>,
     body: &Bytes,
-    answer: impl FnOnce(&R) -> Option<R::Response>,
+    respond: impl FnOnce(&R) -> Option<R::Response>,
 ) -> Option<Vec<Part>> {
     let request: R = decode_body(context.reply.version, body).ok()?;
-    Some(context.reply.frame::<R>(&answer(&request)?))
+    Some(context.reply.frame::<R>(&respond(&request)?))
 }

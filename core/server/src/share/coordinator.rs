@@ -275,7 +275,7 @@ impl CoordinatorShard for Shard {
     fn go_on(&mut self, env: &mut Env, then: Option<Effect>, result: Result<(), ErrorCode>) {
         match (then, result) {
             (Some(prune @ Effect::Prune { .. }), Ok(())) => self.next_prune = Some(prune),
-            (Some(answer), Ok(())) => env.emit(answer),
+            (Some(response), Ok(())) => env.emit(response),
             (Some(Effect::Answer(ticket, _)), Err(error)) => env.emit(Effect::Answer(ticket, Err(error.into()))),
             _ => {}
         }

@@ -76,12 +76,12 @@ macro_rules! state_api {
 
             fn response(results: Results) -> Self::Response {
                 let partitions = results.into_iter().map(|(key, result)| {
-                    let mut answer = $api::PartitionResult { partition: key.partition, ..Default::default() };
+                    let mut entry = $api::PartitionResult { partition: key.partition, ..Default::default() };
                     match result {
-                        Ok(ShareSnapshotValue { $($stored,)* .. }) => { $(answer.$stored = $stored;)* }
-                        Err(error) => (answer.error_code, answer.error_message) = (error.code.code(), error.message),
+                        Ok(ShareSnapshotValue { $($stored,)* .. }) => { $(entry.$stored = $stored;)* }
+                        Err(error) => (entry.error_code, entry.error_message) = (error.code.code(), error.message),
                     }
-                    (key, answer)
+                    (key, entry)
                 });
                 let topics = grouped(partitions).into_iter().map(|(topic_id, partitions)| $api::$result { topic_id, partitions });
                 $api::$response { results: topics.collect() }
@@ -100,12 +100,12 @@ macro_rules! state_api {
             fn results(response: Self::Response) -> Results {
                 let mut results = Vec::new();
                 for $api::$result { topic_id, partitions } in response.results {
-                    results.extend(partitions.into_iter().map(|answer| {
-                        let result = match ErrorCode::from_code(answer.error_code) {
-                            ErrorCode::None => Ok(ShareSnapshotValue { $($stored: answer.$stored,)* ..Default::default() }),
-                            code => Err(ShareError { code, message: answer.error_message }),
+                    results.extend(partitions.into_iter().map(|entry| {
+                        let result = match ErrorCode::from_code(entry.error_code) {
+                            ErrorCode::None => Ok(ShareSnapshotValue { $($stored: entry.$stored,)* ..Default::default() }),
+                            code => Err(ShareError { code, message: entry.error_message }),
                         };
-                        (PartitionKey { topic_id, partition: answer.partition }, result)
+                        (PartitionKey { topic_id, partition: entry.partition }, result)
                     }));
                 }
                 results

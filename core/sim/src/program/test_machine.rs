@@ -11,14 +11,14 @@ pub struct Toy {
     usable: bool,
     next_ms: u64,
     pub sent: i32,
-    pub answers: Vec<i32>,
+    pub responses: Vec<i32>,
     pub closed: u32,
 }
 
 impl Toy {
     pub fn start(id: NodeId, ctx: &mut Ctx<'_>) -> Self {
         ctx.out.push(Output::Listen);
-        Self { id, conn: None, usable: false, next_ms: ctx.ms() + 1000, sent: 0, answers: Vec::new(), closed: 0 }
+        Self { id, conn: None, usable: false, next_ms: ctx.ms() + 1000, sent: 0, responses: Vec::new(), closed: 0 }
     }
 
     /// Builds a ping. It is only the start of a BrokerHeartbeat v0 header, which is enough for the simulator to
@@ -45,7 +45,7 @@ impl Machine for Toy {
             }
             Input::Opened { conn, .. } => self.usable |= Some(conn) == self.conn,
             Input::Frame { conn, bytes, .. } if Some(conn) == self.conn => {
-                self.answers.push(i32::from_be_bytes(bytes[..4].try_into().unwrap()));
+                self.responses.push(i32::from_be_bytes(bytes[..4].try_into().unwrap()));
             }
             Input::Frame { conn, bytes, .. } => ctx.out.send(conn, vec![Part::Bytes(bytes.slice(4..8))]),
             Input::Closed { conn } => {

@@ -57,7 +57,7 @@ pub struct Pending {
     pub api_key: i16,
     api_version: i16,
     /// Whether the request expects no response, which is the case for Produce with acks=0.
-    unanswered: bool,
+    has_no_response: bool,
     pub arrives_at: Time,
 }
 
@@ -65,7 +65,7 @@ impl ConnFacts {
     /// Returns the oldest request on this connection that is still waiting for a response, if any. Produce requests
     /// with acks=0 are skipped, because they get none.
     pub fn waiting(&self) -> Option<&Pending> {
-        self.pending.iter().find(|request| !request.unanswered)
+        self.pending.iter().find(|request| !request.has_no_response)
     }
 }
 
@@ -95,7 +95,7 @@ pub fn describe(
     let int32 = |at: usize| frame.get(at..at + 4).map_or(-1, |b| i32::from_be_bytes([b[0], b[1], b[2], b[3]]));
     let request = if sent.response {
         let correlation_id = int32(0);
-        while conn.pending.front().is_some_and(|p| p.unanswered && p.correlation_id != correlation_id) {
+        while conn.pending.front().is_some_and(|p| p.has_no_response && p.correlation_id != correlation_id) {
             conn.pending.pop_front();
         }
         match conn.pending.pop_front() {
@@ -110,9 +110,9 @@ pub fn describe(
         }
     } else {
         let (api_key, api_version, correlation_id) = (int16(0), int16(2), int32(4));
-        let unanswered = api_key == ApiKey::Produce.code() && acks_zero(frame);
+        let has_no_response = api_key == ApiKey::Produce.code() && acks_zero(frame);
         let arrives_at = sent.arrives_at;
-        let request = Pending { correlation_id, api_key, api_version, unanswered, arrives_at };
+        let request = Pending { correlation_id, api_key, api_version, has_no_response, arrives_at };
         conn.pending.push_back(request);
         request
     };

@@ -106,12 +106,12 @@ fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String
         };
         let request = CreateTopicsRequest { topics: vec![wanted], validate_only: true, ..Default::default() };
         let frame = Records::Parts(frame::request_parts(VERSION, 1, "trial", &request)).bytes();
-        let ExternalResponse::Frame(answer) = world.request(*scenario.brokers.first()?, frame, RESPONSE_TIMEOUT_MS)
+        let ExternalResponse::Frame(response) = world.request(*scenario.brokers.first()?, frame, RESPONSE_TIMEOUT_MS)
         else {
             return None;
         };
-        let (_, answer) = frame::parse_response::<CreateTopicsRequest>(VERSION, &answer).ok()?;
-        let said = answer.topics.into_iter().next()?.error_message?;
+        let (_, response) = frame::parse_response::<CreateTopicsRequest>(VERSION, &response).ok()?;
+        let said = response.topics.into_iter().next()?.error_message?;
         Some(format!("Topic {}: {said}", topic.name))
     })
 }

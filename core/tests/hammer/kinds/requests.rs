@@ -41,8 +41,8 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
             let creates = matches!(&bytes[..], [0, 19 | 37, ..]);
             assert_memory_bounded(len, if creates { CREATING } else { BASE }, PER_BYTE, &what, || {
                 let _ = frame::parse_request(&bytes);
-                let answer = world.request(*node, bytes, 20);
-                assert_ne!(answer, ExternalResponse::Refused, "node {node} has ended");
+                let response = world.request(*node, bytes, 20);
+                assert_ne!(response, ExternalResponse::Refused, "node {node} has ended");
             });
         }
     })

@@ -78,8 +78,8 @@ fn delete_empty_groups(bootstrap: &Target, ours: &BTreeSet<&str>) -> Outcome<Vec
         let mut client = first.connect_to_peer(&broker)?;
         let listed = client.call(&ListGroupsRequest::default())?.groups.into_iter().map(|group| group.group_id);
         for group in listed.filter(|group| ours.contains(group.as_str())) {
-            let answer = client.call(&DeleteGroupsRequest { groups_names: vec![group.clone()] })?;
-            match answer.results.first().map_or(0, |result| result.error_code) {
+            let response = client.call(&DeleteGroupsRequest { groups_names: vec![group.clone()] })?;
+            match response.results.first().map_or(0, |result| result.error_code) {
                 0 => {}
                 code if code == ErrorCode::GroupIdNotFound.code() => {}
                 code if code == ErrorCode::NonEmptyGroup.code() => occupied.push(group),

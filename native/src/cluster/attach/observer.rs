@@ -101,18 +101,18 @@ impl Observer {
 
     /// Polls the cluster's current state. Fails if no broker responds.
     pub(super) fn poll(&mut self) -> Outcome<ClusterView> {
-        let answers = self.describe_via_any_broker()?;
-        if answers.is_quorum_denied && !std::mem::replace(&mut self.has_logged_denial, true) {
+        let responses = self.describe_via_any_broker()?;
+        if responses.is_quorum_denied && !std::mem::replace(&mut self.has_logged_denial, true) {
             warn!(
                 "the controller quorum is not visible, because DescribeQuorum needs the DESCRIBE permission on the \
                  cluster: the page shows controller 0 as a placeholder"
             );
         }
-        self.cluster_id.clone_from(&answers.cluster.cluster_id);
-        let partitions = self.partitions(&answers.metadata, &answers.reassignments);
+        self.cluster_id.clone_from(&responses.cluster.cluster_id);
+        let partitions = self.partitions(&responses.metadata, &responses.reassignments);
         let mut nodes: BTreeMap<NodeId, NodeView> = BTreeMap::new();
-        for broker in &answers.cluster.brokers {
-            let node = self.broker(broker, &answers, &partitions);
+        for broker in &responses.cluster.brokers {
+            let node = self.broker(broker, &responses, &partitions);
             nodes.insert(node.id, node);
         }
         // Add brokers that hold replicas but are not listed: older clusters omit fenced brokers.
@@ -131,9 +131,9 @@ impl Observer {
                 .collect(),
             partitions,
         };
-        match answers.zookeeper_controller.and_then(|id| nodes.get_mut(&id)) {
+        match responses.zookeeper_controller.and_then(|id| nodes.get_mut(&id)) {
             Some(node) => (node.kind, node.controller) = (NodeKind::Combined, Some(sole_controller(active))),
-            None => add_controllers(&mut nodes, answers.quorum, active, self.now()),
+            None => add_controllers(&mut nodes, responses.quorum, active, self.now()),
         }
         Ok(ClusterView { at: self.now(), nodes: nodes.into_values().collect(), ..ClusterView::default() })
     }
@@ -142,9 +142,9 @@ impl Observer {
         let known: Vec<NodeId> = self.clients.keys().copied().collect();
         for id in known {
             if let Some(client) = self.clients.get_mut(&id)
-                && let Ok(answers) = describe_cluster(client)
+                && let Ok(responses) = describe_cluster(client)
             {
-                return Ok(answers);
+                return Ok(responses);
             }
             self.clients.remove(&id);
         }
@@ -156,7 +156,7 @@ impl Observer {
                 describe_cluster(&mut client.with_timeout(REQUEST_TIMEOUT)?)
             };
             match open_socket(&endpoint).map(describe) {
-                Ok(Ok(answers)) => return Ok(answers),
+                Ok(Ok(responses)) => return Ok(responses),
                 Ok(Err(failure)) => rejected = Some(failure),
                 Err(failure) => unreachable = failure,
             }
@@ -212,7 +212,7 @@ impl Observer {
             configuration_keys: Some(vec!["min.insync.replicas".into()]),
         };
         let request = DescribeConfigsRequest { resources: topics.iter().map(resource).collect(), ..Default::default() };
-        for result in client.call(&request).map(|answer| answer.results).unwrap_or_default() {
+        for result in client.call(&request).map(|response| response.results).unwrap_or_default() {
             let value = result.configs.iter().find_map(|config| config.value.as_ref()?.parse().ok());
             self.min_insync_replicas.insert(result.resource_name, value.unwrap_or(1));
         }
@@ -222,7 +222,7 @@ impl Observer {
     fn broker(
         &mut self,
         told: &DescribeClusterBroker,
-        answers: &ClusterDescription,
+        responses: &ClusterDescription,
         partitions: &[PartitionView],
     ) -> NodeView {
         let id = NodeId(told.broker_id);
@@ -241,14 +241,14 @@ impl Observer {
         let is_stale = heard.is_err() && !told.is_fenced;
         match heard {
             Ok((replicas, share_partitions, groups)) => {
-                let replayed = answers.quorum.iter().flat_map(|q| q.observers.iter().chain(&q.current_voters));
+                let replayed = responses.quorum.iter().flat_map(|q| q.observers.iter().chain(&q.current_voters));
                 let replayed =
                     replayed.filter(|state| state.replica_id == id.0).map(|state| state.log_end_offset).max();
                 let broker = BrokerView {
                     broker_epoch: -1,
                     fenced: told.is_fenced,
                     metadata_offset: replayed.unwrap_or(-1),
-                    controller: answers.quorum.as_ref().map(|quorum| NodeId(quorum.leader_id)),
+                    controller: responses.quorum.as_ref().map(|quorum| NodeId(quorum.leader_id)),
                     replicas,
                     groups,
                     share_partitions,
@@ -333,7 +333,7 @@ fn describe_cluster(client: &mut Client) -> Outcome<ClusterDescription> {
     let quorum = client.call(&DescribeQuorumRequest { topics: vec![of_quorum] }).ok();
     let denied = ErrorCode::ClusterAuthorizationFailed as i16;
     let is_quorum_denied = quorum.as_ref().is_some_and(|response| response.error_code == denied);
-    let quorum = quorum.and_then(|mut answer| answer.topics.pop()?.partitions.pop()).filter(|q| q.error_code == 0);
+    let quorum = quorum.and_then(|mut result| result.topics.pop()?.partitions.pop()).filter(|q| q.error_code == 0);
     let zookeeper_controller = (!client.has_quorum()).then_some(NodeId(metadata.controller_id));
     // Without a quorum leader, the request would only time out.
     let has_controller = quorum.is_some() || is_quorum_denied || zookeeper_controller.is_some();

@@ -56,7 +56,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     let _watching = cluster.watch();
     let mut views = cluster.view.clone();
     let mut events = cluster.events.subscribe();
-    let (done, mut answers) = mpsc::channel::<ServerMessage>(ACTIONS);
+    let (done, mut responses) = mpsc::channel::<ServerMessage>(ACTIONS);
     let mut bootstrap = cluster.current_bootstrap.clone();
     let hello = ServerMessage::Hello {
         cluster_id: cluster.cluster_id.clone(),
@@ -87,7 +87,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
                 Err(RecvError::Closed) => return,
             },
             Ok(()) = bootstrap.changed() => ServerMessage::Bootstrap { bootstrap: bootstrap.borrow().clone() },
-            Some(answer) = answers.recv() => answer,
+            Some(response) = responses.recv() => response,
             Some(mut newest) = typed.recv() => {
                 while let Ok(newer) = typed.try_recv() {
                     newest = newer;
@@ -96,7 +96,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
             }
             incoming = socket.recv() => match incoming {
                 Some(Ok(Message::Text(text))) => match handle_message(&text, &cluster, &mut terminal, &tell, &done) {
-                    Some(answer) => answer,
+                    Some(response) => response,
                     None => continue,
                 },
                 Some(Ok(Message::Close(_)) | Err(_)) | None => return,

@@ -153,9 +153,9 @@ pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
     let mut line = serde_json::to_vec(&Addressed { request: request.clone(), dir: dir_id(dir) }).expect("plain data");
     line.push(b'\n');
     stream.write_all(&line).doing(what)?;
-    let mut answer = String::new();
-    if BufReader::new(stream).read_line(&mut answer).doing(what)? == 0 {
+    let mut response = String::new();
+    if BufReader::new(stream).read_line(&mut response).doing(what)? == 0 {
         return Err(none());
     }
-    serde_json::from_str(&answer).doing(what)
+    serde_json::from_str(&response).doing(what)
 }

@@ -97,10 +97,10 @@ impl Handle {
     /// Applies a user's `action`, such as killing a node, to the cluster, and waits for the result. The error is a
     /// message to show to the user.
     pub async fn act(&self, action: Action) -> Result<(), String> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let gone = || "the cluster is being stopped".to_owned();
         self.messages.send(Message::Act(action, reply)).map_err(|_| gone())?;
-        answer.await.unwrap_or_else(|_| Err(gone()))
+        response.await.unwrap_or_else(|_| Err(gone()))
     }
 
     /// Returns the cluster's current brokers, with the security settings of the clients that act for the page.
@@ -109,23 +109,23 @@ impl Handle {
     }
 
     pub(super) async fn change_brokers(&self, change: BrokerChange) -> Result<NodeId, String> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let _ = self.messages.send(Message::Brokers(change, reply));
-        answer.await.unwrap_or_else(|_| Err("the cluster is being stopped".into()))
+        response.await.unwrap_or_else(|_| Err("the cluster is being stopped".into()))
     }
 
     pub(super) async fn assignment(&self) -> Option<ActiveView> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         self.messages.send(Message::Assignment(reply)).ok()?;
-        answer.await.ok().flatten()
+        response.await.ok().flatten()
     }
 
     /// Returns the bytes of a request or response that a node captured for the web page. The parameter `frame` is the
     /// ID of its `Sent` event. Returns `None` if the node no longer has the bytes.
     pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
-        answer.await.ok().flatten()
+        response.await.ok().flatten()
     }
 
     /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
@@ -151,16 +151,16 @@ impl Handle {
     }
 
     pub async fn status(&self) -> Option<Status> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         self.messages.send(Message::Status(reply)).ok()?;
-        answer.await.ok()
+        response.await.ok()
     }
 
     /// Returns the metrics of all nodes, for `/metrics`.
     pub async fn metrics(&self) -> Vec<NodeMetrics> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let _ = self.messages.send(Message::Figures(reply));
-        answer.await.unwrap_or_default()
+        response.await.unwrap_or_default()
     }
 
     /// Registers the caller as a watcher of the cluster until the returned guard is dropped. The supervisor keeps its

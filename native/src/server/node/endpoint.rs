@@ -33,9 +33,9 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
 /// reply channel through `reports`. The node must respond on that channel with its current metrics.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         reports.send(reply).await.ok()?;
-        answer.await.ok()
+        response.await.ok()
     }
     type Reports = State<mpsc::Sender<oneshot::Sender<NodeMetrics>>>;
     let metrics_of = |State(reports): Reports| async move {

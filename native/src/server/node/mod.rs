@@ -401,9 +401,9 @@ fn limits(config: &ServerConfig) -> Limits {
 /// bytes.
 async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFrame> {
     for machine in machines {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         if machine.asks.send(MachineRequest::Frame(frame, reply)).is_ok()
-            && let Ok(Some(kept)) = answer.await
+            && let Ok(Some(kept)) = response.await
         {
             return Some(kept);
         }
@@ -418,11 +418,11 @@ async fn report(machines: &[Running], detail: Detail) -> Report {
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
     whole.disk_bytes = disk_bytes();
     for machine in machines {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         if machine.asks.send(MachineRequest::Report(reply, detail)).is_err() {
             continue;
         }
-        if let Ok(part) = answer.await {
+        if let Ok(part) = response.await {
             whole.controller = part.controller.or(whole.controller);
             whole.broker = part.broker.or(whole.broker);
             whole.has_lost_controller |= part.has_lost_controller;

@@ -177,8 +177,8 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
         let tool = if runs { None } else { words::as_tool(&text) };
         let line = tool.as_deref().unwrap_or(text.trim());
         if !runs && (!is_tool(line) || wants_shell(line)) {
-            let answer = if is_tool(line) { Line::Refused(NO_SHELL.into()) } else { execute(&lab, line) };
-            return screen.dispatch(Change::Add(vec![Line::Command(line.into()), answer]));
+            let output = if is_tool(line) { Line::Refused(NO_SHELL.into()) } else { execute(&lab, line) };
+            return screen.dispatch(Change::Add(vec![Line::Command(line.into()), output]));
         }
         screen.dispatch(Change::Add(vec![if runs {
             Line::Command(text.replace(INTERRUPT, "^C").replace(END_OF_INPUT, "^D"))

@@ -18,17 +18,17 @@ impl<E: Display> From<E> for Failed {
     }
 }
 
-pub type Answer = Result<Value, Failed>;
+pub type Response = Result<Value, Failed>;
 
 /// Runs a test client's command loop. It first prints a line that announces the client `library` and its `version`. It
-/// then reads one JSON command per line from standard input, and prints one JSON result per line. The closure `answer`
+/// then reads one JSON command per line from standard input, and prints one JSON result per line. The closure `respond`
 /// computes each result from the command's name and JSON.
-pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
+pub async fn serve(library: &str, version: &str, respond: impl AsyncFn(&str, &Value) -> Response) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
         let said = match serde_json::from_str::<Value>(&line) {
-            Ok(command) => match answer(command["do"].as_str().unwrap_or_default(), &command).await {
-                Ok(answer) => answer,
+            Ok(command) => match respond(command["do"].as_str().unwrap_or_default(), &command).await {
+                Ok(respond) => respond,
                 Err(Failed::Lacks(why)) => json!({ "lacks": why }),
                 Err(Failed::Error(error)) => json!({ "error": error }),
             },

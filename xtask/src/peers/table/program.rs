@@ -70,10 +70,10 @@ impl Running {
         }
         match self.read_response(limit) {
             Err(why) => Response::Failed(why),
-            Ok(answer) => match (answer["error"].as_str(), answer["lacks"].as_str()) {
+            Ok(response) => match (response["error"].as_str(), response["lacks"].as_str()) {
                 (Some(error), _) => Response::Failed(error.to_owned()),
                 (None, Some(why)) => Response::Lacks(why.to_owned()),
-                (None, None) => Response::Done(answer),
+                (None, None) => Response::Done(response),
             },
         }
     }
@@ -86,8 +86,8 @@ impl Running {
             match self.said.recv_timeout(INTERRUPT_CHECK_INTERVAL.min(until.saturating_duration_since(Instant::now())))
             {
                 Ok(line) => {
-                    if let Ok(answer @ Value::Object(_)) = serde_json::from_str(&line) {
-                        return Ok(answer);
+                    if let Ok(response @ Value::Object(_)) = serde_json::from_str(&line) {
+                        return Ok(response);
                     }
                 }
                 Err(RecvTimeoutError::Timeout) if interrupt::is_interrupted() => {

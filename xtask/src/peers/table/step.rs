@@ -92,11 +92,11 @@ impl Stage<'_> {
     }
 
     fn create(&mut self, topic: &str) -> Result<Response> {
-        let answer = (self.ask)(json!({ "do": "create", "topic": topic, "partitions": PARTITIONS }));
-        if let Response::Done(done) = &answer {
+        let response = (self.ask)(json!({ "do": "create", "topic": topic, "partitions": PARTITIONS }));
+        if let Response::Done(done) = &response {
             ensure!(done["partitions"] == PARTITIONS, "described with {} partitions", done["partitions"]);
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn write(&mut self, topic: &str, records: Records, write: Write) -> Result<Response> {
@@ -110,9 +110,9 @@ impl Stage<'_> {
                 command[name] = json!(value);
             }
         }
-        let answer = (self.ask)(command);
-        if !matches!(answer, Response::Done(_)) {
-            return Ok(answer);
+        let response = (self.ask)(command);
+        if !matches!(response, Response::Done(_)) {
+            return Ok(response);
         }
         self.is_written(topic, &records).context("kafka-lab consume")?;
         let read = (self.ask)(json!({ "do": "read", "topic": topic, "count": records.len() }));
@@ -158,21 +158,21 @@ impl Stage<'_> {
     /// consumes them in a group, then repeats this with new records. The second read must return only the new ones.
     fn group(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
-        let mut answer = Response::Done(Value::Null);
+        let mut response = Response::Done(Value::Null);
         for records in [Records::Keyed, Records::Text] {
             let records = records.make();
-            answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-            if !matches!(answer, Response::Done(_)) {
-                return Ok(answer);
+            response = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
+            if !matches!(response, Response::Done(_)) {
+                return Ok(response);
             }
             let group = format!("{}-group", self.prefix);
-            answer = (self.ask)(json!({ "do": "group", "topic": topic, "group": group, "count": records.len() }));
-            match &answer {
+            response = (self.ask)(json!({ "do": "group", "topic": topic, "group": group, "count": records.len() }));
+            match &response {
                 Response::Done(read) => same(&records, &read["records"])?,
-                _ => return Ok(answer),
+                _ => return Ok(response),
             }
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// Tests that the client library can consume from a timestamp: produces four records an hour apart, and expects to
@@ -186,38 +186,38 @@ impl Stage<'_> {
             .rev()
             .map(|hours| json!({ "key": "k", "value": format!("{hours} h ago"), "headers": [], "timestamp": time(hours) }))
             .collect();
-        let answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-        if !matches!(answer, Response::Done(_)) {
-            return Ok(answer);
+        let response = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
+        if !matches!(response, Response::Done(_)) {
+            return Ok(response);
         }
         // With acks=1, records are acknowledged before they are committed, and a timestamp lookup finds only committed
         // records.
         self.is_written(topic, &records).context("kafka-lab consume")?;
-        let answer = (self.ask)(json!({ "do": "read", "topic": topic, "since": time(2) - 1, "count": 2 }));
-        if let Response::Done(read) = &answer {
+        let response = (self.ask)(json!({ "do": "read", "topic": topic, "since": time(2) - 1, "count": 2 }));
+        if let Response::Done(read) = &response {
             same(&records[2..], &read["records"])?;
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn configs(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
-        let answer = (self.ask)(json!({ "do": "configs", "topic": topic }));
-        if let Response::Done(done) = &answer {
+        let response = (self.ask)(json!({ "do": "configs", "topic": topic }));
+        if let Response::Done(done) = &response {
             let retention = &done["configs"]["retention.ms"];
             ensure!(retention == "604800000", "retention.ms is {retention}");
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn groups(&mut self) -> Result<Response> {
         let group = format!("{}-group", self.prefix);
-        let answer = (self.ask)(json!({ "do": "groups" }));
-        if let Response::Done(done) = &answer {
+        let response = (self.ask)(json!({ "do": "groups" }));
+        if let Response::Done(done) = &response {
             let listed = done["groups"].as_array().is_some_and(|groups| groups.iter().any(|found| *found == group));
             ensure!(listed, "{group} is not listed");
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// Tests the client library's transactions (KIP-98, KIP-447) by copying `topic` to another topic twice. The first
@@ -229,13 +229,13 @@ impl Stage<'_> {
             self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
         }
         let records = Records::Keyed.make();
-        let answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-        if !matches!(answer, Response::Done(_)) {
-            return Ok(answer);
+        let response = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
+        if !matches!(response, Response::Done(_)) {
+            return Ok(response);
         }
-        let answer =
+        let response =
             (self.ask)(json!({ "do": "copy", "topic": topic, "into": into, "group": group, "count": records.len() }));
-        if let Response::Done(read) = &answer {
+        if let Response::Done(read) = &response {
             let copied = |record: &Value| {
                 let value = record["value"].as_str().unwrap_or_default();
                 json!({ "key": record["key"], "value": format!("copied {value}"), "headers": [] })
@@ -244,20 +244,20 @@ impl Stage<'_> {
             let lag = self.cluster.lag(self.binary, &group)?;
             ensure!(lag == 0, "the group's committed offsets are {lag} records behind");
         }
-        Ok(answer)
+        Ok(response)
     }
 
     fn delete(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
-        let answer = (self.ask)(json!({ "do": "delete", "topic": topic }));
-        if let Response::Done(_) = &answer {
+        let response = (self.ask)(json!({ "do": "delete", "topic": topic }));
+        if let Response::Done(_) = &response {
             let gone = lab::poll(Duration::from_secs(10), || {
                 let topics = self.cluster.topics(self.binary).ok()?;
                 (!topics.iter().any(|found| found == topic)).then_some(())
             });
             ensure!(gone.is_some(), "the deleted topic is still listed");
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// Tests that creating a topic with an invalid name through the client library fails. Kafka allows only ASCII

@@ -108,7 +108,7 @@ impl Consumer {
                 continue;
             }
             match self.find_partition_data(&response, partition) {
-                Some(answer) => self.handle_partition_data(ctx, from, partition, answer),
+                Some(result) => self.handle_partition_data(ctx, from, partition, result),
                 // A throttled response is empty. The connection waits for the throttle time (KIP-219).
                 None if response.throttle_time_ms > 0 => {
                     let position = self.positions.get_mut(partition).expect("checked above");
@@ -135,9 +135,9 @@ impl Consumer {
         ctx: &mut Ctx<'_>,
         from: Peer,
         partition: &TopicPartition,
-        answer: &PartitionData,
+        response: &PartitionData,
     ) {
-        let error = ErrorCode::from_code(answer.error_code);
+        let error = ErrorCode::from_code(response.error_code);
         self.metadata.note_access(&partition.topic, error);
         let Some(position) = self.positions.get_mut(partition) else { return };
         if position.requested_offset.take() != position.fetch_offset {
@@ -151,22 +151,22 @@ impl Consumer {
         }
         match error {
             // The follower may only be behind, so the position stays (`FetchCollector.handleInitializeErrors`).
-            _ if is_follower && (error == ErrorCode::OffsetOutOfRange || answer.diverging_epoch.epoch >= 0) => {
+            _ if is_follower && (error == ErrorCode::OffsetOutOfRange || response.diverging_epoch.epoch >= 0) => {
                 (position.busy, position.replica) = (false, ReadReplica::LeaderOnly);
             }
-            ErrorCode::None if answer.preferred_read_replica >= 0 && self.config.client_rack.is_some() => {
-                (position.busy, position.high_watermark) = (false, answer.high_watermark);
-                if !self.prefer_replica(partition, answer.preferred_read_replica, ctx.ms()) {
+            ErrorCode::None if response.preferred_read_replica >= 0 && self.config.client_rack.is_some() => {
+                (position.busy, position.high_watermark) = (false, response.high_watermark);
+                if !self.prefer_replica(partition, response.preferred_read_replica, ctx.ms()) {
                     self.metadata.expire();
                     self.retry_later(ctx, partition, ErrorCode::ReplicaNotAvailable);
                 }
             }
-            ErrorCode::None if answer.diverging_epoch.epoch >= 0 => {
+            ErrorCode::None if response.diverging_epoch.epoch >= 0 => {
                 // The log was truncated (KIP-320), so rewind to the point of divergence.
-                let end = answer.diverging_epoch.end_offset;
+                let end = response.diverging_epoch.end_offset;
                 position.fetch_offset = position.fetch_offset.map(|o| o.min(end));
                 position.records.retain(|record| record.offset < end);
-                position.last_epoch = answer.diverging_epoch.epoch;
+                position.last_epoch = response.diverging_epoch.epoch;
                 position.busy = false;
                 self.last_error = Some(LastError::new(format!("the log of {partition} was truncated to {end}")));
             }
@@ -174,15 +174,15 @@ impl Consumer {
                 (position.busy, position.failures) = (false, 0);
                 // A follower learns the high watermark later than the leader that named it.
                 let known = if is_follower { position.high_watermark } else { i64::MIN };
-                position.high_watermark = answer.high_watermark.max(known);
-                self.buffer_records(partition, answer);
+                position.high_watermark = response.high_watermark.max(known);
+                self.buffer_records(partition, response);
             }
             ErrorCode::OffsetOutOfRange => {
                 position.out_of_range(self.config.auto_offset_reset, ctx.now.wall_ms);
                 self.retry_later(ctx, partition, error);
             }
             _ => {
-                let (leader, epoch) = (answer.current_leader.leader_id, answer.current_leader.leader_epoch);
+                let (leader, epoch) = (response.current_leader.leader_id, response.current_leader.leader_epoch);
                 let moved = self.metadata.hint(ctx, &partition.topic, partition.partition, leader, epoch);
                 if moved {
                     self.positions.get_mut(partition).expect("looked up above").busy = false;
@@ -198,10 +198,10 @@ impl Consumer {
 
     /// Buffers the records that a fetch response holds for `partition`, skipping those of aborted transactions. Stops
     /// at a corrupt record; earlier records are still returned to the application (`CompletedFetch`).
-    fn buffer_records(&mut self, partition: &TopicPartition, answer: &PartitionData) {
+    fn buffer_records(&mut self, partition: &TopicPartition, response: &PartitionData) {
         let position = self.positions.get_mut(partition).expect("the caller checked the assignment");
-        let mut aborted = Aborted::new(answer);
-        for batch in batch::batches(&answer.records.bytes()) {
+        let mut aborted = Aborted::new(response);
+        for batch in batch::batches(&response.records.bytes()) {
             let taken = match batch {
                 // The last batch of a response may be partial. The next fetch starts with it.
                 Err(BatchError::Incomplete { .. }) => break,
@@ -277,8 +277,8 @@ struct Aborted {
 }
 
 impl Aborted {
-    fn new(answer: &PartitionData) -> Self {
-        let transactions = answer.aborted_transactions.iter().flatten();
+    fn new(response: &PartitionData) -> Self {
+        let transactions = response.aborted_transactions.iter().flatten();
         let mut ahead: Vec<(i64, i64)> = transactions.map(|of| (of.first_offset, of.producer_id)).collect();
         ahead.sort_unstable_by(|a, b| b.cmp(a));
         Self { ahead, producers: BTreeSet::new() }

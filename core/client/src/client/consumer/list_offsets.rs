@@ -57,11 +57,11 @@ impl Consumer {
     ) {
         let response = frame::parse_response::<ListOffsetsRequest>(version, frame).map(|(_, response)| response);
         for (partition, timestamp) in partitions {
-            let answer = response.as_ref().ok().and_then(|response| {
+            let result = response.as_ref().ok().and_then(|response| {
                 let topic = response.topics.iter().find(|t| t.name == partition.topic)?;
                 topic.partitions.iter().find(|p| p.partition_index == partition.partition)
             });
-            match answer {
+            match result {
                 // The partition was revoked while the request was in flight.
                 _ if !self.positions.contains_key(partition) => {}
                 // A seek happened while the request was in flight.

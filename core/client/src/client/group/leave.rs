@@ -18,7 +18,7 @@ impl Membership {
         self.prepared = false;
         self.had = (Vec::new(), -1);
         self.generation = -1;
-        (self.join_answer, self.given) = (None, None);
+        (self.join_response, self.given) = (None, None);
         self.reconciliation = Reconciliation::default();
         self.lost = true;
     }

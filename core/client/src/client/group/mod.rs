@@ -129,7 +129,7 @@ pub(super) struct Membership {
     /// departure from the group. The flag prevents a second attempt.
     prepared: bool,
     /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
-    join_answer: Option<(i16, Bytes)>,
+    join_response: Option<(i16, Bytes)>,
     /// The partitions assigned by the last SyncGroup response, kept until the member applies them inside `poll()`.
     given: Option<BTreeSet<TopicPartition>>,
     /// Whether the member has dropped out of the group, but its partitions have not been revoked yet. The next `poll()`
@@ -186,7 +186,7 @@ impl Membership {
             assignor: None,
             rejoin: true,
             prepared: false,
-            join_answer: None,
+            join_response: None,
             given: None,
             lost: false,
             owned: BTreeSet::new(),
@@ -355,7 +355,7 @@ impl Membership {
         metadata: &Metadata,
         positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
     ) {
-        if let Some((version, frame)) = self.join_answer.take() {
+        if let Some((version, frame)) = self.join_response.take() {
             self.handle_join_response(ctx, version, &frame, metadata);
         }
         self.take_assignment(ctx, positions);
@@ -395,7 +395,7 @@ impl Membership {
             match event {
                 NetworkEvent::Answer { tag, version, frame, .. } => match tag {
                     Tag::FindCoordinator => self.handle_find_coordinator_response(ctx, version, &frame),
-                    Tag::Join => self.join_answer = Some((version, frame)),
+                    Tag::Join => self.join_response = Some((version, frame)),
                     Tag::Sync => self.handle_sync_response(ctx, version, &frame),
                     Tag::Heartbeat => self.handle_heartbeat_response(ctx, version, &frame),
                     Tag::GroupHeartbeat => self.handle_group_heartbeat_response(ctx, version, &frame),

@@ -42,7 +42,7 @@ impl Producer {
         }
         for (topic, partition, serial) in batches {
             match self.find_partition_response(&response, &topic, partition) {
-                Some(answer) => self.handle_partition_response(ctx, &topic, partition, serial, answer),
+                Some(result) => self.handle_partition_response(ctx, &topic, partition, serial, result),
                 None => {
                     let why = "the Produce response omits the partition";
                     self.retry_or_fail(ctx, &topic, partition, serial, ErrorCode::UnknownServerError, why, false);

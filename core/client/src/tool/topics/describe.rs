@@ -121,14 +121,14 @@ fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Resul
         let left = names.iter().filter(|name| cursor.as_ref().is_none_or(|cursor| **name >= cursor.topic_name));
         let topics = left.map(|name| TopicRequest { name: name.clone() }).collect();
         let request = DescribeTopicPartitionsRequest { topics, response_partition_limit: limit, cursor };
-        let answer = cluster.request("describeTopics", Destination::Any, &request, |_| 0)?;
-        for topic in answer.topics {
+        let response = cluster.request("describeTopics", Destination::Any, &request, |_| 0)?;
+        for topic in response.topics {
             match found.last_mut().filter(|last| last.name == topic.name) {
                 Some(last) => last.partitions.extend(topic.partitions),
                 None => found.push(topic),
             }
         }
-        cursor = answer.next_cursor;
+        cursor = response.next_cursor;
         if cursor.is_none() {
             return Ok(found);
         }

@@ -103,10 +103,10 @@ impl GroupCoordinator {
         then: StateThen,
         results: &[(PartitionKey, StateResult)],
     ) {
-        let (partition, answer) = (self.partition_for(image, group_id), then.clone().answer(group_id));
+        let (partition, response) = (self.partition_for(image, group_id), then.clone().respond(group_id));
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.state_call_done(env, group_id, then, results));
-        if let Some(effect) = served.err().and_then(|error| answer.with_error(error).into_effect(ctx)) {
+        if let Some(effect) = served.err().and_then(|error| response.with_error(error).into_effect(ctx)) {
             self.runtime.emit(effect);
         }
     }

@@ -42,7 +42,7 @@ impl Shard {
             }
             _ => Draft::of(self.modern_group(id, GroupType::Share)?),
         };
-        let answer =
+        let result =
             |response: ShareGroupHeartbeatResponse| Continuation::Answer(caller.reply.clone(), response.into());
         if request.member_epoch < 0 {
             draft.group.member(&request.member_id)?;
@@ -50,7 +50,7 @@ impl Shard {
             let member_id = Some(request.member_id.clone());
             env.append(
                 draft.records,
-                answer(ShareGroupHeartbeatResponse {
+                result(ShareGroupHeartbeatResponse {
                     member_id,
                     member_epoch: request.member_epoch,
                     ..Default::default()
@@ -64,7 +64,7 @@ impl Shard {
         if let Some(group) = self.modern.get_mut(id).filter(|_| records.is_empty()) {
             group.transient.verified_at = Some(env.image.offset());
         }
-        let then = answer(response);
+        let then = result(response);
         env.append(
             records,
             match call {

@@ -42,7 +42,7 @@ pub(crate) enum StateThen {
 
 impl StateThen {
     /// Returns the continuation that responds to the waiting client, if any.
-    pub(in crate::group) fn answer(self, group: &str) -> Continuation {
+    pub(in crate::group) fn respond(self, group: &str) -> Continuation {
         match self {
             Self::Initialized(None) => Continuation::Nothing,
             Self::Initialized(Some((reply, response))) => Continuation::Answer(reply, response.into()),
@@ -69,14 +69,14 @@ impl Shard {
             return Err(ErrorCode::NonEmptyGroup.into());
         }
         let mut operations = std::collections::BTreeMap::new();
-        for (topic, answered) in request.topics.iter().zip(&response.responses) {
+        for (topic, result) in request.topics.iter().zip(&response.responses) {
             for (part, _) in
-                topic.partitions.iter().zip(&answered.partitions).filter(|(_, answered)| answered.error_code == 0)
+                topic.partitions.iter().zip(&result.partitions).filter(|(_, result)| result.error_code == 0)
             {
                 let operation =
                     StateOperation::Initialize { state_epoch: draft.group.epoch, start_offset: part.start_offset };
                 operations
-                    .insert(PartitionKey { topic_id: answered.topic_id, partition: part.partition_index }, operation);
+                    .insert(PartitionKey { topic_id: result.topic_id, partition: part.partition_index }, operation);
             }
         }
         if operations.is_empty() {
@@ -144,7 +144,7 @@ impl Shard {
         results: &[(PartitionKey, StateResult)],
     ) {
         let Ok(group) = self.modern_group(group_id, GroupType::Share) else {
-            return env.append(Vec::new(), then.answer(group_id).with_error(ErrorCode::GroupIdNotFound));
+            return env.append(Vec::new(), then.respond(group_id).with_error(ErrorCode::GroupIdNotFound));
         };
         let error_in = |topic: Uuid| {
             results.iter().find_map(|(key, result)| result.as_ref().err().filter(|_| key.topic_id == topic))
@@ -179,12 +179,12 @@ impl Shard {
             }
         }
         draft.set_share_state(state);
-        let answer = then.answer(group_id);
+        let outcome = then.respond(group_id);
         env.append(
             draft.records,
             match error {
-                Some(error) => answer.with_error(error),
-                None => answer,
+                Some(error) => outcome.with_error(error),
+                None => outcome,
             },
         );
     }

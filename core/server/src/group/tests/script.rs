@@ -247,7 +247,7 @@ impl World {
             }],
             ..Default::default()
         };
-        let answered = |(p, _): &(TopicPartition, i64)| OffsetCommitResponseTopic {
+        let result = |(p, _): &(TopicPartition, i64)| OffsetCommitResponseTopic {
             name: p.topic.clone(),
             partitions: vec![OffsetCommitResponsePartition { partition_index: p.partition, error_code: 0 }],
             ..Default::default()
@@ -261,7 +261,7 @@ impl World {
             member_id: line.member_id,
             group_instance_id: line.instance_id,
         };
-        let response = OffsetCommitResponse { topics: partitions.iter().map(answered).collect(), ..Default::default() };
+        let response = OffsetCommitResponse { topics: partitions.iter().map(result).collect(), ..Default::default() };
         self.with(|c, ctx, image| c.offset_commit(ctx, image, reply, &request, response));
     }
 
@@ -277,7 +277,7 @@ impl World {
                 committed_metadata: None,
             }],
         };
-        let answered = |(p, _): &(TopicPartition, i64)| TxnOffsetCommitResponseTopic {
+        let result = |(p, _): &(TopicPartition, i64)| TxnOffsetCommitResponseTopic {
             name: p.topic.clone(),
             partitions: vec![TxnOffsetCommitResponsePartition { partition_index: p.partition, error_code: 0 }],
         };
@@ -292,7 +292,7 @@ impl World {
             member_id: line.member_id,
             group_instance_id: line.instance_id,
         };
-        let topics = partitions.iter().map(answered).collect();
+        let topics = partitions.iter().map(result).collect();
         let response = TxnOffsetCommitResponse { topics, ..Default::default() };
         self.with(|c, ctx, image| c.txn_offset_commit(ctx, image, reply, &request, response, None));
     }
@@ -325,13 +325,13 @@ impl World {
             name: p.topic.clone(),
             partitions: vec![OffsetDeleteRequestPartition { partition_index: p.partition }],
         };
-        let answered = |(p, _): &(TopicPartition, i64)| OffsetDeleteResponseTopic {
+        let result = |(p, _): &(TopicPartition, i64)| OffsetDeleteResponseTopic {
             name: p.topic.clone(),
             partitions: vec![OffsetDeleteResponsePartition { partition_index: p.partition, error_code: 0 }],
         };
         let (reply, partitions) = (line.reply(ApiKey::OffsetDelete, 0), line.partitions());
         let request = OffsetDeleteRequest { group_id: line.group_id, topics: partitions.iter().map(topic).collect() };
-        let response = OffsetDeleteResponse { topics: partitions.iter().map(answered).collect(), ..Default::default() };
+        let response = OffsetDeleteResponse { topics: partitions.iter().map(result).collect(), ..Default::default() };
         self.with(|c, ctx, image| c.offset_delete(ctx, image, reply, &request, response));
     }
 

@@ -32,8 +32,8 @@ impl ReplicaManager {
                 .map(|(_, response)| self.handle_fetch_response(ctx, leader, response)),
             FetcherRequest::Offset { key, leader_epoch, step } => parse_response::<ListOffsetsRequest>(version, bytes)
                 .map(|(_, response)| {
-                    let answer = response.topics.first().and_then(|t| t.partitions.first());
-                    match answer.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
+                    let result = response.topics.first().and_then(|t| t.partitions.first());
+                    match result.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
                         Some((ErrorCode::None, offset)) => {
                             self.handle_list_offsets_response(ctx, leader, key, leader_epoch, step, offset)
                         }

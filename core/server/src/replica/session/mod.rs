@@ -175,22 +175,22 @@ impl Sessions {
     /// the size of the entry's records.
     pub fn must_respond(
         &mut self,
-        answer: &SessionContext,
+        context: &SessionContext,
         planned: &PlannedPartition,
         data: &PartitionData,
         bytes: usize,
     ) -> bool {
-        let Some(session) = self.sessions.get_mut(&answer.id) else { return true };
-        session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
+        let Some(session) = self.sessions.get_mut(&context.id) else { return true };
+        session.maybe_update_response_data(planned, data, bytes) || !context.incremental
     }
 
     /// Marks a partition as idle in a fetch session, because the fetcher has caught up on it. Later fetches in the
     /// session skip the partition until [`Self::wake`] is called for it.
-    pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
-        if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
+    pub fn mark_idle(&mut self, context: &SessionContext, planned: &PlannedPartition) {
+        if let (Some(session), Ok(key)) = (self.sessions.get_mut(&context.id), planned.key)
             && session.mark_idle(planned, key)
         {
-            self.resting.insert((key, answer.id));
+            self.resting.insert((key, context.id));
         }
     }
 
@@ -236,11 +236,11 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the fetch session `answer` last sent the same high watermark and log start offset as in `data` for the
+    /// Whether the fetch session `context` last sent the same high watermark and log start offset as in `data` for the
     /// partition `planned`.
     #[cfg(debug_assertions)]
-    pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
-        self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
+    pub fn was_sent(&self, context: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
+        self.sessions.get(&context.id).is_some_and(|session| session.was_sent(planned, data))
     }
 
     /// Creates a fetch session for `partitions` and returns its id. If the cache is full, first evicts the least

@@ -102,7 +102,7 @@ pub struct Checks {
     restarts: once::Restarts,
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
-    answers: responses::Responses,
+    responses: responses::Responses,
     pub(in crate::sim) failed_syncs: failed_syncs::FailedSyncs,
     pub(in crate::sim) security: security::Security,
     /// Maps each controller to a hash of its quorum and metadata state at its last check. A controller is checked again
@@ -386,7 +386,7 @@ impl Checks {
         self.deletions.ended(id);
         self.rewinds.ended(id);
         self.sessions.ended(id);
-        self.answers.ended(id);
+        self.responses.ended(id);
         self.failed_syncs.ended(id);
         self.security.ended(id);
         self.reads.ended(id);
@@ -474,7 +474,7 @@ impl Checks {
     /// Tells the checkers that server `id` received the request `frame` on connection `conn`, so that they can later
     /// check its response.
     pub fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
-        self.answers.on_request((id, process), conn, frame, now, &mut self.sessions);
+        self.responses.on_request((id, process), conn, frame, now, &mut self.sessions);
         if let Process::Controller(controller) = process {
             self.losses.request(controller, frame);
         } else if let Process::Broker(broker) = process {
@@ -495,7 +495,7 @@ impl Checks {
         found: &mut Findings,
     ) {
         let server = Server { id, process, disk };
-        self.answers.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
+        self.responses.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
         self.deletions.response(id, conn, frame, found);
         self.shares.iter_mut().for_each(|shares| shares.response(id, conn, frame, &self.losses));
     }
@@ -504,7 +504,7 @@ impl Checks {
     /// its pending requests.
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.security.closed(id, conn);
-        self.answers.closed(id, conn);
+        self.responses.closed(id, conn);
         self.deletions.closed(id, conn);
         self.shares.iter_mut().for_each(|shares| shares.closed(id, conn));
     }

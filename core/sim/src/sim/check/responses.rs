@@ -156,13 +156,13 @@ impl Responses {
             WatchedRequest::AlterPartition(request) => {
                 let Ok((_, response)) = parse_response::<AlterPartitionRequest>(version, frame) else { return };
                 for topic in &response.topics {
-                    for answer in topic.partitions.iter().filter(|p| p.error_code == 0) {
-                        let key = PartitionKey { topic_id: topic.topic_id, partition: answer.partition_index };
+                    for result in topic.partitions.iter().filter(|p| p.error_code == 0) {
+                        let key = PartitionKey { topic_id: topic.topic_id, partition: result.partition_index };
                         let pending = request.topics.iter().filter(|t| t.topic_id == topic.topic_id);
                         let pending = pending.flat_map(|t| &t.partitions).find(|p| p.partition_index == key.partition);
                         // The change must apply directly on top of the partition epoch that the leader knew.
-                        if pending.is_some_and(|pending| answer.partition_epoch > pending.partition_epoch + 1) {
-                            let detail = format!("{key:?}: {pending:?} became {answer:?}");
+                        if pending.is_some_and(|pending| result.partition_epoch > pending.partition_epoch + 1) {
+                            let detail = format!("{key:?}: {pending:?} became {result:?}");
                             found.add("an ISR asked for on old knowledge is refused", detail);
                         }
                     }

@@ -24,7 +24,7 @@ pub enum ExternalResponse {
 #[derive(Clone, Debug)]
 pub(super) struct ExternalRequest {
     pub(super) conn: ConnId,
-    pub(super) answer: ExternalResponse,
+    pub(super) response: ExternalResponse,
 }
 
 /// How long the connection of a fire-and-forget request (`World::post`) stays open, in simulated time.
@@ -50,11 +50,11 @@ impl World {
     /// Panics if `server` is not a server of this world.
     pub fn request_as(&mut self, principal: &str, server: NodeId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
         let Some(conn) = self.connect_as(principal, server) else { return ExternalResponse::Refused };
-        let answer = self.request_on(server, conn, frame, limit_ms);
-        if answer != ExternalResponse::Closed {
+        let response = self.request_on(server, conn, frame, limit_ms);
+        if response != ExternalResponse::Closed {
             self.disconnect(server, conn);
         }
-        answer
+        response
     }
 
     /// Opens a connection for several requests, as a share session needs. Returns `None` if `server` is not listening.
@@ -85,7 +85,7 @@ impl World {
         self.external_requests += 1;
         let conn = ConnId(FIRST_CONN + self.external_requests);
         // The server may close the connection as soon as it opens.
-        self.outside = Some(ExternalRequest { conn, answer: ExternalResponse::Nothing });
+        self.outside = Some(ExternalRequest { conn, response: ExternalResponse::Nothing });
         self.dispatch(ix, accepted(self, conn), None);
         Some(conn)
     }
@@ -97,16 +97,16 @@ impl World {
     pub fn request_on(&mut self, server: NodeId, conn: ConnId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
         let ix = self.index(server).expect("a server of this world");
         if self.outside.as_ref().is_none_or(|outside| outside.conn != conn) {
-            self.outside = Some(ExternalRequest { conn, answer: ExternalResponse::Nothing });
+            self.outside = Some(ExternalRequest { conn, response: ExternalResponse::Nothing });
         }
         self.dispatch(ix, Input::Frame { conn, bytes: frame, cause: None }, None);
         let limit = self.now.plus_ms(limit_ms);
-        while self.outside.as_ref().is_some_and(|o| o.answer == ExternalResponse::Nothing)
+        while self.outside.as_ref().is_some_and(|o| o.response == ExternalResponse::Nothing)
             && self.next_at().is_some_and(|at| at <= limit)
         {
             self.step();
         }
-        self.outside.take().map_or(ExternalResponse::Nothing, |outside| outside.answer)
+        self.outside.take().map_or(ExternalResponse::Nothing, |outside| outside.response)
     }
 
     /// Closes a connection from [`Self::connect_as`].
@@ -148,11 +148,11 @@ impl World {
         Ok(&mut self.nodes[ix].disk)
     }
 
-    /// Stores `answer` as the outcome of the request that `World::request` is waiting for. Does nothing if that request
+    /// Stores `response` as the outcome of the request that `World::request` is waiting for. Does nothing if that request
     /// was not sent on `conn`, or if the request already has an outcome.
-    pub(super) fn complete_external_request(&mut self, conn: ConnId, answer: ExternalResponse) {
-        if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.answer == ExternalResponse::Nothing) {
-            self.outside = Some(ExternalRequest { conn, answer });
+    pub(super) fn complete_external_request(&mut self, conn: ConnId, response: ExternalResponse) {
+        if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.response == ExternalResponse::Nothing) {
+            self.outside = Some(ExternalRequest { conn, response });
         }
     }
 }

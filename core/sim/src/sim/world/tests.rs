@@ -61,7 +61,7 @@ fn a_fork_goes_its_own_way_and_leaves_the_first_alone() {
 fn pings_are_answered_after_two_latencies() {
     let mut world = toys(1);
     world.run_for(2500);
-    assert_eq!(toy(&world, 1).answers, [1]);
+    assert_eq!(toy(&world, 1).responses, [1]);
     let sent: Vec<_> = world.events().iter().filter(|e| matches!(e.kind, EventKind::Sent(_))).collect();
     assert_eq!(sent[0].at, Time::from_ms(2000));
     let took = sent[2].at.0 - sent[0].at.0;
@@ -75,12 +75,12 @@ fn a_cut_holds_frames_back_in_order_and_heals() {
     let (a, b) = (NodeId(1), NodeId(2));
     do_all(&mut world, &[(2500, Action::Cut { a, b, one_way: true })]);
     world.run_until(Time::from_ms(6500));
-    assert_eq!(toy(&world, 1).answers, [1], "requests of 1 are held");
-    assert_eq!(toy(&world, 2).answers, [1], "so are its answers");
+    assert_eq!(toy(&world, 1).responses, [1], "requests of 1 are held");
+    assert_eq!(toy(&world, 2).responses, [1], "so are its answers");
     world.act(&Action::Heal).unwrap();
     world.run_for(100);
-    assert_eq!(toy(&world, 1).answers, [1, 2, 3, 4, 5]);
-    assert_eq!(toy(&world, 2).answers, [1, 2, 3, 4, 5]);
+    assert_eq!(toy(&world, 1).responses, [1, 2, 3, 4, 5]);
+    assert_eq!(toy(&world, 2).responses, [1, 2, 3, 4, 5]);
     assert_eq!((toy(&world, 1).closed, toy(&world, 2).closed), (0, 0));
     assert_eq!(world.violations(), &[] as &[String]);
 }
@@ -93,9 +93,9 @@ fn a_long_cut_breaks_connections_and_connects_time_out_until_it_heals() {
     world.run_for(120_000);
     assert!(toy(&world, 1).closed >= 2, "its connection broke, and connecting again failed");
     do_all(&mut world, &[(122_500, Action::Heal)]);
-    let before = toy(&world, 1).answers.len();
+    let before = toy(&world, 1).responses.len();
     world.run_for(20_000);
-    assert!(toy(&world, 1).answers.len() > before + 5);
+    assert!(toy(&world, 1).responses.len() > before + 5);
 }
 
 #[test]
@@ -109,7 +109,7 @@ fn a_killed_node_resets_its_connections_and_refuses_new_ones() {
     assert!(world.act(&Action::Kill { node: NodeId(2) }).unwrap_err().contains("already down"));
     world.act(&Action::Start { node: NodeId(2) }).unwrap();
     world.run_for(5000);
-    assert!(toy(&world, 1).answers.len() > 2);
+    assert!(toy(&world, 1).responses.len() > 2);
     assert!(world.net.conns.len() <= 2, "dead connections are forgotten: {:?}", world.net.conns.keys());
 }
 
@@ -118,11 +118,11 @@ fn a_paused_node_is_silent_and_then_hears_everything() {
     let mut world = toys(1);
     do_all(&mut world, &[(2500, Action::Pause { node: NodeId(2) })]);
     world.run_until(Time::from_ms(5500));
-    assert_eq!(toy(&world, 1).answers, [1]);
+    assert_eq!(toy(&world, 1).responses, [1]);
     assert_eq!(toy(&world, 2).sent, 1);
     world.act(&Action::Resume { node: NodeId(2) }).unwrap();
     world.run_for(100);
-    assert_eq!(toy(&world, 1).answers, [1, 2, 3, 4]);
+    assert_eq!(toy(&world, 1).responses, [1, 2, 3, 4]);
     assert_eq!(toy(&world, 2).sent, 4, "its timers are late, not lost");
 }
 
@@ -142,9 +142,9 @@ fn a_slow_link_delays_frames() {
     let mut world = toys(1);
     do_all(&mut world, &[(2500, Action::Slow { a: NodeId(1), b: NodeId(2), ms: 700 })]);
     world.run_until(Time::from_ms(4300));
-    assert_eq!(toy(&world, 1).answers, [1]);
+    assert_eq!(toy(&world, 1).responses, [1]);
     world.run_until(Time::from_ms(4500));
-    assert_eq!(toy(&world, 1).answers, [1, 2]);
+    assert_eq!(toy(&world, 1).responses, [1, 2]);
     assert_eq!(world.view().in_flight.len(), 2, "each toy's third ping or its answer");
 }
 

@@ -20,12 +20,12 @@ pub struct Half {
     pub facts: FrameFacts,
 }
 
-/// A request (`question`) and its response (`answer`). Each field is `None` if its message has not been sent yet, or if
+/// A request (`question`) and its response (`response`). Each field is `None` if its message has not been sent yet, or if
 /// the page hides that message as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
     pub question: Option<Half>,
-    pub answer: Option<Half>,
+    pub response: Option<Half>,
 }
 
 /// Returns the request-response pair that a message belongs to. `chosen` is the ID of the message's `Sent` event, and
@@ -50,5 +50,5 @@ pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -
     });
     let sent_at = lab.event(chosen).map_or(Time::ZERO, |event| event.at);
     let this = Some(Half { id: chosen, sent_at, facts: facts.clone() });
-    if facts.response { Pair { question: other, answer: this } } else { Pair { question: this, answer: other } }
+    if facts.response { Pair { question: other, response: this } } else { Pair { question: this, response: other } }
 }

@@ -26,12 +26,12 @@ pub struct SequenceProps {
 /// drawn at a fixed position, and labelled with its time.
 #[component]
 pub fn Sequence(props: &SequenceProps) -> Html {
-    let Pair { question, answer } = &props.pair;
-    let Some(any) = question.as_ref().or(answer.as_ref()) else { return Html::default() };
+    let Pair { question, response } = &props.pair;
+    let Some(any) = question.as_ref().or(response.as_ref()) else { return Html::default() };
     let (asker, request) =
         if any.facts.response { (any.facts.to, any.facts.from) } else { (any.facts.from, any.facts.to) };
     let x = |step: f64| LEFT + (RIGHT - LEFT) * step / 3.0;
-    let waited = question.as_ref().zip(answer.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
+    let waited = question.as_ref().zip(response.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
     let words = description(&props.pair);
     html! {
         <svg class="sequence" viewBox={format!("0 0 {WIDTH} 92")} role="img" aria-label={words}>
@@ -44,8 +44,8 @@ pub fn Sequence(props: &SequenceProps) -> Html {
                 <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(SERVER_Y + 4.0).to_string()}>
                     { if ms > 0 { format!("held for {ms} ms") } else { "immediate response".to_string() } }</text>
             }
-            if let Some(a) = answer { { flight(a, props.now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
-            if question.is_some() && answer.is_none() {
+            if let Some(a) = response { { flight(a, props.now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
+            if question.is_some() && response.is_none() {
                 <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(SERVER_Y - 7.0).to_string()}>{ "no response yet" }</text>
             }
         </svg>
@@ -82,6 +82,6 @@ fn description(pair: &Pair) -> String {
         format!("{what} sent {}, arrives {}", pace::seconds(half.sent_at), pace::seconds(half.facts.arrives_at))
     };
     let question = pair.question.as_ref().map(|q| say(q, "request")).unwrap_or_else(|| "request not shown".into());
-    let answer = pair.answer.as_ref().map(|a| say(a, "response")).unwrap_or_else(|| "no response yet".into());
-    format!("{question}; {answer}")
+    let response = pair.response.as_ref().map(|a| say(a, "response")).unwrap_or_else(|| "no response yet".into());
+    format!("{question}; {response}")
 }

@@ -8,30 +8,30 @@ use krafka::{
     consumer::{AutoOffsetReset, Consumer, ConsumerRecord},
     producer::Acks,
 };
-use peers::{Answer, Failed, count, headers, records, serve, text};
+use peers::{Failed, Response, count, headers, records, serve, text};
 use serde_json::{Value, json};
 
 const VERSION: &str = "0.28.1";
 
 #[tokio::main]
 async fn main() {
-    serve("krafka", VERSION, answer).await;
+    serve("krafka", VERSION, respond).await;
 }
 
-async fn answer(what: &str, command: &Value) -> Answer {
+async fn respond(what: &str, command: &Value) -> Response {
     let topic = text(command, "topic");
     let kafka = Kafka::builder(args().nth(1).unwrap_or_default()).allow_auto_create_topics(true).connect().await?;
     let admin = || kafka.admin();
     match what {
         "create" => create(&admin(), topic, command["partitions"].as_i64().unwrap_or(1) as i32).await,
         "write" => {
-            let answer = write(&kafka, topic, command).await;
+            let respond = write(&kafka, topic, command).await;
             if command["acks"] == "0" {
                 // krafka reports such a record as delivered once it is queued for a connection, and discards that
                 // queue when the client is dropped, even after `close`.
                 std::mem::forget(kafka);
             }
-            answer
+            respond
         }
         "read" => read(&kafka, topic, count(command), command["since"].as_i64()).await,
         "group" => group(&kafka, topic, text(command, "group"), count(command)).await,
@@ -42,7 +42,7 @@ async fn answer(what: &str, command: &Value) -> Answer {
     }
 }
 
-async fn create(admin: &AdminClient, topic: &str, partitions: i32) -> Answer {
+async fn create(admin: &AdminClient, topic: &str, partitions: i32) -> Response {
     for (_, done) in admin.create_topics([NewTopic::new(topic, partitions, -1)?], Default::default()).await? {
         done?;
     }
@@ -53,7 +53,7 @@ async fn create(admin: &AdminClient, topic: &str, partitions: i32) -> Answer {
     Ok(json!({ "partitions": found }))
 }
 
-async fn write(kafka: &Kafka, topic: &str, command: &Value) -> Answer {
+async fn write(kafka: &Kafka, topic: &str, command: &Value) -> Response {
     let mut producer = kafka.producer();
     if let Some(codec) = command["codec"].as_str() {
         producer = producer.compression(match codec {
@@ -101,7 +101,7 @@ async fn write(kafka: &Kafka, topic: &str, command: &Value) -> Answer {
     Ok(json!({}))
 }
 
-async fn read(kafka: &Kafka, topic: &str, count: usize, since: Option<i64>) -> Answer {
+async fn read(kafka: &Kafka, topic: &str, count: usize, since: Option<i64>) -> Response {
     let consumer = kafka.consumer_without_group().auto_offset_reset(AutoOffsetReset::Earliest).build().await?;
     let found = consumer.offsets_for_times_for_topic(topic, since.unwrap_or(-2)).await?;
     consumer.assign(topic, found.keys().copied().collect()).await?;
@@ -116,7 +116,7 @@ async fn read(kafka: &Kafka, topic: &str, count: usize, since: Option<i64>) -> A
     Ok(taken)
 }
 
-async fn group(kafka: &Kafka, topic: &str, group: &str, count: usize) -> Answer {
+async fn group(kafka: &Kafka, topic: &str, group: &str, count: usize) -> Response {
     let consumer = kafka.consumer(group).auto_offset_reset(AutoOffsetReset::Earliest).build().await?;
     consumer.subscribe([topic]).await?;
     let taken = take(&consumer, count).await?;
@@ -125,7 +125,7 @@ async fn group(kafka: &Kafka, topic: &str, group: &str, count: usize) -> Answer 
     Ok(taken)
 }
 
-async fn take(consumer: &Consumer, count: usize) -> Answer {
+async fn take(consumer: &Consumer, count: usize) -> Response {
     let mut taken = Vec::new();
     while taken.len() < count {
         taken.extend(consumer.poll(Duration::from_secs(1)).await?.iter().map(record));
@@ -138,7 +138,7 @@ fn record(record: &ConsumerRecord) -> Value {
     peers::read(record.key.as_deref(), record.value.as_deref(), headers)
 }
 
-async fn configs(admin: &AdminClient, topic: &str) -> Answer {
+async fn configs(admin: &AdminClient, topic: &str) -> Response {
     let mut configs = serde_json::Map::new();
     for (_, found) in admin.describe_configs([ConfigResource::topic(topic)], Default::default()).await? {
         for entry in found? {
@@ -148,7 +148,7 @@ async fn configs(admin: &AdminClient, topic: &str) -> Answer {
     Ok(json!({ "configs": configs }))
 }
 
-async fn groups(admin: &AdminClient) -> Answer {
+async fn groups(admin: &AdminClient) -> Response {
     let mut groups = Vec::new();
     for (_, found) in admin.list_consumer_groups(Default::default()).await? {
         groups.extend(found?.into_iter().map(|group| group.group_id));
@@ -156,7 +156,7 @@ async fn groups(admin: &AdminClient) -> Answer {
     Ok(json!({ "groups": groups }))
 }
 
-async fn delete(admin: &AdminClient, topic: &str) -> Answer {
+async fn delete(admin: &AdminClient, topic: &str) -> Response {
     for (_, done) in admin.delete_topics([topic], Default::default()).await? {
         done?;
     }

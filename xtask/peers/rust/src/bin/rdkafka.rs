@@ -2,7 +2,7 @@
 
 use std::{env::args, time::Duration};
 
-use peers::{Answer, Failed, count, headers, records, serve, text};
+use peers::{Failed, Response, count, headers, records, serve, text};
 use rdkafka::{
     ClientConfig, Message, Offset, TopicPartitionList,
     admin::{AdminClient, AdminOptions, NewTopic, ResourceSpecifier, TopicReplication},
@@ -18,10 +18,10 @@ const WAIT: Duration = Duration::from_secs(30);
 #[tokio::main]
 async fn main() {
     let version = format!("0.39.0 (librdkafka {})", rdkafka::util::get_rdkafka_version().1);
-    serve("rdkafka (crate)", &version, answer).await;
+    serve("rdkafka (crate)", &version, respond).await;
 }
 
-async fn answer(what: &str, command: &Value) -> Answer {
+async fn respond(what: &str, command: &Value) -> Response {
     let topic = text(command, "topic");
     match what {
         "create" => create(topic, command["partitions"].as_i64().unwrap_or(1) as i32).await,
@@ -41,7 +41,7 @@ fn config() -> ClientConfig {
     config
 }
 
-async fn create(topic: &str, partitions: i32) -> Answer {
+async fn create(topic: &str, partitions: i32) -> Response {
     let admin: AdminClient<DefaultClientContext> = config().create()?;
     let new = NewTopic::new(topic, partitions, TopicReplication::Fixed(-1));
     for done in admin.create_topics([&new], &AdminOptions::new()).await? {
@@ -51,7 +51,7 @@ async fn create(topic: &str, partitions: i32) -> Answer {
     Ok(json!({ "partitions": metadata.topics()[0].partitions().len() }))
 }
 
-async fn write(topic: &str, command: &Value) -> Answer {
+async fn write(topic: &str, command: &Value) -> Response {
     let mut config = config();
     for (ours, theirs) in [("codec", "compression.type"), ("acks", "acks")] {
         if let Some(value) = command[ours].as_str() {
@@ -84,7 +84,7 @@ fn record(message: &BorrowedMessage) -> Value {
     peers::read(message.key(), message.payload(), headers)
 }
 
-async fn read(topic: &str, count: usize, since: Option<i64>) -> Answer {
+async fn read(topic: &str, count: usize, since: Option<i64>) -> Response {
     let mut config = config();
     config.set("group.id", "unused").set("enable.auto.commit", "false");
     let consumer: BaseConsumer = config.create()?;
@@ -106,7 +106,7 @@ async fn read(topic: &str, count: usize, since: Option<i64>) -> Answer {
     Ok(json!({ "records": taken }))
 }
 
-async fn group(topic: &str, group: &str, count: usize) -> Answer {
+async fn group(topic: &str, group: &str, count: usize) -> Response {
     let mut config = config();
     config.set("group.id", group).set("auto.offset.reset", "earliest");
     let consumer: StreamConsumer = config.create()?;
@@ -119,7 +119,7 @@ async fn group(topic: &str, group: &str, count: usize) -> Answer {
     Ok(json!({ "records": taken }))
 }
 
-async fn configs(topic: &str) -> Answer {
+async fn configs(topic: &str) -> Response {
     let admin: AdminClient<DefaultClientContext> = config().create()?;
     let mut configs = Map::new();
     for found in admin.describe_configs([&ResourceSpecifier::Topic(topic)], &AdminOptions::new()).await? {
@@ -130,14 +130,14 @@ async fn configs(topic: &str) -> Answer {
     Ok(json!({ "configs": configs }))
 }
 
-async fn groups() -> Answer {
+async fn groups() -> Response {
     let consumer: BaseConsumer = config().create()?;
     let found = consumer.fetch_group_list(None, WAIT)?;
     let groups: Vec<_> = found.groups().iter().map(|group| group.name()).collect();
     Ok(json!({ "groups": groups }))
 }
 
-async fn delete(topic: &str) -> Answer {
+async fn delete(topic: &str) -> Response {
     let admin: AdminClient<DefaultClientContext> = config().create()?;
     for done in admin.delete_topics(&[topic], &AdminOptions::new()).await? {
         done.map_err(|(topic, error)| format!("{topic}: {error}"))?;
