@@ -207,8 +207,8 @@ pub fn contains(output: &str, pattern: &str) -> bool {
 }
 
 fn starts_with(text: &[u8], pattern: &[u8]) -> bool {
-    for (i, wanted) in pattern.iter().enumerate() {
-        let is_match = match (wanted, text.get(i)) {
+    for (i, expected) in pattern.iter().enumerate() {
+        let is_match = match (expected, text.get(i)) {
             (_, None) => false,
             (b'*', _) => {
                 let rest_of_line = text[i..].iter().take_while(|byte| **byte != b'\n').count();
@@ -216,7 +216,7 @@ fn starts_with(text: &[u8], pattern: &[u8]) -> bool {
             }
             (b'#', Some(byte)) => byte.is_ascii_digit(),
             (b' ', Some(byte)) => byte.is_ascii_whitespace(),
-            (_, Some(byte)) => byte == wanted,
+            (_, Some(byte)) => byte == expected,
         };
         if !is_match {
             return false;

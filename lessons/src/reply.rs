@@ -116,8 +116,8 @@ impl Question {
     /// option, and exactly one correct option unless its format allows several. All placeholders in the texts must have
     /// values.
     pub(crate) fn is_clear(&self) -> Result<(), String> {
-        let names = |wanted: bool| {
-            let named = self.options.iter().filter(|offer| offer.right == wanted).map(|offer| offer.name.as_str());
+        let names = |expected: bool| {
+            let named = self.options.iter().filter(|offer| offer.right == expected).map(|offer| offer.name.as_str());
             named.collect::<Vec<_>>().join(", ")
         };
         let right = self.options.iter().filter(|offer| offer.right).count();

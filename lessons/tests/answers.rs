@@ -23,12 +23,12 @@ fn broken_references(answer: &Answer) -> Vec<String> {
                 EvidenceKind::Question => lesson.quiz(name).is_some(),
             }
         });
-        let wanted = match kind {
+        let expected = match kind {
             EvidenceKind::Simulated => "act or observe step",
             EvidenceKind::Text => "step",
             EvidenceKind::Question => "question",
         };
-        (!found).then(|| format!("{}: there is no {wanted} {name_of_lesson}/{name}", answer.id))
+        (!found).then(|| format!("{}: there is no {expected} {name_of_lesson}/{name}", answer.id))
     };
     answer.points.iter().filter_map(|point| point.evidence.as_ref()).chain([&link]).filter_map(check).collect()
 }
@@ -65,14 +65,14 @@ fn every_answer_is_complete() {
 
 #[test]
 fn a_format_error_names_the_question() {
-    for (from, to, wanted) in [
+    for (from, to, expected) in [
         ("- kind: compare", "- kind: ponder", "unknown kind \"ponder\""),
         ("- weight: 3", "- weight: 9", "1, 2 or 3"),
         ("- follow-up: ", "- next: ", "`- follow-up: ...`"),
         ("| simulated ", "| shown ", "unknown evidence"),
     ] {
         let error = answers::parse(&FILE.replacen(from, to, 1)).expect_err(to);
-        assert!(error.starts_with("asked.md, Q001: ") && error.contains(wanted), "{error}");
+        assert!(error.starts_with("asked.md, Q001: ") && error.contains(expected), "{error}");
     }
 }
 

@@ -69,8 +69,8 @@ fn acks_1_counts_a_click_twice_even_if_offsets_are_committed_first() {
     let (_, exercise) = exercises().into_iter().find(|(name, _)| *name == "activity-tracking").unwrap();
     let mut design = exercise.reference();
     for (choice, selected) in exercise.choices.iter().zip(&mut design) {
-        let is_wanted = |label: &str| ["`1`", "Before processing", "By partition and offset"].contains(&label);
-        *selected = choice.options.iter().position(|option| is_wanted(&option.label)).unwrap_or(*selected);
+        let is_selected = |label: &str| ["`1`", "Before processing", "By partition and offset"].contains(&label);
+        *selected = choice.options.iter().position(|option| is_selected(&option.label)).unwrap_or(*selected);
     }
     let verdicts = run(&exercise, &design, exercise.seed).verdicts;
     let index = exercise.requirements.iter().position(|it| it.text == "No click is counted twice.").unwrap();

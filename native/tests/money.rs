@@ -169,11 +169,11 @@ fn money_is_neither_created_nor_lost() {
         (transfers, accidents)
     });
 
-    let wanted = transfers.values().filter(|told| **told == TransferOutcome::Committed).count();
-    assert!(wanted > 0, "no transfer was committed (seed {seed})");
+    let expected = transfers.values().filter(|told| **told == TransferOutcome::Committed).count();
+    assert!(expected > 0, "no transfer was committed (seed {seed})");
     // The markers of the last transactions may still be in flight.
     let entries =
-        until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * wanted));
+        until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * expected));
     let mut halves: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
     entries.iter().for_each(|(transfer, amount)| halves.entry(transfer).or_default().push(*amount));
     for (transfer, told) in &transfers {
@@ -189,7 +189,7 @@ fn money_is_neither_created_nor_lost() {
     assert_eq!(entries.iter().map(|(_, amount)| amount).sum::<i64>(), 0);
     let [killed, frozen, stopped] = accidents;
     println!(
-        "{} transfers, {wanted} committed; nodes killed {killed}, frozen {frozen}, stopped {stopped} times",
+        "{} transfers, {expected} committed; nodes killed {killed}, frozen {frozen}, stopped {stopped} times",
         transfers.len()
     );
 }

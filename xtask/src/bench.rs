@@ -80,12 +80,13 @@ pub fn bench(args: &[String]) -> Result<()> {
         bail!("unknown benchmark {unknown}; choose from {}", known.join(", "));
     }
     // `scenes` is the quick part of `chromium`.
-    let is_named = |name: &str| names.iter().any(|wanted| wanted == name || (wanted == "chromium" && name == "scenes"));
-    let wanted = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
+    let is_named =
+        |name: &str| names.iter().any(|selected| selected == name || (selected == "chromium" && name == "scenes"));
+    let selected = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
     // Only these benchmarks need the web page.
     let binary = if let Some(binary) = binary {
         binary.into()
-    } else if wanted().any(|(name, _)| ["size", "scenes", "chromium"].contains(name)) {
+    } else if selected().any(|(name, _)| ["size", "scenes", "chromium"].contains(name)) {
         lab::build(Build::Dist)?
     } else {
         lab::build_for_clients(Build::Dist)?
@@ -93,7 +94,7 @@ pub fn bench(args: &[String]) -> Result<()> {
     if is_short {
         return security::security(&binary, &security::SHORT).map(drop);
     }
-    wanted().try_for_each(|(_, bench)| bench(&binary))
+    selected().try_for_each(|(_, bench)| bench(&binary))
 }
 
 /// Runs the benchmark `name`, and writes its table to the section `title` of `docs/results/throughput.md`.

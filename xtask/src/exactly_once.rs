@@ -98,10 +98,10 @@ impl Options {
 
 pub fn exactly_once(args: &[String]) -> Result<()> {
     let options = Options::read(args)?;
-    let is_wanted =
+    let is_selected =
         |name: &str| options.only.is_empty() || options.only.iter().any(|only| name.contains(only.as_str()));
-    let trials: Vec<_> = TRIALS.iter().filter(|(name, _)| is_wanted(name)).collect();
-    let moves_money = is_wanted(MONEY) && !options.kafka;
+    let trials: Vec<_> = TRIALS.iter().filter(|(name, _)| is_selected(name)).collect();
+    let moves_money = is_selected(MONEY) && !options.kafka;
     ensure!(!trials.is_empty() || moves_money, "no trial matches {}", options.only.join(" or "));
     let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Checked), Ok)?;
     interrupt::listen()?;

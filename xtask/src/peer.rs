@@ -38,8 +38,8 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
         return Ok(None);
     }
     // A download for an earlier artifact list may be incomplete.
-    let (complete, wanted) = (libs.join(".complete"), pom_text(artifacts));
-    if std::fs::read_to_string(&complete).is_ok_and(|there| there == wanted) {
+    let (complete, expected) = (libs.join(".complete"), pom_text(artifacts));
+    if std::fs::read_to_string(&complete).is_ok_and(|there| there == expected) {
         return Ok(Some(libs));
     }
     if which("mvn").is_none() {
@@ -50,7 +50,7 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
     print_status(&format!("fetching {names} with Maven"));
     std::fs::create_dir_all(&libs)?;
     let pom = libs.with_file_name("pom.xml");
-    std::fs::write(&pom, &wanted)?;
+    std::fs::write(&pom, &expected)?;
     let status = Command::new("mvn")
         .args(["-q", "-f"])
         .arg(&pom)
@@ -58,7 +58,7 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
         .arg(format!("-DoutputDirectory={}", libs.display()))
         .status()?;
     ensure!(status.success(), "Maven could not fetch {names}: {status}");
-    std::fs::write(complete, wanted)?;
+    std::fs::write(complete, expected)?;
     Ok(Some(libs))
 }
 

@@ -54,10 +54,11 @@ pub fn files(folder: &str) -> Vec<PathBuf> {
 /// Describes how the actual output `printed` differs from the golden file `expected`, showing each differing line with
 /// the script command that produced it. If the line counts differ, shows only a few lines from the first difference.
 fn difference(printed: &str, expected: &str) -> String {
-    let [got, wanted]: [Vec<&str>; 2] = [printed, expected].map(|text| text.lines().collect());
-    let mut differing: Vec<usize> = (0..got.len().max(wanted.len())).filter(|&i| got.get(i) != wanted.get(i)).collect();
+    let [got, required]: [Vec<&str>; 2] = [printed, expected].map(|text| text.lines().collect());
+    let mut differing: Vec<usize> =
+        (0..got.len().max(required.len())).filter(|&i| got.get(i) != required.get(i)).collect();
     let mut shown = 1;
-    if got.len() != wanted.len() {
+    if got.len() != required.len() {
         differing.truncate(1);
         shown = 8;
     }
@@ -66,10 +67,10 @@ fn difference(printed: &str, expected: &str) -> String {
         if lines.is_empty() { "nothing".into() } else { lines }
     };
     let describe = |&at: &usize| {
-        let before = &wanted[..at.min(wanted.len())];
+        let before = &required[..at.min(required.len())];
         let command = before.iter().rposition(|&line| line == "----").and_then(|line| before.get(line.checked_sub(1)?));
         let command = command.copied().unwrap_or_default();
-        format!("\n  line {}: {command}\n    got      {}\n    expected {}", at + 1, show(&got, at), show(&wanted, at))
+        format!("\n  line {}: {command}\n    got      {}\n    expected {}", at + 1, show(&got, at), show(&required, at))
     };
     differing.iter().map(describe).collect()
 }

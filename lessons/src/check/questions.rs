@@ -193,18 +193,18 @@ impl Check<'_> {
         self.pinned[i] += 1;
         let in_order = question.in_order().into_iter().map(|i| &question.options[i]);
         let mut right: Vec<&str> = in_order.filter(|o| o.right).map(|o| o.name.as_str()).collect();
-        let mut wanted: Vec<&str> = pinned.right.iter().map(String::as_str).collect();
+        let mut expected: Vec<&str> = pinned.right.iter().map(String::as_str).collect();
         if question.kind != Kind::Order {
             right.sort_unstable();
-            wanted.sort_unstable();
+            expected.sort_unstable();
         }
         let text = question.options.iter().find(|o| o.right).map_or("", |o| o.text.as_str());
         let problem = match &pinned.text {
-            _ if right != wanted => {
-                format!("the simulator computed {right:?}, but Apache Kafka's pinned answer is {wanted:?}")
+            _ if right != expected => {
+                format!("the simulator computed {right:?}, but Apache Kafka's pinned answer is {expected:?}")
             }
-            Some(wanted) if text != wanted => {
-                format!("the simulator computed {text:?}, but Apache Kafka's pinned answer is {wanted:?}")
+            Some(expected) if text != expected => {
+                format!("the simulator computed {text:?}, but Apache Kafka's pinned answer is {expected:?}")
             }
             _ => return,
         };

@@ -109,8 +109,8 @@ impl<'a> Reader<'a> {
             let key = format!("goal.{}", goal.name.get_ref());
             place(key.clone(), &source, &goal.name);
             self.section(source, &goal.name, &key, &names);
-            let wanted = if raw.boss || has_scenes { 0 } else { 3 };
-            if self.words.items(&key).len() != wanted && self.words.has(&key) {
+            let expected = if raw.boss || has_scenes { 0 } else { 3 };
+            if self.words.items(&key).len() != expected && self.words.has(&key) {
                 let line = self.words.line(&key);
                 let problem = format!("the goal has {} hints", self.words.items(&key).len());
                 let cure = if raw.boss {

@@ -190,12 +190,12 @@ impl Reader<'_> {
     /// If the question computes its own answer (`has_answer`), it may instead be `value`, a wrong answer to offer.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
-        let (wanted, cure) = match kind {
+        let (expected, cure) = match kind {
             Kind::Order => (given == [false, false, true], "give it only a time: at = 'first(...).at_us'"),
             _ if has_answer => (!given[2] && given[0] != given[1], "give it either `value` or `holds`"),
             _ => (given == [false, true, false], "give it only a `holds` condition"),
         };
-        if !wanted {
+        if !expected {
             self.report(self.quiz, &option.name, "the option's keys do not match the question's kind", cure);
         }
     }

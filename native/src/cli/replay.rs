@@ -39,8 +39,10 @@ pub(super) fn run(args: &ReplayArgs) -> Outcome {
     };
     let hash = if Recording::recognizes(&bytes) { recording(bytes, args.json)? } else { session(&bytes, args.json)? };
     match &args.hash {
-        Some(wanted) if *wanted != hash => Err(Failure::new(format!("the run ended with hash {hash}, not {wanted}"))
-            .next("Replays are deterministic, so either another version of kafka-lab recorded it, or this is a bug.")),
+        Some(expected) if *expected != hash => Err(Failure::new(format!(
+            "the run ended with hash {hash}, not {expected}"
+        ))
+        .next("Replays are deterministic, so either another version of kafka-lab recorded it, or this is a bug.")),
         _ => Ok(()),
     }
 }

@@ -370,12 +370,12 @@ pub fn create_topic(
 ) -> Outcome {
     let configs =
         configs.iter().map(|(name, value)| CreatableTopicConfig { name: name.clone(), value: Some(value.clone()) });
-    let wanted = CreatableTopic {
+    let requested = CreatableTopic {
         name: topic.into(),
         num_partitions: partitions,
         replication_factor,
         configs: configs.collect(),
         ..Default::default()
     };
-    Ok(admin::create_topic(&mut Connections::new(bootstrap), wanted)?)
+    Ok(admin::create_topic(&mut Connections::new(bootstrap), requested)?)
 }

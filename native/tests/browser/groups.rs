@@ -38,9 +38,9 @@ fn owners(drawn: &Value) -> Vec<(String, usize)> {
     members.map(|(name, partitions)| (name.clone(), partitions.as_array().map_or(0, Vec::len))).collect()
 }
 
-fn is_stable_with(drawn: &Value, wanted: &[(&str, usize)]) -> bool {
-    let wanted: Vec<(String, usize)> = wanted.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect();
-    drawn["state"] == "Stable" && owners(drawn) == wanted
+fn is_stable_with(drawn: &Value, expected: &[(&str, usize)]) -> bool {
+    let expected: Vec<(String, usize)> = expected.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect();
+    drawn["state"] == "Stable" && owners(drawn) == expected
 }
 
 #[tokio::test]

@@ -111,10 +111,10 @@ async fn a_live_group_divides_its_partitions() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=groups-share-partitions"), 1440, 900).await;
     let learner = Learner::begin(&page, "groups-share-partitions", 1440).await;
-    let members = async |wanted: &str| {
+    let members = async |expected: &str| {
         let names = "(lab.view().nodes.flatMap(n => n.broker?.groups ?? []).find(g => g.id === 'billing' && \
             g.state === 'Stable')?.members ?? []).map(m => m.client_id + m.partitions.length).sort().join(' ')";
-        page.until(&format!("members {wanted}"), names, |names| names == wanted).await;
+        page.until(&format!("members {expected}"), names, |names| names == expected).await;
     };
     members("A4").await;
     learner.go_to(2).await;

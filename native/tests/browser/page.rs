@@ -227,10 +227,10 @@ impl Page {
     pub async fn try_find_by_prefix(&self, role: &str, begin: &str) -> Option<Element<'_>> {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array()?;
-        let wanted = |n: &&Value| {
+        let matches = |n: &&Value| {
             n["role"]["value"] == role && n["name"]["value"].as_str().is_some_and(|s| s.starts_with(begin))
         };
-        self.element(nodes.iter().find(wanted)?).await
+        self.element(nodes.iter().find(matches)?).await
     }
 
     async fn element(&self, node: &Value) -> Option<Element<'_>> {

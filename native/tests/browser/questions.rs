@@ -57,11 +57,11 @@ impl<'a> Candidate<'a> {
             .collect()
     }
 
-    async fn lock_in(&self, wanted: &str, picture: &str) {
+    async fn lock_in(&self, expected: &str, picture: &str) {
         self.page.choose("radio", "Sure").await;
         self.page.press_button("Lock in").await;
         let verdict = self.page.until("a verdict", VERDICT, |text| text != "").await;
-        assert!(verdict.as_str().is_some_and(|text| text.starts_with(wanted)), "{picture}: {verdict}");
+        assert!(verdict.as_str().is_some_and(|text| text.starts_with(expected)), "{picture}: {verdict}");
         self.page.screenshot(&format!("question-{picture}")).await;
         assert_eq!(self.page.axe_violations().await, Vec::<String>::new(), "{picture}");
     }
@@ -81,21 +81,21 @@ async fn every_way_to_answer_works_by_keyboard() {
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
 
     // Multiple selection: all correct options, first with and then without the incorrect ones.
-    for (too_many, wanted) in [(true, "Not quite."), (false, "Correct.")] {
+    for (too_many, expected) in [(true, "Not quite."), (false, "Correct.")] {
         let candidate = Candidate::ask(&page, &server, "kill-the-leader/changes").await;
         let wrong = if too_many { candidate.texts(false) } else { Vec::new() };
         for text in candidate.texts(true).into_iter().chain(wrong) {
             candidate.page.choose("checkbox", &text).await;
         }
-        candidate.lock_in(wanted, "many").await;
+        candidate.lock_in(expected, "many").await;
     }
 
     // A number.
-    for (more, wanted) in [(3, "Not quite."), (0, "Correct.")] {
+    for (more, expected) in [(3, "Not quite."), (0, "Correct.")] {
         let candidate = Candidate::ask(&page, &server, "followers-pull/stands").await;
         let lab_lessons::Reply::Number(right) = candidate.question.right() else { panic!("no number") };
         candidate.write("Your number", &(right + more).to_string()).await;
-        candidate.lock_in(wanted, "number").await;
+        candidate.lock_in(expected, "number").await;
     }
 
     // Ordering: move each event into position, starting from the top.

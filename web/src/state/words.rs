@@ -152,8 +152,8 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
 /// such as `database` (`registry` is short for `schema-registry`). The error lists the valid broker ids and names.
 pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, String> {
     let names = model::client_names(view);
-    let wanted = if word == "registry" { "schema-registry" } else { word };
-    let named = || names.iter().find(|(_, name)| name == wanted).map(|(id, _)| *id);
+    let requested = if word == "registry" { "schema-registry" } else { word };
+    let named = || names.iter().find(|(_, name)| name == requested).map(|(id, _)| *id);
     word.parse().ok().map(NodeId).or_else(named).ok_or_else(|| {
         let names: Vec<&str> = names.iter().map(|(_, name)| name.as_str()).collect();
         let names = if names.is_empty() { String::new() } else { format!("; names are {}", names.join(", ")) };

@@ -50,6 +50,6 @@ fn copy(stage: &mut Stage, more: &[&str]) -> Result<Outcome> {
         std::thread::sleep(Duration::from_millis(100));
     }
     let given_up = copiers.iter().map(|copier| copier.given_up).sum();
-    let (wanted, found) = (stage.read("input")?, stage.read("output")?);
-    Ok(Outcome { expected: wanted.len(), given_up, wrong: records::compare(&wanted, &found) })
+    let (expected, found) = (stage.read("input")?, stage.read("output")?);
+    Ok(Outcome { expected: expected.len(), given_up, wrong: records::compare(&expected, &found) })
 }

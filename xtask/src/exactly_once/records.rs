@@ -25,11 +25,11 @@ impl Stage<'_> {
     }
 }
 
-/// Compares the `found` records with the `wanted` ones, which must be distinct, and describes those that are lost,
+/// Compares the `found` records with the `expected` ones, which must be distinct, and describes those that are lost,
 /// duplicated or unexpected. The result is empty if each wanted record was found exactly once.
-pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
+pub fn compare(expected: &[Record], found: &[Record]) -> Vec<String> {
     let (mut checker, mut ids) = (Checker::default(), Numbering::default());
-    for record in wanted {
+    for record in expected {
         checker.apply(Operation::Send { record: RecordId::unordered(ids.number(record)), transaction: None });
     }
     for record in found {
@@ -41,7 +41,7 @@ pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
     let describe = |(kind, word)| {
         let such: Vec<_> = anomalies.iter().filter(|it| it.kind == kind).collect();
         let Record { key, value } = ids.value(such.first()?.record.source)?;
-        Some(format!("{} of {} results are {word}, the first {key}: {value}", such.len(), wanted.len()))
+        Some(format!("{} of {} results are {word}, the first {key}: {value}", such.len(), expected.len()))
     };
     let kinds = [(Kind::Lost, "lost"), (Kind::Duplicated, "duplicated"), (Kind::Unexpected, "unexpected")];
     kinds.into_iter().filter_map(describe).collect()

@@ -108,16 +108,16 @@ fn process(
         ensure!(feeder.wait()?.success(), "not all lines could be written");
     }
     let inputs = inputs.iter().map(|(topic, _)| stage.read(topic)).collect::<Result<Vec<_>>>()?;
-    let wanted = expected(&inputs);
+    let required = expected(&inputs);
     let until = Instant::now() + TIMEOUT;
     let mut found = stage.read(output)?;
-    while found.len() < wanted.len() && Instant::now() < until {
+    while found.len() < required.len() && Instant::now() < until {
         interrupt::check()?;
         std::thread::sleep(Duration::from_secs(1));
         found = stage.read(output)?;
     }
     let given_up = instances.iter().map(|instance| instance.given_up).sum();
-    Ok(Outcome { expected: wanted.len(), given_up, wrong: records::compare(&wanted, &found) })
+    Ok(Outcome { expected: required.len(), given_up, wrong: records::compare(&required, &found) })
 }
 
 fn feeder(stage: &Stage, topic: &str) -> Result<Child> {

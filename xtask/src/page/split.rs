@@ -49,18 +49,18 @@ fn split_in_pieces(program: &[u8], piece_bytes: usize) -> Result<Parts> {
     let names = first.funcs.iter().enumerate().filter(|(place, _)| moved.contains(place));
     let names = names.map(|(_, function)| function.name.clone().unwrap_or_default()).collect();
 
-    let (mut later, mut wanted, mut next_slot) = (Vec::new(), BTreeSet::new(), slots);
+    let (mut later, mut requested, mut next_slot) = (Vec::new(), BTreeSet::new(), slots);
     for piece in pieces(&first, &moved, piece_bytes) {
         // A function has the same index in every copy.
         let mut module = config.parse(program)?;
         link_other_pieces(&mut module, &moved, &piece, slots)?;
-        wanted.extend(keep_moved(&mut module, &moved, &piece, next_slot)?);
+        requested.extend(keep_moved(&mut module, &moved, &piece, next_slot)?);
         next_slot += piece.len() as u64;
         let file = module.emit_wasm();
         ensure!(file.len() <= SYNCHRONOUS_BYTES_MAX, "a later WASM file has {} bytes: lower PIECE_BYTES", file.len());
         later.push(file);
     }
-    keep_others(&mut first, &moved, slots, &wanted)?;
+    keep_others(&mut first, &moved, slots, &requested)?;
     Ok(Parts { first: first.emit_wasm(), later, names })
 }
 
@@ -203,18 +203,18 @@ fn keep_moved(
     walrus::passes::gc::run(module);
 
     let used: BTreeSet<_> = module.imports.iter().map(walrus::Import::id).collect();
-    let wanted = places.into_iter().filter(|(import, ..)| used.contains(import));
-    Ok(wanted
+    let requested = places.into_iter().filter(|(import, ..)| used.contains(import));
+    Ok(requested
         .map(|(import, kind, place)| Wanted { name: module.imports.get(import).name.clone(), kind, place })
         .collect())
 }
 
-/// Turns `module`, the page's whole WASM program, into its first file. Exports `wanted` for use by the
+/// Turns `module`, the page's whole WASM program, into its first file. Exports `requested` for use by the
 /// later files.
 ///
 /// Each function in `moved` becomes a stub that loads the later files if necessary, then calls the real function
 /// through the function table. `slots` is that table's original size.
-fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &BTreeSet<Wanted>) -> Result<()> {
+fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, requested: &BTreeSet<Wanted>) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));
     module.exports.add(IS_HERE, is_here);
@@ -230,7 +230,7 @@ fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted:
     let all = module.tables.get_mut(table);
     all.initial = slots + moved.len() as u64;
     all.maximum = all.maximum.map(|maximum| maximum.max(all.initial));
-    for Wanted { name, kind, place } in wanted {
+    for Wanted { name, kind, place } in requested {
         let item: ExportItem = match kind {
             Kind::Function => ids[*place].into(),
             Kind::Table => module.tables.iter().nth(*place).context("a table")?.id().into(),

@@ -39,16 +39,16 @@ fn shell() -> Result<Shell> {
 /// since. `takes` tells the user how long the installation should take.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
-    let mut wanted = String::new();
+    let mut expected = String::new();
     for pin in pins {
-        wanted += &fs::read_to_string(pin).with_context(|| pin.display().to_string())?;
+        expected += &fs::read_to_string(pin).with_context(|| pin.display().to_string())?;
     }
-    if fs::read_to_string(&stamp).is_ok_and(|there| there == wanted) {
+    if fs::read_to_string(&stamp).is_ok_and(|there| there == expected) {
         return Ok(());
     }
     print_status(&format!("peers: installing {name} into target/peers ({takes}, once)"));
     install()?;
-    fs::write(stamp, wanted)?;
+    fs::write(stamp, expected)?;
     Ok(())
 }
 

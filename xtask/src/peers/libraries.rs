@@ -54,8 +54,8 @@ pub fn prepare_named(names: &[&str]) -> Vec<(Library, Availability)> {
     install_all(LIBRARIES.into_iter().filter(|library| names.contains(&library.name)))
 }
 
-fn install_all(wanted: impl Iterator<Item = Library>) -> Vec<(Library, Availability)> {
-    wanted
+fn install_all(selected: impl Iterator<Item = Library>) -> Vec<(Library, Availability)> {
+    selected
         .map(|library| {
             let here = match (library.made)() {
                 Ok(program) => Availability::Program(program),

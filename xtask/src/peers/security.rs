@@ -49,9 +49,9 @@ fn cases() -> Vec<Case> {
 /// Runs every case for the libraries whose names contain one of `only`, or for all, and prints a table. Returns a
 /// message for each failure. With `strict`, a library that cannot be installed is a failure.
 pub(super) fn run(only: &[String], strict: bool, binary: &Path) -> Result<Vec<String>> {
-    let is_wanted =
+    let is_selected =
         |name: &&str| only.is_empty() || only.iter().any(|o| name.to_lowercase().contains(&o.to_lowercase()));
-    let libraries = libraries::prepare_named(&LIBRARIES.into_iter().filter(is_wanted).collect::<Vec<_>>());
+    let libraries = libraries::prepare_named(&LIBRARIES.into_iter().filter(is_selected).collect::<Vec<_>>());
     if libraries.is_empty() {
         return Ok(Vec::new());
     }

@@ -39,7 +39,7 @@ pub(super) fn get(security: &ClientSecurity, name: &str) -> String {
 /// while the protocol does not use it.
 pub(super) fn set(security: &mut ClientSecurity, name: &str, value: &str) -> Result<(), String> {
     let mut login = security.login.clone().unwrap_or_else(no_login);
-    let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
+    let wrong = |expected: &str| format!("{name}={value}: expected {expected}");
     match name {
         "security.protocol" => {
             let protocol = SecurityProtocol::from_name(value);

@@ -92,7 +92,7 @@ impl ProducerConfig {
     /// milliseconds after which the application commits. With `aborts=N`, it aborts one in N transactions. With
     /// `deletes=N`, one in N generated records is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
+        let wrong = |expected: &str| format!("{name}={value}: expected {expected}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         match name {
             "acks" => self.acks = Acks::parse(value).ok_or_else(|| wrong("0, 1 or all"))?,
@@ -175,13 +175,13 @@ impl ConsumerConfig {
     /// - `workers`: the number of records processed concurrently.
     /// - `slow-value`: records with this value take ten times as long.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
+        let wrong = |expected: &str| format!("{name}={value}: expected {expected}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         match name {
             "auto.commit.interval.ms" => self.auto_commit_interval_ms = number()?,
             "auto.offset.reset" => {
-                let wanted = "earliest, latest, none or by_duration:PT1H30M";
-                self.auto_offset_reset = OffsetReset::parse(value).ok_or_else(|| wrong(wanted))?;
+                let expected = "earliest, latest, none or by_duration:PT1H30M";
+                self.auto_offset_reset = OffsetReset::parse(value).ok_or_else(|| wrong(expected))?;
             }
             "default.api.timeout.ms" => self.default_api_timeout_ms = number()?.min(i32::MAX as u64),
             "enable.auto.commit" => {
@@ -207,12 +207,12 @@ impl ConsumerConfig {
             }
             "slow-value" => self.simulated_application().slow_value = Some(value.into()).filter(|_| !value.is_empty()),
             "commit" => {
-                let wanted = "auto, never, before, after, highest, lowest, async or on-revoke";
+                let expected = "auto, never, before, after, highest, lowest, async or on-revoke";
                 let by_hand = OffsetCommits::parse(value);
                 self.enable_auto_commit = value == "auto";
                 self.simulated_application().commits = match by_hand {
                     None if self.enable_auto_commit => OffsetCommits::Never,
-                    by_hand => by_hand.ok_or_else(|| wrong(wanted))?,
+                    by_hand => by_hand.ok_or_else(|| wrong(expected))?,
                 };
             }
             _ if SHARE_SETTINGS.contains(&name) => self.share.set(name, value).map_err(wrong)?,
@@ -224,7 +224,7 @@ impl ConsumerConfig {
     /// Sets the group, the rack, the subscription or a setting of the group protocol. An empty value restores the default of a
     /// setting that only one protocol supports.
     fn set_of_membership(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
+        let wrong = |expected: &str| format!("{name}={value}: expected {expected}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         let text = Some(value.to_owned()).filter(|_| !value.is_empty());
         match name {
@@ -247,8 +247,8 @@ impl ConsumerConfig {
             }
             "partition.assignment.strategy" => {
                 let assignor = Assignor::parse(value);
-                let wanted = "range, roundrobin, sticky or cooperative-sticky";
-                self.partition_assignment_strategy = vec![assignor.ok_or_else(|| wrong(wanted))?];
+                let expected = "range, roundrobin, sticky or cooperative-sticky";
+                self.partition_assignment_strategy = vec![assignor.ok_or_else(|| wrong(expected))?];
             }
             "session.timeout.ms" if value.is_empty() => self.session_timeout_ms = Self::default().session_timeout_ms,
             "session.timeout.ms" => self.session_timeout_ms = number()?.clamp(1, i32::MAX as u64),

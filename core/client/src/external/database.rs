@@ -146,8 +146,8 @@ impl Database {
 
     pub(super) fn changes(&self, table: &str, from: i64) -> Response {
         let changes = self.table(table).into_iter().flat_map(|table| &table.changes);
-        let wanted = changes.skip(usize::try_from(from).unwrap_or(0)).take(CHANGES_PER_RESPONSE);
-        Response::Changes(wanted.map(|row| Row::clone(row)).collect())
+        let selected = changes.skip(usize::try_from(from).unwrap_or(0)).take(CHANGES_PER_RESPONSE);
+        Response::Changes(selected.map(|row| Row::clone(row)).collect())
     }
 
     pub(super) fn view(&self) -> Vec<TableView> {

@@ -125,11 +125,11 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
             "A '--resource-pattern-type' value of '{pattern_type}' is not valid when adding acls."
         ));
     }
-    let wanted = requested(flags)?;
-    if wanted.values().any(BTreeSet::is_empty) {
+    let selected = requested(flags)?;
+    if selected.values().any(BTreeSet::is_empty) {
         return misused("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
     }
-    for (pattern, entries) in wanted {
+    for (pattern, entries) in selected {
         let existing = describe(cluster, pattern.filter())?.remove(&pattern).unwrap_or_default();
         for entry in entries.intersection(&existing) {
             writeln!(out, "Acl (pattern={pattern}, entry={entry}) already exists.")?;

@@ -30,15 +30,15 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     for shorthand in ["consumer", "share", "streams"] {
         flags.exclude(shorthand, &["consumer", "share", "streams", "group-type", "protocol"])?;
     }
-    let wanted = flags.value("group-type").or_else(|| ["share", "streams"].into_iter().find(|flag| flags.has(flag)));
-    if wanted.is_some_and(|wanted| !TYPES.iter().any(|known| known.eq_ignore_ascii_case(wanted))) {
+    let requested = flags.value("group-type").or_else(|| ["share", "streams"].into_iter().find(|flag| flags.has(flag)));
+    if requested.is_some_and(|requested| !TYPES.iter().any(|known| known.eq_ignore_ascii_case(requested))) {
         return failed(format!("--group-type must be one of {}.", TYPES.join(", ")));
     }
     let mut rows = vec![["GROUP", "TYPE", "PROTOCOL"].map(String::from)];
     for (group, _) in admin::list_groups(cluster)? {
         // A group without a protocol only stores the offsets of consumers that assign partitions themselves.
         let is_of_consumers = matches!(group.protocol_type.as_str(), "" | "consumer");
-        if wanted.is_none_or(|wanted| wanted.eq_ignore_ascii_case(&group.group_type))
+        if requested.is_none_or(|requested| requested.eq_ignore_ascii_case(&group.group_type))
             && flags.value("protocol").is_none_or(|protocol| protocol == group.protocol_type)
             && (is_of_consumers || !flags.has("consumer"))
         {

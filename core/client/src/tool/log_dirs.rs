@@ -31,12 +31,12 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     brokers.sort_unstable();
     if let Some(list) = flags.value("broker-list").filter(|list| !list.is_empty()) {
         let listed = list.split(',').map(str::trim).filter(|id| !id.is_empty());
-        let Ok(mut wanted) = listed.map(str::parse).collect::<Result<Vec<i32>, _>>() else {
+        let Ok(mut requested) = listed.map(str::parse).collect::<Result<Vec<i32>, _>>() else {
             return failed(format!("--broker-list expects a comma separated list of broker ids, but received: {list}"));
         };
-        wanted.sort_unstable();
-        wanted.dedup();
-        let unknown: Vec<i32> = wanted.iter().copied().filter(|id| !brokers.contains(id)).collect();
+        requested.sort_unstable();
+        requested.dedup();
+        let unknown: Vec<i32> = requested.iter().copied().filter(|id| !brokers.contains(id)).collect();
         if !unknown.is_empty() {
             return failed(format!(
                 "ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
@@ -44,7 +44,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
                 ids(&brokers)
             ));
         }
-        brokers = wanted;
+        brokers = requested;
     }
     out.push_str("Querying brokers for log directories information\n");
     let mut all = Vec::new();
@@ -67,9 +67,9 @@ pub(super) fn dirs(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<Des
 
 fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {
     let list = flags.value("topic-list").unwrap_or_default();
-    let is_wanted = |topic: &str| list.is_empty() || list.split(',').any(|wanted| wanted.trim() == topic);
+    let is_selected = |topic: &str| list.is_empty() || list.split(',').any(|requested| requested.trim() == topic);
     let mut partitions = Vec::new();
-    for topic in dir.topics.iter().filter(|topic| is_wanted(&topic.name)) {
+    for topic in dir.topics.iter().filter(|topic| is_selected(&topic.name)) {
         for p in &topic.partitions {
             partitions.push(format!(
                 "{{\"partition\":{},\"size\":{},\"offsetLag\":{},\"isFuture\":{}}}",

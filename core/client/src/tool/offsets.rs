@@ -78,9 +78,9 @@ fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(Topic
     for topic in metadata.topics.iter().filter(|t| !(t.is_internal && flags.has("exclude-internal-topics"))) {
         let name = topic.name.as_deref().unwrap_or_default();
         let ranges: Vec<_> = rules.iter().filter(|(topics, _)| topics.matches(name)).map(|(_, range)| range).collect();
-        let wanted =
+        let requested =
             topic.partitions.iter().filter(|p| ranges.iter().any(|r| r.contains(&i64::from(p.partition_index))));
-        all.extend(wanted.map(|p| (TopicPartition::new(name, p.partition_index), p.leader_id)));
+        all.extend(requested.map(|p| (TopicPartition::new(name, p.partition_index), p.leader_id)));
     }
     all.sort();
     Ok(all)

@@ -278,10 +278,10 @@ fn verify(
         } else if now == one.replicas {
             writeln!(out, "Reassignment of partition {partition} is completed.")?;
         } else {
-            let (now, wanted) = (ids(&now), ids(&one.replicas));
+            let (now, requested) = (ids(&now), ids(&one.replicas));
             writeln!(
                 out,
-                "There is no active reassignment of partition {partition}, but replica set is {now} rather than {wanted}."
+                "There is no active reassignment of partition {partition}, but replica set is {now} rather than {requested}."
             )?;
         }
     }

@@ -41,10 +41,10 @@ impl Entry for Deletion {
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     flags.require("offset-json-file")?;
-    let wanted: Vec<Deletion> = flags.json.partitions()?;
+    let requested: Vec<Deletion> = flags.json.partitions()?;
     out.push_str("Executing records delete operation\n");
     let mut results = String::new();
-    for deletion in wanted {
+    for deletion in requested {
         let partition = deletion.partition();
         write!(results, "partition: {}\t", printable(&partition.to_string()))?;
         match delete_records(cluster, &partition, deletion.offset) {

@@ -72,9 +72,9 @@ fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
 
 /// Returns the sorted names of all topics that match `--topic`.
 fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
-    let wanted = flags.value("topic").map(topic_filter).transpose()?;
+    let requested = flags.value("topic").map(topic_filter).transpose()?;
     let mut names = admin::list_topics(cluster, !flags.has("exclude-internal"))?;
-    names.retain(|name| wanted.as_ref().is_none_or(|wanted| wanted.matches(name)));
+    names.retain(|name| requested.as_ref().is_none_or(|requested| requested.matches(name)));
     Ok(names)
 }
 

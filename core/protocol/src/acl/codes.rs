@@ -61,8 +61,8 @@ macro_rules! codes {
 
 fn find_code(text: &str, noun: &str, names: &[(i8, &str)]) -> Result<i8, String> {
     let letters = |name: &str| name.replace(['-', '_'], "").to_ascii_lowercase();
-    let wanted = letters(text);
-    let found = names.iter().chain(&[(1, "ANY")]).find(|(_, name)| letters(name) == wanted);
+    let requested = letters(text);
+    let found = names.iter().chain(&[(1, "ANY")]).find(|(_, name)| letters(name) == requested);
     found.map(|&(code, _)| code).ok_or_else(|| {
         let known: Vec<String> = names.iter().map(|(_, name)| keyword(name)).collect();
         format!("unknown {noun} `{text}`. Use one of: {}", known.join(", "))

@@ -12,7 +12,7 @@ pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
     /// For each topic, the IDs of the members that subscribe to it.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
-    wanted: BTreeMap<&'a str, Vec<&'a str>>,
+    subscriptions: BTreeMap<&'a str, Vec<&'a str>>,
     /// The assignment being built: each member's partitions, by member ID. During balancing it omits the members that
     /// can neither gain nor lose a partition.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
@@ -36,7 +36,7 @@ impl<'a> General<'a> {
         let mut general = Self {
             topics,
             takers: topics.keys().map(|t| (t.as_str(), Vec::new())).collect(),
-            wanted: BTreeMap::new(),
+            subscriptions: BTreeMap::new(),
             current: BTreeMap::new(),
             owner: BTreeMap::new(),
             previous: previous(members),
@@ -44,17 +44,17 @@ impl<'a> General<'a> {
         };
         let mut revoked = false;
         for member in members {
-            let wanted: Vec<&str> =
+            let requested: Vec<&str> =
                 member.topics.iter().map(String::as_str).filter(|t| topics.contains_key(*t)).collect();
-            for topic in &wanted {
+            for topic in &requested {
                 general.takers.get_mut(topic).expect("it was filtered").push(&member.id);
             }
             let mut kept = owned.get(&member.id).cloned().unwrap_or_default();
             let before = kept.len();
-            kept.retain(|p| wanted.contains(&p.topic.as_str()) && !racks.is_far(&member.id, p));
+            kept.retain(|p| requested.contains(&p.topic.as_str()) && !racks.is_far(&member.id, p));
             revoked |= kept.len() < before;
             general.owner.extend(kept.iter().map(|p| (p.clone(), member.id.as_str())));
-            general.wanted.insert(&member.id, wanted);
+            general.subscriptions.insert(&member.id, requested);
             general.current.insert(&member.id, kept);
         }
         general.balance(!revoked, racks);
@@ -104,7 +104,7 @@ impl<'a> General<'a> {
     /// Gives each of `partitions` that has no owner to the least loaded subscriber that `suits` it, if there is one.
     fn assign_to_least_loaded(&mut self, partitions: &[TopicPartition], suits: &dyn Fn(&str, &TopicPartition) -> bool) {
         for partition in partitions {
-            let may = |c: &&str| self.wanted[*c].contains(&partition.topic.as_str()) && suits(c, partition);
+            let may = |c: &&str| self.subscriptions[*c].contains(&partition.topic.as_str()) && suits(c, partition);
             if let Some(taker) = self.by_load().into_iter().find(may).filter(|_| !self.owner.contains_key(partition)) {
                 self.current.get_mut(taker).expect("it is listed").push(partition.clone());
                 self.owner.insert(partition.clone(), taker);
@@ -113,7 +113,7 @@ impl<'a> General<'a> {
     }
 
     fn max_assignment_size(&self, consumer: &str) -> usize {
-        self.wanted[consumer].iter().map(|t| usize::try_from(self.topics[*t]).unwrap_or(0)).sum()
+        self.subscriptions[consumer].iter().map(|t| usize::try_from(self.topics[*t]).unwrap_or(0)).sum()
     }
 
     fn can_participate_in_reassignment(&self, consumer: &str) -> bool {
@@ -135,7 +135,7 @@ impl<'a> General<'a> {
         order.iter().all(|consumer| {
             let has = &self.current[consumer];
             has.len() == self.max_assignment_size(consumer)
-                || self.wanted[consumer].iter().all(|topic| {
+                || self.subscriptions[consumer].iter().all(|topic| {
                     (0..self.topics[*topic]).map(|p| TopicPartition::new(*topic, p)).all(|p| {
                         let other = owners.get(&p).filter(|_| !has.contains(&p));
                         other.is_none_or(|other| has.len() + 1 >= self.current[other].len())
@@ -159,7 +159,7 @@ impl<'a> General<'a> {
                 let previous = self.previous.get(partition).copied().filter(|c| fewer(c));
                 let to = previous.or_else(|| {
                     let anybody = self.takers[partition.topic.as_str()].iter().any(|c| fewer(c));
-                    let may = |c: &&str| self.wanted[*c].contains(&partition.topic.as_str());
+                    let may = |c: &&str| self.subscriptions[*c].contains(&partition.topic.as_str());
                     self.by_load().into_iter().find(may).filter(|_| anybody)
                 });
                 if let Some(to) = to {

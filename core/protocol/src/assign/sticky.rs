@@ -42,9 +42,9 @@ pub(super) fn assign(topics: &BTreeMap<String, i32>, racks: &ReplicaRacks, membe
 
 fn compute(topics: &BTreeMap<String, i32>, racks: &ReplicaRacks, members: &[Member], eager: bool) -> Computed {
     // Kafka counts only topics that have a subscriber.
-    let wanted = |topic: &String| members.iter().any(|m| m.topics.contains(topic));
+    let matches = |topic: &String| members.iter().any(|m| m.topics.contains(topic));
     let topics: BTreeMap<String, i32> =
-        topics.iter().filter(|(t, _)| wanted(t)).map(|(t, &n)| (t.clone(), n)).collect();
+        topics.iter().filter(|(t, _)| matches(t)).map(|(t, &n)| (t.clone(), n)).collect();
     let claims = Claims::of(&topics, members, eager);
     let racks = Racks::new(&topics, racks, members);
     let sets: Vec<BTreeSet<&String>> = members.iter().map(|m| m.topics.iter().collect()).collect();

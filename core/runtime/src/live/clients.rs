@@ -92,7 +92,8 @@ fn match_connections<'a>(
     client: &ConnectedClient,
     members: &[(&GroupView, &MemberView)],
 ) -> Vec<(usize, &'a ConnectionView)> {
-    let assigned = |member: &MemberView, wanted: &PositionView| member.partitions.iter().any(|p| p.name == wanted.name);
+    let assigned =
+        |member: &MemberView, requested: &PositionView| member.partitions.iter().any(|p| p.name == requested.name);
     let is_its =
         |c: &&ConnectionView| ConnectedClient::id_of(&c.client_id, &c.address) == client.id && !c.positions.is_empty();
     let mut settled = Vec::new();
@@ -184,12 +185,12 @@ mod tests {
         let first = vec![connection(1, 9, &[(0, 40)]), connection(2, 9, &[(2, 60)])];
         // The idle member read orders-1 before it was reassigned to the first member.
         let second = vec![connection(3, 9, &[(1, 50)]), connection(4, 5, &[(1, 45)])];
-        let wanted = [
+        let requested = [
             (Some("a".to_owned()), vec![(0, 40), (1, 50)]),
             (Some("b".to_owned()), vec![(2, 60)]),
             (Some("c".to_owned()), vec![]),
         ];
-        assert_eq!(inferred_consumers(vec![billing], vec![first, second]), wanted);
+        assert_eq!(inferred_consumers(vec![billing], vec![first, second]), requested);
     }
 
     #[test]
@@ -202,8 +203,8 @@ mod tests {
         let first = vec![connection(1, 9, &[(0, 40), (1, 50)]), connection(2, 9, &[(1, 7)])];
         // These two connections are ambiguous.
         let second = vec![connection(3, 9, &[(2, 60)]), connection(4, 9, &[(2, 8)])];
-        let wanted = [(Some("z".to_owned()), vec![(1, 7)]), (Some("a".to_owned()), vec![(0, 40), (1, 50)])];
-        assert_eq!(inferred_consumers(groups(), vec![first, second]), wanted);
+        let requested = [(Some("z".to_owned()), vec![(1, 7)]), (Some("a".to_owned()), vec![(0, 40), (1, 50)])];
+        assert_eq!(inferred_consumers(groups(), vec![first, second]), requested);
     }
 
     #[test]

@@ -113,9 +113,9 @@ impl Broker {
             return self.forward(ctx, raw);
         }
         let RawRequest { reply, body, .. } = raw;
-        let wanted: Vec<bool> = local_results.iter().map(Option::is_none).collect();
+        let selected: Vec<bool> = local_results.iter().map(Option::is_none).collect();
         let client = reply.client_id.clone().unwrap_or_default();
-        let parts = frame::request_parts(reply.version, reply.correlation_id, &client, &request.only(&wanted));
+        let parts = frame::request_parts(reply.version, reply.correlation_id, &client, &request.only(&selected));
         let frame = Records::Parts(parts).bytes();
         self.forward_some(ctx, RawRequest { reply, frame, body }, local_results);
     }

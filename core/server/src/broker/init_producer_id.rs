@@ -35,7 +35,7 @@ pub struct ProducerIds {
     is_requested: bool,
     /// Whether the transaction coordinator found the current block of producer IDs exhausted. If so, the broker must
     /// request a new block from the controller.
-    wanted: bool,
+    is_needed: bool,
     retry_at: Option<Time>,
 }
 
@@ -44,8 +44,8 @@ impl ProducerIds {
     /// transaction coordinator. If the block is used up, returns `None` and schedules a request for a new block
     /// (`RPCProducerIdManager.generateProducerId`).
     pub fn take(&mut self) -> Option<i64> {
-        self.wanted = self.left == 0;
-        if self.wanted {
+        self.is_needed = self.left == 0;
+        if self.is_needed {
             return None;
         }
         let id = self.next;
@@ -128,7 +128,7 @@ impl Broker {
         if due {
             ids.retry_at = None;
         }
-        if (ids.wanted || !ids.waiting.is_empty()) && !ids.is_requested && due && self.lifecycle.is_registered() {
+        if (ids.is_needed || !ids.waiting.is_empty()) && !ids.is_requested && due && self.lifecycle.is_registered() {
             ids.is_requested = true;
             let request = AllocateProducerIdsRequest {
                 broker_id: self.config.node_id.0,
@@ -151,7 +151,7 @@ impl Broker {
         if response.error_code == 0 && response.producer_id_len > 0 {
             let (first, count) = (response.producer_id_start, response.producer_id_len);
             (self.producer_ids.next, self.producer_ids.left) = (first, count);
-            self.producer_ids.wanted = false;
+            self.producer_ids.is_needed = false;
             ctx.out.trace(|| EventKind::ProducerIdsAllocated { first, count });
         } else {
             self.producer_ids.retry_at = Some(ctx.now.mono.plus_ms(RETRY_MS));

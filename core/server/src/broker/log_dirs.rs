@@ -74,12 +74,12 @@ impl Api for AlterReplicaLogDirsRequest {
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         // If a replica is listed under two directories, the last one wins.
-        let mut wanted: BTreeMap<String, BTreeMap<i32, bool>> = BTreeMap::new();
+        let mut requested: BTreeMap<String, BTreeMap<i32, bool>> = BTreeMap::new();
         for dir in self.dirs {
             let here = dir.path == broker.config.log_dir;
             for topic in dir.topics {
                 for partition in topic.partitions {
-                    wanted.entry(topic.name.clone()).or_default().insert(partition, here);
+                    requested.entry(topic.name.clone()).or_default().insert(partition, here);
                 }
             }
         }
@@ -99,7 +99,7 @@ impl Api for AlterReplicaLogDirsRequest {
             };
             AlterReplicaLogDirPartitionResult { partition_index: partition, error_code: error.code() }
         };
-        let results = wanted
+        let results = requested
             .into_iter()
             .map(|(topic_name, partitions)| AlterReplicaLogDirTopicResult {
                 partitions: partitions.into_iter().map(|(index, here)| result(&topic_name, index, here)).collect(),

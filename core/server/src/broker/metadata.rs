@@ -153,22 +153,22 @@ impl Broker {
         self.create_topics_for(ctx, client, missing.into_iter().map(topic).collect());
     }
 
-    /// Sends the controller a CreateTopics request for the `wanted` topics, which are internal or auto-created topics.
+    /// Sends the controller a CreateTopics request for the `requested` topics, which are internal or auto-created topics.
     /// Skips topics whose creation is already in flight, and any that would exceed `AUTO_CREATED_MAX`.
-    pub(super) fn create_topics(&mut self, ctx: &mut Ctx, wanted: Vec<CreatableTopic>) {
-        self.create_topics_for(ctx, None, wanted);
+    pub(super) fn create_topics(&mut self, ctx: &mut Ctx, requested: Vec<CreatableTopic>) {
+        self.create_topics_for(ctx, None, requested);
     }
 
     /// Like [`Self::create_topics`], on behalf of `client` if one is given.
-    fn create_topics_for(&mut self, ctx: &mut Ctx, client: Option<&Reply>, mut wanted: Vec<CreatableTopic>) {
-        wanted.retain(|topic| !self.creating.contains(&topic.name));
-        wanted.truncate(AUTO_CREATED_MAX.saturating_sub(self.creating.len()));
-        if wanted.is_empty() {
+    fn create_topics_for(&mut self, ctx: &mut Ctx, client: Option<&Reply>, mut requested: Vec<CreatableTopic>) {
+        requested.retain(|topic| !self.creating.contains(&topic.name));
+        requested.truncate(AUTO_CREATED_MAX.saturating_sub(self.creating.len()));
+        if requested.is_empty() {
             return;
         }
-        let names: Vec<String> = wanted.iter().map(|t| t.name.clone()).collect();
+        let names: Vec<String> = requested.iter().map(|t| t.name.clone()).collect();
         let request = CreateTopicsRequest {
-            topics: wanted,
+            topics: requested,
             timeout_ms: i32::try_from(self.config.request_timeout_ms).unwrap_or(i32::MAX),
             ..Default::default()
         };

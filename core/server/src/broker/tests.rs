@@ -110,8 +110,8 @@ fn sent(outputs: &[Output]) -> Vec<Bytes> {
     outputs.iter().filter_map(to_client).collect()
 }
 
-fn has(outputs: &[Output], wanted: &Output) -> bool {
-    outputs.contains(wanted)
+fn has(outputs: &[Output], expected: &Output) -> bool {
+    outputs.contains(expected)
 }
 
 fn create_topics() -> CreateTopicsRequest {

@@ -58,14 +58,14 @@ impl Controller {
 
 impl Command for CreateAclsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
-        let wanted: Vec<AclBinding> = self.creations.iter().map(AclBinding::from_creation).collect();
+        let requested: Vec<AclBinding> = self.creations.iter().map(AclBinding::from_creation).collect();
         // Kafka cannot construct such an ACL, and the exception fails the whole request (`ResourcePattern`).
-        if wanted.iter().any(AclBinding::has_filter_value) {
+        if requested.iter().any(AclBinding::has_filter_value) {
             return self.refuse(ErrorCode::UnknownServerError).into();
         }
         let (mut batch, mut created) = (Batch::default(), BTreeSet::new());
         let mut results = Vec::new();
-        for acl in &wanted {
+        for acl in &requested {
             let error_message = acl.validate().err();
             // Creating an ACL that exists succeeds without a record.
             if error_message.is_none() && !state.image.acls().contains(acl) && created.insert(acl) {

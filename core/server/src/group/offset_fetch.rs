@@ -79,14 +79,14 @@ impl Shard {
     }
 
     fn fetch_all(&self, group: &str, latest: bool) -> Vec<OffsetFetchResponseTopics> {
-        let mut wanted: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
-        self.offsets.of(group, latest).for_each(|(p, _)| wanted.entry(&p.topic).or_default().push(p.partition));
+        let mut requested: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+        self.offsets.of(group, latest).for_each(|(p, _)| requested.entry(&p.topic).or_default().push(p.partition));
         let topic = |(name, partition_indexes): (&str, _)| OffsetFetchRequestTopics {
             name: name.to_owned(),
             partition_indexes,
             ..Default::default()
         };
-        wanted.into_iter().map(|wanted| self.fetch_topic(group, &topic(wanted), latest)).collect()
+        requested.into_iter().map(|requested| self.fetch_topic(group, &topic(requested), latest)).collect()
     }
 }
 

@@ -57,7 +57,7 @@ pub trait AlterRequest: Request {
     fn changes(&self) -> Vec<ResourceChange>;
     fn validate_only(&self) -> bool;
     /// Returns a copy of the request with a subset of its resources. Resource `i` is kept if `wanted[i]` is true.
-    fn only(&self, wanted: &[bool]) -> Self;
+    fn only(&self, selected: &[bool]) -> Self;
     fn response(results: Vec<ResourceResult>) -> Self::Response;
     fn results(response: Self::Response) -> Vec<ResourceResult>;
 }
@@ -85,8 +85,8 @@ macro_rules! alter_request {
                 self.validate_only
             }
 
-            fn only(&self, wanted: &[bool]) -> Self {
-                let resources = self.resources.iter().zip(wanted).filter(|(_, wanted)| **wanted);
+            fn only(&self, selected: &[bool]) -> Self {
+                let resources = self.resources.iter().zip(selected).filter(|(_, selected)| **selected);
                 Self { resources: resources.map(|(r, _)| r.clone()).collect(), validate_only: self.validate_only }
             }
 

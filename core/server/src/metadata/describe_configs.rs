@@ -253,7 +253,7 @@ pub fn list(image: &MetadataImage, version: i16, request: &ListConfigResourcesRe
     if request.resource_types.iter().any(|kind| !served.contains(kind)) {
         return ListConfigResourcesResponse { error_code: ErrorCode::UnsupportedVersion.code(), ..Default::default() };
     }
-    let wanted =
+    let requested =
         served.iter().filter(|kind| request.resource_types.is_empty() || request.resource_types.contains(kind));
     let names = |kind: i8| -> Vec<String> {
         match ResourceType::from_code(kind) {
@@ -268,6 +268,6 @@ pub fn list(image: &MetadataImage, version: i16, request: &ListConfigResourcesRe
         let of = move |resource_name| list_config_resources::ConfigResource { resource_name, resource_type: kind };
         names(kind).into_iter().map(of)
     };
-    let config_resources = wanted.flat_map(|&kind| resource(kind)).collect();
+    let config_resources = requested.flat_map(|&kind| resource(kind)).collect();
     ListConfigResourcesResponse { config_resources, ..Default::default() }
 }

@@ -100,11 +100,11 @@ pub fn describe(
 ) -> Result<Vec<describe::EntryData>, Rejection> {
     let filter = filter(&request.components)?;
     let matches = |entity: &QuotaEntity| {
-        let wanted = filter.iter().all(|(kind, wanted)| match (entity.0.get(kind), wanted) {
+        let requested = filter.iter().all(|(kind, requested)| match (entity.0.get(kind), requested) {
             (Some(name), NameFilter::Exactly(exactly)) => name == exactly,
             (found, _) => found.is_some(),
         });
-        wanted && (!request.strict || entity.0.keys().all(|kind| filter.contains_key(kind)))
+        requested && (!request.strict || entity.0.keys().all(|kind| filter.contains_key(kind)))
     };
     let entry = |(entity, values): (&QuotaEntity, &BTreeMap<String, u64>)| describe::EntryData {
         entity: entity
@@ -134,7 +134,7 @@ fn filter(components: &[describe::ComponentData]) -> Result<BTreeMap<EntityType,
         if filter.contains_key(&kind) {
             return invalid(format!("Entity type {name} cannot appear more than once in the filter."));
         }
-        let wanted = match (component.match_type, &component.match_) {
+        let requested = match (component.match_type, &component.match_) {
             (0, Some(exactly)) => NameFilter::Exactly(Some(exactly.clone())),
             (0, None) => return invalid("Request specified MATCH_TYPE_EXACT, but set match string to null.".into()),
             (1, None) => NameFilter::Exactly(None),
@@ -147,7 +147,7 @@ fn filter(components: &[describe::ComponentData]) -> Result<BTreeMap<EntityType,
             }
             (other, _) => return invalid(format!("Unknown match type {other}")),
         };
-        filter.insert(kind, wanted);
+        filter.insert(kind, requested);
     }
     if filter.contains_key(&EntityType::Ip) && filter.len() > 1 {
         return invalid(

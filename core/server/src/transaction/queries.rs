@@ -56,7 +56,7 @@ impl TransactionCoordinator {
     ) -> Result<Vec<Listed>, ErrorCode> {
         let states: BTreeSet<TransactionState> =
             request.state_filters.iter().filter_map(|name| name.parse().ok()).collect();
-        let is_wanted = |id: &str, transaction: &Transaction| {
+        let is_selected = |id: &str, transaction: &Transaction| {
             let producers = &request.producer_id_filters;
             (producers.is_empty() || producers.contains(&transaction.producer.id))
                 && (request.state_filters.is_empty() || states.contains(&transaction.state))
@@ -68,8 +68,8 @@ impl TransactionCoordinator {
             if !context.is_active() {
                 return Err(ErrorCode::CoordinatorLoadInProgress);
             }
-            let wanted = context.shard.transactions().filter(|(id, transaction)| is_wanted(id, transaction));
-            listed.extend(wanted.map(|(id, transaction)| Listed {
+            let selected = context.shard.transactions().filter(|(id, transaction)| is_selected(id, transaction));
+            listed.extend(selected.map(|(id, transaction)| Listed {
                 transactional_id: id.to_owned(),
                 producer_id: transaction.producer.id,
                 transaction_state: transaction.state.to_string(),

@@ -188,6 +188,6 @@ fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
 /// Whether an event matches an event pattern such as `LeaderElected{epoch >= 2}`: it must have the given `name` and
 /// satisfy all `conditions`. Each condition comes with its evaluated right-hand side, here 2.
 pub(super) fn matches_pattern(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
-    let holds = |(c, wanted): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), wanted) == Some(true);
+    let holds = |(c, expected): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), expected) == Some(true);
     fact.name == name && conditions.iter().all(holds)
 }

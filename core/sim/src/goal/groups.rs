@@ -50,12 +50,12 @@ pub(super) fn member(view: &ClusterView, group_id: &str, name: &str) -> Option<M
     group(view, group_id)?.members.into_iter().find(|member| member_name(view, &member.id) == name)
 }
 
-/// Returns the sorted display names of the members of group `id` that satisfy `wanted`, or `None` if no broker
+/// Returns the sorted display names of the members of group `id` that satisfy `matches`, or `None` if no broker
 /// coordinates the group.
-pub(super) fn member_names(view: &ClusterView, id: &str, wanted: fn(&&MemberView) -> bool) -> Option<Vec<String>> {
+pub(super) fn member_names(view: &ClusterView, id: &str, matches: fn(&&MemberView) -> bool) -> Option<Vec<String>> {
     let group = group(view, id)?;
     let mut names: Vec<String> =
-        group.members.iter().filter(wanted).map(|member| member_name(view, &member.id)).collect();
+        group.members.iter().filter(matches).map(|member| member_name(view, &member.id)).collect();
     names.sort();
     Some(names)
 }

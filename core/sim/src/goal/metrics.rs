@@ -23,11 +23,11 @@ impl Expr {
 
 /// Returns the sum of the matching series of the running nodes, or `None` if there is no such series.
 pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
-    let (mut name, mut at, mut wanted) = (String::new(), 0, Vec::new());
+    let (mut name, mut at, mut requested) = (String::new(), 0, Vec::new());
     for arg in call.args {
         let value = arg.value.value(call.scope)?;
         match &arg.name {
-            Some(label) => wanted.push((label.as_str(), value)),
+            Some(label) => requested.push((label.as_str(), value)),
             None => (name, at) = (value.to_string(), arg.value.at),
         }
     }
@@ -36,7 +36,7 @@ pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
     let (mut sum, mut series) = (None, 0);
     metric.for_each(&sources, &mut |labels, value| {
         series += 1;
-        if wanted.iter().all(|(name, wanted)| label(&labels, name) == *wanted) {
+        if requested.iter().all(|(name, requested)| label(&labels, name) == *requested) {
             sum = Some(value.saturating_add(sum.unwrap_or(0)));
         }
     });

@@ -69,7 +69,7 @@ impl<'a> Parser<'a> {
         if self.take(token) { Ok(()) } else { Err(self.unexpected(&format!("{token:?}"))) }
     }
 
-    fn unexpected(&mut self, wanted: &str) -> GoalError {
+    fn unexpected(&mut self, expected: &str) -> GoalError {
         let found = match self.peek() {
             None => "end of the expression".to_string(),
             Some(c) if c.is_alphanumeric() => {
@@ -77,7 +77,7 @@ impl<'a> Parser<'a> {
             }
             Some(c) => format!("{c:?}"),
         };
-        GoalError::new(self.at, format!("unexpected {found}"), format!("write {wanted} here"))
+        GoalError::new(self.at, format!("unexpected {found}"), format!("write {expected} here"))
     }
 
     fn word(&mut self) -> Option<&'a str> {

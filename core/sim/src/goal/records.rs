@@ -39,7 +39,7 @@ pub(super) struct Filter {
 
 impl Filter {
     fn matches(&self, fact: &Fact) -> bool {
-        let fits = |wanted: &Option<Value>, field| wanted.as_ref().is_none_or(|value| fact.field(field) == *value);
+        let fits = |matches: &Option<Value>, field| matches.as_ref().is_none_or(|value| fact.field(field) == *value);
         fits(&self.topic, "topic") && fits(&self.key, "key")
     }
 }
@@ -61,18 +61,18 @@ impl Topics {
         TopicPartition::new(&self.0[u128::from_le_bytes(partition.topic_id) as usize], partition.index)
     }
 
-    /// Iterates over the facts that are `wanted`, each with the position of its record.
+    /// Iterates over the facts that are `matches`, each with the position of its record.
     fn locate<'a>(
         &mut self,
         facts: &'a [Fact],
-        wanted: impl Fn(&Fact) -> bool,
+        matches: impl Fn(&Fact) -> bool,
     ) -> impl Iterator<Item = (&'a Fact, Position)> {
         facts.iter().filter_map(move |fact| {
             if fact.name == "TopicCreated" {
                 self.0.push(fact.field("topic").to_string());
             }
             let number = |field| fact.field(field).as_int().unwrap_or(-1);
-            wanted(fact).then(|| {
+            matches(fact).then(|| {
                 let partition = self.partition(&fact.field("topic").to_string(), number("partition") as i32);
                 (fact, Position { partition, offset: number("offset"), leader_epoch: number("epoch") as i32 })
             })
@@ -85,10 +85,10 @@ impl Topics {
 pub(super) fn acknowledged(evidence: &Evidence, filter: &Filter, kind: Kind) -> u64 {
     let (mut checker, mut topics, view) = (Checker::default(), Topics::default(), &evidence.view);
     let acks = filter.acks.as_ref().filter(|acks| **acks != Value::from("any"));
-    let wanted = |fact: &Fact| {
+    let matches = |fact: &Fact| {
         fact.name == "ProduceAck" && filter.matches(fact) && acks.is_none_or(|acks| *acks == fact.field("acks"))
     };
-    for (ack, at) in topics.locate(&evidence.facts, wanted) {
+    for (ack, at) in topics.locate(&evidence.facts, matches) {
         let count = ack.field("records").as_int().and_then(|count| count.try_into().ok()).unwrap_or(0);
         let first = RecordId { source: at.leader_epoch as u64, sequence: at.offset as u64 };
         checker.apply(Operation::Acknowledge(Records { first, count, at }));
@@ -185,13 +185,13 @@ pub(super) fn processing(view: &ClusterView, group: &str, evidence: &Evidence) -
     let (mut checker, mut topics, mut sources) = (Checker::default(), Topics::default(), Numbering::default());
     let mut id = |at: Position| RecordId { source: sources.number(at.partition), sequence: at.offset as u64 };
     let (name, is_pending) = (Value::from(group), is_pending(view, evidence));
-    let wanted = |fact: &Fact| {
+    let matches = |fact: &Fact| {
         (fact.name == "Processed" || (fact.name == "Delivered" && fact.field("processing_ms").as_int() > Some(0)))
             && fact.at <= view.at
             && fact.field("group") == name
     };
     let mut pending = BTreeSet::new();
-    for (fact, at) in topics.locate(&evidence.facts, wanted) {
+    for (fact, at) in topics.locate(&evidence.facts, matches) {
         let (reader, record) = (0, id(at));
         if fact.name == "Processed" {
             checker.apply(Operation::Process { reader, record, at });

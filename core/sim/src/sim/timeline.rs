@@ -247,12 +247,12 @@ impl Timeline {
         self.current = self.branches.len() - 1;
     }
 
-    /// Runs the simulation to the next event that satisfies `wanted`, such as [`super::visible`] or
+    /// Runs the simulation to the next event that satisfies `matches`, such as [`super::visible`] or
     /// [`super::interesting`], and returns it. Returns `None` if there is none within `limit_ms` of simulated time. In
     /// that case playback stays where it was, unless the simulation halted.
-    pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
+    pub fn next_event(&mut self, matches: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
-        let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
+        let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(matches));
         if found.is_none() && self.world.halted().is_none() {
             self.world = before;
             self.branches[self.current].head = head;
@@ -260,11 +260,11 @@ impl Timeline {
         found
     }
 
-    /// Rewinds to the most recent event before the playback position that satisfies `wanted`, and returns that event.
+    /// Rewinds to the most recent event before the playback position that satisfies `matches`, and returns that event.
     /// Returns `None`, without moving, if there is none.
-    pub fn previous_event(&mut self, wanted: fn(&Event) -> bool) -> Option<Event> {
+    pub fn previous_event(&mut self, matches: fn(&Event) -> bool) -> Option<Event> {
         let now = self.now();
-        let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && wanted(e)).cloned();
+        let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && matches(e)).cloned();
         // A world retains only its newest events, so older ones are found by replay.
         let found = find(&self.world).or_else(|| self.replay_intervals(now).find_map(|w| find(&w)))?;
         self.seek(found.at);
@@ -353,9 +353,9 @@ impl Timeline {
     /// Runs the simulation to time `to`, replaying the current branch's actions and saving snapshots for rewinding.
     /// Stops early if the simulator's steps use up `budget`.
     ///
-    /// If an event satisfies `wanted`, finishes everything due at that simulated time, stops, and returns the event.
+    /// If an event satisfies `matches`, finishes everything due at that simulated time, stops, and returns the event.
     /// Otherwise returns `None`.
-    fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
+    fn run(&mut self, to: Time, budget: &mut usize, matches: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();
             let seen = self.world.events().len();
@@ -378,7 +378,7 @@ impl Timeline {
                     None => self.world.run_until(bound),
                 }
             }
-            let found = wanted.and_then(|w| self.world.events().since(seen).find(|e| w(e)).cloned());
+            let found = matches.and_then(|w| self.world.events().since(seen).find(|e| w(e)).cloned());
             if found.is_some() {
                 // Finish the whole instant, including its actions, as a seek to it would.
                 self.run(self.now(), &mut usize::MAX.clone(), None);

@@ -97,14 +97,14 @@ fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String
     scenario.topics.iter().filter(|topic| !is_there(topic)).find_map(|topic| {
         let config =
             |(name, value): &(String, String)| CreatableTopicConfig { name: name.clone(), value: Some(value.clone()) };
-        let wanted = CreatableTopic {
+        let requested = CreatableTopic {
             name: topic.name.clone(),
             num_partitions: topic.partitions,
             replication_factor: topic.replication_factor,
             configs: topic.configs.iter().map(config).collect(),
             ..Default::default()
         };
-        let request = CreateTopicsRequest { topics: vec![wanted], validate_only: true, ..Default::default() };
+        let request = CreateTopicsRequest { topics: vec![requested], validate_only: true, ..Default::default() };
         let frame = Records::Parts(frame::request_parts(VERSION, 1, "trial", &request)).bytes();
         let ExternalResponse::Frame(response) = world.request(*scenario.brokers.first()?, frame, RESPONSE_TIMEOUT_MS)
         else {

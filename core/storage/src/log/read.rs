@@ -238,7 +238,7 @@ impl Log {
         Ok(None)
     }
 
-    /// Returns the first record of `segment`, at or after offset `from`, whose timestamp satisfies `wanted`. `reading`
+    /// Returns the first record of `segment`, at or after offset `from`, whose timestamp satisfies `matches`. `reading`
     /// selects whether a compressed batch is decoded in full or only up to the match.
     fn first_record(
         &self,
@@ -246,16 +246,16 @@ impl Log {
         segment: &Segment,
         from: i64,
         reading: DecodeMode,
-        wanted: impl Fn(i64) -> bool,
+        matches: impl Fn(i64) -> bool,
     ) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(position) = segment.position_of(disk, from)? else { return Ok(None) };
         let mut scan = Scan::new(segment.file, position, segment.size, 64 << 10);
         while let Some((at, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
-            if !wanted(header.max_timestamp) {
+            if !matches(header.max_timestamp) {
                 continue;
             }
             let batch = Batch { header, bytes: disk.read_at(segment.file, at, header.total_len())? };
-            let is_it = |offset: i64, timestamp: i64| wanted(timestamp) && offset >= from;
+            let is_it = |offset: i64, timestamp: i64| matches(timestamp) && offset >= from;
             if let Some((offset, timestamp)) = find_in(&batch, reading, is_it)? {
                 let leader_epoch = header.partition_leader_epoch;
                 return Ok(Some(TimestampOffset { timestamp, offset, leader_epoch }));

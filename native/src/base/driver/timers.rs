@@ -17,7 +17,7 @@ const SWEEP: Duration = Duration::from_secs(1);
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     pub(super) fn arm(&self, deadline: Option<Time>) {
         // An early wake-up is harmless, so the timer is only ever moved earlier.
-        if deadline.is_some_and(|wanted| self.0.armed.get().is_none_or(|armed| wanted < armed)) {
+        if deadline.is_some_and(|requested| self.0.armed.get().is_none_or(|armed| requested < armed)) {
             self.0.timer.notify_one();
         }
     }

@@ -355,11 +355,11 @@ impl Layout {
             return Err(Failure::new(cause)
                 .next("Nothing was changed. Use another --dir, or start over with --fresh, which deletes its data."));
         }
-        let wanted = self.plan_existing(wish)?;
+        let requested = self.plan_existing(wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
             file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
         };
-        if shape(&wanted) != shape(&self.file) {
+        if shape(&requested) != shape(&self.file) {
             let list = |file: &ClusterFile| {
                 let nodes = shape(file).into_iter().map(|(id, roles, port)| format!("{id} ({roles}) on port {port}"));
                 nodes.collect::<Vec<_>>().join(", ")
@@ -368,7 +368,7 @@ impl Layout {
             return Err(Failure::new(format!(
                 "{dir} holds a cluster with a different topology\n  existing:  {}\n  requested: {}",
                 list(&self.file),
-                list(&wanted)
+                list(&requested)
             ))
             .next(
                 "Omit the flags that differ, use another --dir, or start over with --fresh, which deletes its data.\n  \
@@ -385,16 +385,16 @@ impl Layout {
         let Some(brokers) = self.file.initial_brokers.filter(|count| [*count, current].contains(&wish.brokers)) else {
             return plan(&self.dir, wish);
         };
-        let mut wanted = plan(&self.dir, &ClusterSpec { brokers, ..wish.clone() })?;
-        wanted.nodes.retain(|node| node.kind != NodeKind::Broker);
-        wanted.nodes.extend(self.file.nodes.iter().filter(|node| node.kind == NodeKind::Broker).map(|node| {
+        let mut requested = plan(&self.dir, &ClusterSpec { brokers, ..wish.clone() })?;
+        requested.nodes.retain(|node| node.kind != NodeKind::Broker);
+        requested.nodes.extend(self.file.nodes.iter().filter(|node| node.kind == NodeKind::Broker).map(|node| {
             NodeEntry {
                 address: wish.advertised(wish.port.saturating_add(broker_index(node))).to_string(),
                 ..node.clone()
             }
         }));
-        wanted.update_bootstrap();
-        Ok(wanted)
+        requested.update_bootstrap();
+        Ok(requested)
     }
 
     /// Returns the initial `server.properties` for a node of a new cluster. Fails if the node's directory already holds

@@ -36,9 +36,9 @@ pub(crate) fn ArticleList(props: &ArticleListProps) -> Html {
     let oninput = use_callback(filter.setter(), |event: InputEvent, filter| {
         filter.set(event.target_unchecked_into::<HtmlInputElement>().value());
     });
-    let (all, wanted) = (props.chapter.articles(), filter.trim().to_lowercase());
+    let (all, query) = (props.chapter.articles(), filter.trim().to_lowercase());
     let is_allowed = |article: &&Article| props.only.as_ref().is_none_or(|names| names.contains(&article.name));
-    let shown: Vec<&Article> = all.iter().filter(is_allowed).filter(|article| article.is_named_like(&wanted)).collect();
+    let shown: Vec<&Article> = all.iter().filter(is_allowed).filter(|article| article.is_named_like(&query)).collect();
     let letter = |articles: &[&Article]| {
         let initial = articles[0].initial().to_string();
         html! {

@@ -244,10 +244,10 @@ impl Sim {
     }
 
     pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
-        let wanted: fn(&Event) -> bool = if background { |_| true } else { sim::visible };
+        let matches: fn(&Event) -> bool = if background { |_| true } else { sim::visible };
         match step {
-            Step::Next => self.timeline.next_event(wanted, LOOK_AHEAD_MS),
-            Step::Previous => self.timeline.previous_event(wanted),
+            Step::Next => self.timeline.next_event(matches, LOOK_AHEAD_MS),
+            Step::Previous => self.timeline.previous_event(matches),
             Step::NextInteresting => self.timeline.next_event(sim::interesting, LOOK_AHEAD_MS),
             Step::PreviousInteresting => self.timeline.previous_event(sim::interesting),
         }

@@ -74,8 +74,8 @@ impl Interview {
     /// Creates a practice interview with questions from the course modules listed in `wish`, which are downloaded
     /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
     pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
-        let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
-        library::fetch(wanted.map(|entry| entry.name)).await;
+        let selected = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
+        library::fetch(selected.map(|entry| entry.name)).await;
         library::fetch_answers().await;
         let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
         let rounds = interview::select(&lessons(), answers::all(), &wish);

@@ -88,8 +88,8 @@ pub fn member_status(group: &GroupView, member: &MemberView) -> Option<(Move, St
 /// Describes what a consumer group waits for, as in `waiting for A to revoke 1 partition`. Returns `None` unless it is
 /// rebalancing. `name` gives a member's display name.
 pub fn group_status(group: &GroupView, name: impl Fn(&MemberView) -> String) -> Option<String> {
-    let names = |is_wanted: &dyn Fn(&MemberView) -> bool| {
-        let names: Vec<String> = group.members.iter().filter(|member| is_wanted(member)).map(&name).collect();
+    let names = |is_selected: &dyn Fn(&MemberView) -> bool| {
+        let names: Vec<String> = group.members.iter().filter(|member| is_selected(member)).map(&name).collect();
         match &names[..] {
             [one] => one.clone(),
             [one, other] => format!("{} and {}", one.min(other), one.max(other)),

@@ -107,8 +107,8 @@ impl SharePartition {
         for event in events.iter().rev() {
             let EventKind::Group(GroupEvent::Settled { records, outcome, archived }) = &event.kind else { continue };
             let is_complete = *archived || *outcome == ShareOutcome::Accepted;
-            let is_wanted = records.first < end && records.last >= first && records.partition == self.name;
-            if !is_complete || !is_wanted || records.group != group {
+            let is_selected = records.first < end && records.last >= first && records.partition == self.name;
+            if !is_complete || !is_selected || records.group != group {
                 continue;
             }
             let state = if *archived { DeliveryState::Archived } else { DeliveryState::Acknowledged };

@@ -70,17 +70,17 @@ fn applies(line: &Line, key: &str) -> bool {
 pub fn Part(props: &PartProps) -> Html {
     let PartProps { line, put, error } = props;
     // Keys that were picked from the drop-down list but have no value yet.
-    let wanted = use_state(Vec::<&'static str>::new);
-    let is_shown = |c: &&Choice| c.said || is_always_shown(line, c.key) || wanted.contains(&c.key);
+    let requested = use_state(Vec::<&'static str>::new);
+    let is_shown = |c: &&Choice| c.said || is_always_shown(line, c.key) || requested.contains(&c.key);
     let (shown, others): (Vec<&Choice>, Vec<&Choice>) =
         line.choices.iter().filter(|c| applies(line, c.key)).partition(is_shown);
     let whose = if line.kind.is_empty() { "the cluster".into() } else { format!("{} {}", line.kind, line.name) };
     let onmore = {
-        let (wanted, keys) = (wanted.clone(), others.iter().map(|choice| choice.key).collect::<Vec<_>>());
+        let (requested, keys) = (requested.clone(), others.iter().map(|choice| choice.key).collect::<Vec<_>>());
         Callback::from(move |event: Event| {
             let select = event.target_unchecked_into::<HtmlSelectElement>();
             let chosen = keys.iter().copied().filter(|key| *key == select.value());
-            wanted.set(wanted.iter().copied().chain(chosen).collect());
+            requested.set(requested.iter().copied().chain(chosen).collect());
             select.set_value("");
         })
     };

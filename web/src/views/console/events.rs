@@ -25,21 +25,21 @@ pub struct EventListProps {
 #[component]
 pub fn EventList(props: &EventListProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
-    let wanted = use_state(String::new);
+    let query = use_state(String::new);
     let oninput = {
-        let wanted = wanted.clone();
+        let query = query.clone();
         Callback::from(move |event: InputEvent| {
             let input = event.target_dyn_into::<HtmlInputElement>();
-            wanted.set(input.map(|input| input.value().trim().to_lowercase()).unwrap_or_default());
+            query.set(input.map(|input| input.value().trim().to_lowercase()).unwrap_or_default());
         })
     };
     let view = props.snapshot.view.as_ref();
-    let is_wanted = |event: &&Event| wanted.is_empty() || event.text(view).to_lowercase().contains(&**wanted);
+    let is_selected = |event: &&Event| query.is_empty() || event.text(view).to_lowercase().contains(&**query);
     let (events, all) = lab.story(|story| {
         let until = story.until(props.snapshot.now);
-        (until.iter().rev().filter(is_wanted).take(LISTED).cloned().collect::<Vec<_>>(), until.len())
+        (until.iter().rev().filter(is_selected).take(LISTED).cloned().collect::<Vec<_>>(), until.len())
     });
-    let more = match (events.len() == LISTED, wanted.is_empty()) {
+    let more = match (events.len() == LISTED, query.is_empty()) {
         (true, _) => {
             format!("Showing the newest {LISTED}. To find older events, search or rewind.")
         }

@@ -126,8 +126,8 @@ pub fn Clause(props: &ClauseProps) -> Html {
 /// the tab lists. Returns `None` if there is no relevant event yet.
 fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
     let now = props.snapshot.now;
-    let newest = |wanted: &dyn Fn(&Event) -> bool| {
-        lab.story(|story| story.until(now).iter().rev().find(|event| wanted(event)).cloned())
+    let newest = |is_selected: &dyn Fn(&Event) -> bool| {
+        lab.story(|story| story.until(now).iter().rev().find(|event| is_selected(event)).cloned())
     };
     match &props.selection {
         Selection::Event(id) => lab.event(*id).map(|event| ("Why did this happen?".into(), event)),
@@ -191,8 +191,8 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
 /// append. A broker's fencing is attributed to the fault that made the broker unreachable. Lost or truncated records
 /// are attributed to a leader election. Returns `None` for other events, or if no cause is found.
 fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
-    let before = |wanted: &dyn Fn(&Event) -> bool| {
-        lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
+    let before = |is_selected: &dyn Fn(&Event) -> bool| {
+        lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && is_selected(e)).cloned())
     };
     match &event.kind {
         EventKind::MetadataHighWatermark { offset } => {

@@ -92,7 +92,7 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
 /// Whether tour step number `step` is complete, judging by the cluster's events and state. `tab` is the inspector's
 /// open tab, which decides the "Ask why" step.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
-    let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));
+    let any = |matches: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(matches));
     match step {
         // Time has advanced, by any means.
         0 => match &snapshot.live {

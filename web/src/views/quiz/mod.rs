@@ -196,8 +196,8 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
 /// matching element after the next render, so the element need not exist yet.
 #[hook]
 fn use_focus_soon() -> Callback<String> {
-    let (wanted, anew) = (use_mut_ref(|| None::<String>), use_force_update());
-    let selector = wanted.clone();
+    let (requested, anew) = (use_mut_ref(|| None::<String>), use_force_update());
+    let selector = requested.clone();
     use_effect(move || {
         let found =
             selector.take().and_then(|selector| web_sys::window()?.document()?.query_selector(&selector).ok()?);
@@ -206,7 +206,7 @@ fn use_focus_soon() -> Callback<String> {
         }
     });
     Callback::from(move |selector| {
-        wanted.replace(Some(selector));
+        requested.replace(Some(selector));
         anew.force_update();
     })
 }

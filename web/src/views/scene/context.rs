@@ -202,11 +202,11 @@ impl<'a> Cx<'a> {
     }
 
     /// Returns (partition, offset) for the last `limit` records that `consumer` has received since it started, oldest
-    /// first. Only partitions that `is_wanted` accepts are included.
+    /// first. Only partitions that `is_selected` accepts are included.
     pub(super) fn received(
         &self,
         consumer: &'a ConsumerView,
-        is_wanted: impl Fn(&TopicPartition) -> bool,
+        is_selected: impl Fn(&TopicPartition) -> bool,
         limit: usize,
     ) -> Vec<(&'a TopicPartition, i64)> {
         let own = self.events.iter().rev().filter(|event| event.node == consumer.id);
@@ -217,7 +217,7 @@ impl<'a> Cx<'a> {
         // An external consumer emits no events, so infer its records from its fetch positions.
         let positions = consumer.positions.iter().filter(|_| consumer.foreign);
         let fetched = positions.map(|it| (&it.name, (it.position - 2).max(0), it.position - 1));
-        let ranges = read.chain(fetched).filter(|(partition, ..)| is_wanted(partition));
+        let ranges = read.chain(fetched).filter(|(partition, ..)| is_selected(partition));
         let records = ranges.flat_map(|(partition, from, to)| (from..=to).rev().map(move |offset| (partition, offset)));
         let landed = records.filter(|(partition, offset)| !self.is_arriving(consumer.id, partition, *offset));
         let mut received: Vec<_> = landed.take(limit).collect();

@@ -133,14 +133,14 @@ pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64
     }
 }
 
-/// Returns the producers' unacknowledged batches for the partitions that `is_wanted` accepts, oldest first.
+/// Returns the producers' unacknowledged batches for the partitions that `is_selected` accepts, oldest first.
 pub(super) fn pending<'a>(
     producers: &[&'a ProducerView],
-    is_wanted: impl Fn(&TopicPartition) -> bool,
+    is_selected: impl Fn(&TopicPartition) -> bool,
 ) -> Vec<&'a PendingBatch> {
     let running = producers.iter().filter(|producer| producer.process != ProcessState::Down);
     let mut batches: Vec<&PendingBatch> =
-        running.flat_map(|producer| &producer.batches).filter(|batch| is_wanted(&batch.name)).collect();
+        running.flat_map(|producer| &producer.batches).filter(|batch| is_selected(&batch.name)).collect();
     batches.sort_by_key(|batch| batch.created);
     batches
 }

@@ -65,17 +65,17 @@ pub struct Density {
 const DEFAULT_REPLICAS: usize = 3;
 
 /// Returns the levels of detail to try for the cluster diagram, from the most detailed to the most compact. Every level
-/// has space for at least `wanted` replicas on each broker's card.
-fn densities(wanted: usize) -> [Density; 6] {
-    let (replicas, lanes) = (wanted.max(DEFAULT_REPLICAS), 94.0);
+/// has space for at least `min_replicas` replicas on each broker's card.
+fn densities(min_replicas: usize) -> [Density; 6] {
+    let (replicas, lanes) = (min_replicas.max(DEFAULT_REPLICAS), 94.0);
     [
-        Density { replicas, flat: wanted > DEFAULT_REPLICAS, rows: false, lanes },
-        Density { replicas, flat: wanted > DEFAULT_REPLICAS, rows: true, lanes },
+        Density { replicas, flat: min_replicas > DEFAULT_REPLICAS, rows: false, lanes },
+        Density { replicas, flat: min_replicas > DEFAULT_REPLICAS, rows: true, lanes },
         Density { replicas, flat: true, rows: true, lanes },
         // Shrink the lanes by the height that the first fork adds to the timeline, so that no partition is hidden.
         Density { replicas, flat: true, rows: true, lanes: 76.0 },
-        Density { replicas: wanted, flat: true, rows: true, lanes },
-        Density { replicas: wanted, flat: true, rows: true, lanes: 76.0 },
+        Density { replicas: min_replicas, flat: true, rows: true, lanes },
+        Density { replicas: min_replicas, flat: true, rows: true, lanes: 76.0 },
     ]
 }
 
@@ -108,9 +108,9 @@ pub struct Geometry {
 
 impl Geometry {
     /// Lays out the cluster diagram with as much detail as fits into `room`, the available (width, height) in pixels.
-    /// Each broker's card gets space for at least `wanted` replicas. If no level of detail fits, the most compact one
+    /// Each broker's card gets space for at least `min_replicas` replicas. If no level of detail fits, the most compact one
     /// is used and the diagram scrolls.
-    pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), wanted: usize) -> Self {
+    pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), min_replicas: usize) -> Self {
         let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
         let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
         let (rack_header, margins) = if has_racks { (RACK_HEADER, 2.0 * RACK_PADDING) } else { (0.0, 0.0) };
@@ -128,7 +128,7 @@ impl Geometry {
             let readers = groups.iter().map(card).sum::<f64>() + applications + alone;
             density.clients_top() + rack_header + readers.max(left_column) + 6.0
         };
-        let densities = densities(wanted);
+        let densities = densities(min_replicas);
         let fits = densities.into_iter().find(|density| height(density) <= room.1);
         let density = fits.unwrap_or(densities[densities.len() - 1]);
         Self {

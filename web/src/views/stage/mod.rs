@@ -156,8 +156,8 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let groups = use_groups(snapshot);
     let sessions = lanes::sessions(view);
     let headlines = model::headlines(view);
-    let wanted = if ui.unfolded { headlines.len().min(broker::MAX_PARTITIONS) } else { 1 };
-    let geometry = Rc::new(Geometry::new(view, &groups, props.room, wanted));
+    let min_replicas = if ui.unfolded { headlines.len().min(broker::MAX_PARTITIONS) } else { 1 };
+    let geometry = Rc::new(Geometry::new(view, &groups, props.room, min_replicas));
     let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
     let lab = use_lab();
     let feet = broker::fault_footers(view, &lab, snapshot.now);

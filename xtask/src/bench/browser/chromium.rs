@@ -93,8 +93,9 @@ impl Chromium {
         self.cdp("Performance.enable")?;
         let response = self.cdp("Performance.getMetrics")?;
         let metrics = response["metrics"].as_array().context("Chromium reported no metrics")?;
-        let wanted = metrics.iter().filter(|it| it["name"] == "ScriptDuration" || it["name"] == "RecalcStyleDuration");
-        Ok(wanted.filter_map(|it| it["value"].as_f64()).sum::<f64>() * 1000.0)
+        let selected =
+            metrics.iter().filter(|it| it["name"] == "ScriptDuration" || it["name"] == "RecalcStyleDuration");
+        Ok(selected.filter_map(|it| it["value"].as_f64()).sum::<f64>() * 1000.0)
     }
 
     /// Returns the process ids of this browser's renderer processes, which run its tabs.

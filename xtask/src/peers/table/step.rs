@@ -305,17 +305,17 @@ impl Records {
     }
 }
 
-/// Checks that the JSON array `found` has the same records as `wanted`, in any order. Records are compared by key,
+/// Checks that the JSON array `found` has the same records as `expected`, in any order. Records are compared by key,
 /// value and headers.
-fn same(wanted: &[Value], found: &Value) -> Result<()> {
+fn same(expected: &[Value], found: &Value) -> Result<()> {
     let text = |record: &Value| json!([record["key"], record["value"], record["headers"]]).to_string();
-    let mut wanted: Vec<String> = wanted.iter().map(text).collect();
+    let mut expected: Vec<String> = expected.iter().map(text).collect();
     let mut found: Vec<String> = found.as_array().context("no records")?.iter().map(text).collect();
-    wanted.sort();
+    expected.sort();
     found.sort();
-    ensure!(found.len() == wanted.len(), "{} records instead of {}", found.len(), wanted.len());
-    for (wanted, found) in wanted.iter().zip(&found) {
-        ensure!(wanted == found, "{} instead of {}", shortened(found), shortened(wanted));
+    ensure!(found.len() == expected.len(), "{} records instead of {}", found.len(), expected.len());
+    for (expected, found) in expected.iter().zip(&found) {
+        ensure!(expected == found, "{} instead of {}", shortened(found), shortened(expected));
     }
     Ok(())
 }

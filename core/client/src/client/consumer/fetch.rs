@@ -45,7 +45,7 @@ impl Consumer {
                 rack_id: self.config.client_rack.clone().unwrap_or_default(),
                 ..FetchRequest::default()
             };
-            let mut wanted = Vec::new();
+            let mut selected = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 (position.busy, position.requested_offset) = (true, position.fetch_offset);
@@ -62,7 +62,7 @@ impl Consumer {
                     partition_max_bytes: self.config.max_partition_fetch_bytes,
                     ..FetchPartition::default()
                 };
-                wanted.push((partition.clone(), requested.fetch_offset));
+                selected.push((partition.clone(), requested.fetch_offset));
                 match request.topics.iter_mut().find(|t| t.topic == partition.topic) {
                     Some(topic) => topic.partitions.push(requested),
                     None => {
@@ -73,7 +73,7 @@ impl Consumer {
                 }
             }
             self.fetching.insert(leader);
-            self.links.send(ctx, leader, version, &request, Tag::Fetch(wanted));
+            self.links.send(ctx, leader, version, &request, Tag::Fetch(selected));
         }
     }
 

@@ -25,7 +25,7 @@ impl Consumer {
                 timeout_ms: self.config.request_timeout_ms as i32,
                 ..ListOffsetsRequest::default()
             };
-            let mut wanted = Vec::new();
+            let mut selected = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 position.busy = true;
@@ -35,7 +35,7 @@ impl Consumer {
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
                     timestamp: position.reset_to.expect("the partition has a reset target"),
                 };
-                wanted.push((partition.clone(), requested.timestamp));
+                selected.push((partition.clone(), requested.timestamp));
                 match request.topics.iter_mut().find(|t| t.name == partition.topic) {
                     Some(topic) => topic.partitions.push(requested),
                     None => {
@@ -44,7 +44,7 @@ impl Consumer {
                     }
                 }
             }
-            self.links.send(ctx, leader, version, &request, Tag::ListOffsets(wanted));
+            self.links.send(ctx, leader, version, &request, Tag::ListOffsets(selected));
         }
     }
 

@@ -269,13 +269,13 @@ impl Consumer {
         }
     }
 
-    /// Groups by leader, or by preferred read replica, the assigned partitions for which `wanted` returns `true`. Omits
+    /// Groups by leader, or by preferred read replica, the assigned partitions for which `matches` returns `true`. Omits
     /// partitions that have a request in flight, are backing off or have no known leader. An unknown leader also
     /// triggers a metadata refresh.
-    fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
+    fn by_leader(&mut self, now_ms: u64, matches: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {
-            if position.busy || position.not_before_ms > now_ms || !wanted(position) {
+            if position.busy || position.not_before_ms > now_ms || !matches(position) {
                 continue;
             }
             match self.metadata.leader(&partition.topic, partition.partition) {

@@ -30,10 +30,10 @@ impl Membership {
         let Some(version) = self.links.negotiate::<OffsetFetchRequest>(coordinator, LAST_VERSION_BY_NAME) else {
             return;
         };
-        let wanted: Vec<TopicPartition> = self.unpositioned.iter().cloned().collect();
+        let requested: Vec<TopicPartition> = self.unpositioned.iter().cloned().collect();
         let mut request = OffsetFetchRequest { require_stable: version >= 7, ..Default::default() };
         if version >= OffsetFetchRequest::BATCHED_SINCE {
-            let topics = assign::by_topic(&wanted).into_iter().map(|t| OffsetFetchRequestTopics {
+            let topics = assign::by_topic(&requested).into_iter().map(|t| OffsetFetchRequestTopics {
                 name: t.topic,
                 partition_indexes: t.partitions,
                 ..Default::default()
@@ -50,7 +50,7 @@ impl Membership {
                 name: t.topic,
                 partition_indexes: t.partitions,
             };
-            request.topics = Some(assign::by_topic(&wanted).into_iter().map(topic).collect());
+            request.topics = Some(assign::by_topic(&requested).into_iter().map(topic).collect());
         }
         self.fetching_offsets = true;
         self.links.send(ctx, coordinator, version, &request, Tag::FetchOffsets);

@@ -149,12 +149,12 @@ impl Producer {
         let (now_ms, aborts) = (ctx.ms(), self.config.aborts);
         if let Phase::Open { since_ms } = self.transactions.phase {
             let is_time = self.flush || self.closing || now_ms >= since_ms + self.config.transaction_ms;
-            let wanted = aborts == 0 || !(self.transactions.ended + 1).is_multiple_of(aborts);
+            let commits = aborts == 0 || !(self.transactions.ended + 1).is_multiple_of(aborts);
             match self.transactions.by_hand {
-                None if is_time => self.transactions.phase = Phase::Ending { committed: wanted },
+                None if is_time => self.transactions.phase = Phase::Ending { committed: commits },
                 // Records still waiting for metadata belong to this transaction, so a commit waits for them.
                 Some(ManualTransaction::End { committed }) if !committed || !self.has_waiting() => {
-                    self.transactions.phase = Phase::Ending { committed: committed && wanted };
+                    self.transactions.phase = Phase::Ending { committed: committed && commits };
                 }
                 _ => {}
             }

@@ -45,7 +45,7 @@ impl ShareConfig {
     /// Sets one of [`SHARE_SETTINGS`]. The error lists the valid values.
     pub(in crate::client) fn set(&mut self, name: &str, value: &str) -> Result<(), &'static str> {
         let is = |word: &str| value.eq_ignore_ascii_case(word);
-        let switch = |off, on, wanted| if is(off) || is(on) { Ok(is(on)) } else { Err(wanted) };
+        let switch = |off, on, expected| if is(off) || is(on) { Ok(is(on)) } else { Err(expected) };
         let filter = || match value {
             "" => Ok(None),
             _ => RecordFilter::parse(value).map(Some).ok_or("key:KEY, value:VALUE, a percentage such as 10%, or all"),

@@ -63,13 +63,13 @@ impl Session {
 
 impl ShareConsumer {
     pub(super) fn send_requests(&mut self, ctx: &mut Ctx<'_>) {
-        let mut wanted = self.partitions_by_leader();
-        wanted.keys().for_each(|&leader| _ = self.sessions.entry(leader).or_default());
+        let mut requested = self.partitions_by_leader();
+        requested.keys().for_each(|&leader| _ = self.sessions.entry(leader).or_default());
         // The leaders take turns to be first, which matters if only one of them is fetched from.
         let mut leaders: Vec<Peer> = self.sessions.keys().copied().collect();
         leaders.sort_by_key(|&leader| leader <= self.last_fetched);
         for leader in leaders {
-            self.send_request(ctx, leader, wanted.remove(&leader).unwrap_or_default());
+            self.send_request(ctx, leader, requested.remove(&leader).unwrap_or_default());
         }
     }
 
@@ -92,10 +92,10 @@ impl ShareConsumer {
         self.needs_records() && !(self.config.share.record_limit && self.sessions.values().any(is_fetching))
     }
 
-    /// Sends the request that is due in the session with `leader`, which leads the assigned partitions `wanted`.
-    fn send_request(&mut self, ctx: &mut Ctx<'_>, leader: Peer, wanted: BTreeSet<PartitionId>) {
+    /// Sends the request that is due in the session with `leader`, which leads the assigned partitions `requested`.
+    fn send_request(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: BTreeSet<PartitionId>) {
         let is_unused = || !self.polled.iter().chain(&self.buffered).any(|record| record.leader == leader);
-        let closes = self.is_stopping() || (wanted.is_empty() && is_unused());
+        let closes = self.is_stopping() || (requested.is_empty() && is_unused());
         let may_fetch = self.may_fetch();
         let Some(session) = self.sessions.get_mut(&leader).filter(|it| it.in_flight.is_none()) else { return };
         if session.is_closed() {
@@ -103,30 +103,30 @@ impl ShareConsumer {
             std::mem::take(&mut session.pending).count(&mut self.counts, |_| ErrorCode::ShareSessionNotFound);
         }
         // A fetch would add an acknowledged partition to the session, and a fetch that renews acquires nothing.
-        let can_carry = !session.pending.has_renewal() && session.pending.partitions().all(|p| wanted.contains(&p));
+        let can_carry = !session.pending.has_renewal() && session.pending.partitions().all(|p| requested.contains(&p));
         let fetches = may_fetch && !closes && session.not_before_ms <= ctx.ms();
         if fetches && can_carry {
-            self.send_fetch(ctx, leader, wanted);
+            self.send_fetch(ctx, leader, requested);
         } else if !session.is_closed() && (closes || (!session.pending.is_empty() && (session.is_due || may_fetch))) {
             self.send_acknowledge(ctx, leader, closes);
         }
     }
 
     /// Sends ShareFetch. It lists only the partitions that enter or leave the session or have acknowledgements.
-    fn send_fetch(&mut self, ctx: &mut Ctx<'_>, leader: Peer, wanted: BTreeSet<PartitionId>) {
+    fn send_fetch(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: BTreeSet<PartitionId>) {
         if !self.links.ready(ctx, leader) {
             return;
         }
         let Some(version) = self.links.negotiate::<ShareFetchRequest>(leader, i16::MAX) else { return };
         let session = self.sessions.entry(leader).or_default();
         let (share_session_epoch, sent) = session.begin_request(true);
-        let listed: BTreeSet<_> = wanted.difference(&session.partitions).copied().chain(sent.partitions()).collect();
+        let listed: BTreeSet<_> = requested.difference(&session.partitions).copied().chain(sent.partitions()).collect();
         let topics = by_topic(listed, |id| FetchPartition {
             partition_index: id.1,
             acknowledgement_batches: sent.batches(id),
             ..Default::default()
         });
-        let forgotten = by_topic(session.partitions.difference(&wanted).copied(), |(_, index)| index);
+        let forgotten = by_topic(session.partitions.difference(&requested).copied(), |(_, index)| index);
         let max_records = self.config.max_poll_records.min(i32::MAX as usize) as i32;
         let request = ShareFetchRequest {
             group_id: self.config.group_id.clone(),
@@ -145,7 +145,7 @@ impl ShareConsumer {
                 .map(|(topic_id, partitions)| ForgottenTopic { topic_id, partitions })
                 .collect(),
         };
-        (session.partitions, self.last_fetched) = (wanted, leader);
+        (session.partitions, self.last_fetched) = (requested, leader);
         self.links.send(ctx, leader, version, &request, Tag::Fetch(sent));
     }
 

@@ -96,7 +96,7 @@ pub fn commit_offsets<C: Transport>(
 
 impl ResetTarget {
     fn resolve(self, Position { start, end, at_time, committed }: Position) -> Option<i64> {
-        let wanted = match self {
+        let requested = match self {
             Self::Earliest => start?,
             Self::Latest => end?,
             Self::Offset(offset) => offset,
@@ -105,7 +105,7 @@ impl ResetTarget {
             Self::Current => committed.or(end)?,
         };
         // Kafka's tool also clamps an offset to the log's range.
-        Some(wanted.min(end.unwrap_or(wanted)).max(start.unwrap_or(0)))
+        Some(requested.min(end.unwrap_or(requested)).max(start.unwrap_or(0)))
     }
 }
 

@@ -76,17 +76,17 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
 }
 
 fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<Vec<String>, Stop> {
-    let Some(wanted) = Uuid::parse(id) else {
+    let Some(requested) = Uuid::parse(id) else {
         return failed(format!("'{id}' is not a topic id, which has 22 characters of URL-safe base64"));
     };
     if flags.has("topic") {
         out.warn("WARN --topic-id takes precedence over --topic.");
     }
     let topics = cluster.metadata("listTopics", None)?.topics;
-    let is_wanted = |topic: &MetadataResponseTopic| {
-        topic.topic_id == wanted && !wanted.is_zero() && !(topic.is_internal && flags.has("exclude-internal"))
+    let is_selected = |topic: &MetadataResponseTopic| {
+        topic.topic_id == requested && !requested.is_zero() && !(topic.is_internal && flags.has("exclude-internal"))
     };
-    match topics.into_iter().find(is_wanted).and_then(|topic| topic.name) {
+    match topics.into_iter().find(is_selected).and_then(|topic| topic.name) {
         None if !flags.has("if-exists") => failed(format!("TopicId '{id}' does not exist as expected")),
         name => Ok(Vec::from_iter(name)),
     }
@@ -163,7 +163,7 @@ impl TopicDescription<'_> {
                 printable(&own.join(","))
             )?;
         }
-        for partition in partitions.iter().filter(|p| !overrides && (all || self.is_wanted(p))) {
+        for partition in partitions.iter().filter(|p| !overrides && (all || self.is_selected(p))) {
             out.push_str(&partition_line(self.name, partition, self.moves(partition)));
         }
         Ok(())
@@ -179,7 +179,7 @@ impl TopicDescription<'_> {
         partition.replica_nodes.len().saturating_sub(coming)
     }
 
-    fn is_wanted(&self, partition: &Partition) -> bool {
+    fn is_selected(&self, partition: &Partition) -> bool {
         let min = self.configs.iter().find(|config| config.name == "min.insync.replicas");
         let min: usize = min.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
         let (in_sync, leader) = (partition.isr_nodes.len(), partition.leader_id);

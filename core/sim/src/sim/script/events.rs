@@ -24,7 +24,7 @@ pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut Str
 }
 
 pub(super) fn until(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let wanted_kind = words.first().ok_or("until needs an event kind")?;
+    let requested_kind = words.first().ok_or("until needs an event kind")?;
     let mut limit_ms = 60_000;
     let mut conditions = Vec::new();
     for word in &words[1..] {
@@ -38,13 +38,13 @@ pub(super) fn until(world: &mut World, words: &[String], out: &mut String) -> Re
     let found = world.run_until_event(
         |event| {
             let json = event_json(event);
-            is_of_kind(&json, wanted_kind) && matches(&json, &conditions) == Ok(true)
+            is_of_kind(&json, requested_kind) && matches(&json, &conditions) == Ok(true)
         },
         limit,
     );
     match found {
         Some(event) => print_event(world, &event, out),
-        None => writeln!(out, "no {wanted_kind} within {} s", limit_ms / 1000).expect("text grows"),
+        None => writeln!(out, "no {requested_kind} within {} s", limit_ms / 1000).expect("text grows"),
     }
     Ok(())
 }
@@ -60,7 +60,7 @@ fn is_of_kind(json: &Value, kind: &str) -> bool {
 
 fn matches(json: &Value, conditions: &[String]) -> Result<bool, String> {
     for condition in conditions {
-        let (field, wanted) =
+        let (field, requested) =
             condition.split_once('=').ok_or_else(|| format!("{condition:?} is not a condition; write FIELD=VALUE"))?;
         let found = match &json[field] {
             Value::String(text) => text.clone(),
@@ -69,7 +69,7 @@ fn matches(json: &Value, conditions: &[String]) -> Result<bool, String> {
             }
             other => other.to_string(),
         };
-        if found != wanted {
+        if found != requested {
             return Ok(false);
         }
     }

@@ -219,9 +219,9 @@ pub(super) fn processed(world: &World, topic: &str, out: &mut String) {
         }
         let committed = groups.iter().flat_map(|g| &g.committed).filter(|(p, _)| p == name).map(|(_, offset)| *offset);
         let committed = committed.max().unwrap_or(0);
-        let list = |wanted: &dyn Fn(i64, u32) -> bool| {
+        let list = |matches: &dyn Fn(i64, u32) -> bool| {
             let offsets: Vec<_> =
-                times.iter().filter(|&(&o, &n)| wanted(o, n)).map(|(offset, _)| offset.to_string()).collect();
+                times.iter().filter(|&(&o, &n)| matches(o, n)).map(|(offset, _)| offset.to_string()).collect();
             if offsets.is_empty() { "none".into() } else { offsets.join(" ") }
         };
         let once = times.values().filter(|&&n| n > 0).count();

@@ -171,13 +171,13 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs the simulation until an event satisfies `wanted`, and returns that event. Other tasks due at the same
+    /// Runs the simulation until an event satisfies `matches`, and returns that event. Other tasks due at the same
     /// simulated time also run before it returns. Returns `None` if the time `limit` is reached first.
-    pub fn run_until_event(&mut self, mut wanted: impl FnMut(&Event) -> bool, limit: Time) -> Option<Event> {
+    pub fn run_until_event(&mut self, mut matches: impl FnMut(&Event) -> bool, limit: Time) -> Option<Event> {
         let mut seen = self.events.len();
         while self.next_at().is_some_and(|at| at <= limit) {
             self.step();
-            let found = self.events.since(seen).find(|event| wanted(event)).cloned();
+            let found = self.events.since(seen).find(|event| matches(event)).cloned();
             if found.is_some() {
                 self.run_until(self.now);
                 return found;

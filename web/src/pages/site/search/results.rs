@@ -76,7 +76,7 @@ fn marked(text: &str, query: &[Token]) -> Html {
     let piece = |piece: &str| {
         let word = piece.trim_end_matches(is_separator);
         let token = Token::new(word);
-        match query.iter().any(|wanted| wanted.similarity(&token) > 0) {
+        match query.iter().any(|filter| filter.similarity(&token) > 0) {
             true => html! { <><mark>{ word }</mark>{ &piece[word.len()..] }</> },
             false => html! { { piece } },
         }

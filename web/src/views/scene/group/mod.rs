@@ -110,11 +110,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         if is_share { (share::ROW + 8.0, 180.0, 180.0) } else { (cx.pick(60.0, 54.0), 110.0, 150.0) };
     // The members of a share group need height however few partitions they share.
     let members = if is_share { boxes.iter().map(|group| group.members.len()).sum() } else { 0 };
-    let wanted = space.clamp(number as f64 * least, number as f64 * usual).max(space.min(members as f64 * 190.0));
+    let preferred = space.clamp(number as f64 * least, number as f64 * usual).max(space.min(members as f64 * 190.0));
     let has_labels = cx.width >= 900.0 && summaries.iter().any(|group| !group.group_type.is_classic());
     let (group_width, wire_width) =
         cx.pick((if has_labels { 296.0 } else { 236.0 }, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
-    let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, wanted.max(300.0)));
+    let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, preferred.max(300.0)));
     let height = area.h.min(number as f64 * most);
     let rows = rect(0.0, top + (area.h - height) / 2.0, cx.width - group_width - wire_width, height);
     let focus = &boxes[column::focus(cx, &boxes)];
