@@ -57,8 +57,8 @@ fn a_tool_falls_back_to_the_bootstrap_servers_when_its_only_broker_dies() {
     assert!(world.typed().unwrap().runs);
     world.act(&Action::Start { node: NodeId(1) }).unwrap();
     world.run_for(30_000);
-    let said = world.typed().unwrap().said;
-    assert!(said.starts_with("Status of partition reassignment"), "{said}");
+    let output = world.typed().unwrap().said;
+    assert!(output.starts_with("Status of partition reassignment"), "{output}");
 }
 
 fn simulate(text: &str) -> String {
@@ -77,10 +77,10 @@ fn simulate(text: &str) -> String {
             assert!(world.now() < late, "{line} does not end");
             world.run_for(10);
         }
-        let said = world.typed().expect("just typed").said;
+        let output = world.typed().expect("just typed").said;
         // Let the change propagate to all nodes.
         world.run_for(500);
-        said
+        output
     })
 }
 
@@ -126,19 +126,19 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     printed
 }
 
-/// Returns `said`, a tool's output, in a form that can be compared between Kafka Lab and Apache Kafka. Masks values
+/// Returns `output`, a tool's output, in a form that can be compared between Kafka Lab and Apache Kafka. Masks values
 /// that vary between runs, and removes Java-specific output and the help text's option list. If `counts` is true, also
 /// masks numbers that increase over time, such as offsets.
-fn normalize(said: &str, counts: bool) -> String {
+fn normalize(output: &str, counts: bool) -> String {
     let mut kept: Vec<String> = Vec::new();
-    for line in said.lines() {
+    for line in output.lines() {
         if line == "Option" || line.starts_with("Option ") && line.trim_end().ends_with("Description") {
             kept.push("(options)".into());
             break;
         }
         let sentence = line.split("Exception: ").last().unwrap_or(line);
-        let is_said = || !line.is_empty() && kept.iter().any(|kept| kept.contains(sentence));
-        let of_java = line.starts_with("Caused by: ") || line.contains("Exception: ") && is_said();
+        let is_explicit = || !line.is_empty() && kept.iter().any(|kept| kept.contains(sentence));
+        let of_java = line.starts_with("Caused by: ") || line.contains("Exception: ") && is_explicit();
         if of_java || line.starts_with("The consumer rebalance protocol (KIP-848)") {
             continue;
         }

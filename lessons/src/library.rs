@@ -129,9 +129,9 @@ mod tests {
     #[test]
     fn the_list_says_what_the_lessons_say() {
         let lessons = lessons();
-        let said: Vec<Entry> = LIST.to_vec();
-        assert_eq!(said.len(), lessons.len());
-        for (entry, lesson) in said.iter().zip(&lessons) {
+        let listed: Vec<Entry> = LIST.to_vec();
+        assert_eq!(listed.len(), lessons.len());
+        for (entry, lesson) in listed.iter().zip(&lessons) {
             let known = (lesson.name.as_str(), lesson.number, lesson.words.title.as_str(), lesson.module.as_str());
             assert_eq!((entry.name, entry.number, entry.title, entry.module), known);
             assert_eq!((entry.minutes, entry.steps, entry.boss), (lesson.minutes, lesson.steps.len(), lesson.boss));

@@ -26,10 +26,10 @@ const THREE_BROKERS: &[&str] = &["--brokers", "3", "--controllers", "1"];
 /// `words` and no panic or backtrace.
 #[track_caller]
 fn assert_rejected(output: &Output, code: i32, words: &[&str]) {
-    let said = stderr(output);
-    assert_eq!(output.status.code(), Some(code), "{said}");
-    words.iter().for_each(|word| assert!(said.contains(word), "it should say {word:?}: {said}"));
-    assert!(!said.contains("panicked") && !said.contains("backtrace"), "{said}");
+    let printed = stderr(output);
+    assert_eq!(output.status.code(), Some(code), "{printed}");
+    words.iter().for_each(|word| assert!(printed.contains(word), "it should say {word:?}: {printed}"));
+    assert!(!printed.contains("panicked") && !printed.contains("backtrace"), "{printed}");
 }
 
 #[track_caller]
@@ -176,8 +176,8 @@ fn a_lone_node_of_another_cluster_is_turned_away() {
     let mut node =
         lab(&["node", "--config", &config]).stderr(fs::File::create(&log).unwrap()).spawn().expect("the binary runs");
     until("node 5 to say that it was rejected", || {
-        let said = fs::read_to_string(&log).unwrap_or_default();
-        said.contains("rejected by controller 101 with INCONSISTENT_CLUSTER_ID").then_some(())
+        let output = fs::read_to_string(&log).unwrap_or_default();
+        output.contains("rejected by controller 101 with INCONSISTENT_CLUSTER_ID").then_some(())
     });
     assert!(alive(node.id()), "it waits for a quorum of its own");
     signal(node.id(), "TERM");

@@ -24,8 +24,8 @@ fn python() -> Result<PathBuf, String> {
     let python = venv.join("bin/python3");
     let run = |program: &Path, args: &[&str]| -> Result<(), String> {
         let output = Command::new(program).args(args).output().map_err(|e| format!("{}: {e}", program.display()))?;
-        let said = || String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or_default().to_owned();
-        if output.status.success() { Ok(()) } else { Err(format!("{} {}: {}", program.display(), args[0], said())) }
+        let printed = || String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or_default().to_owned();
+        if output.status.success() { Ok(()) } else { Err(format!("{} {}: {}", program.display(), args[0], printed())) }
     };
     if run(&python, &["-c", "import confluent_kafka"]).is_ok() {
         return Ok(python);
@@ -47,7 +47,7 @@ fn confluent_kafka_does_what_an_application_does() {
     let cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/confluent.py");
     let output = Command::new(python).arg(script).arg(cluster.bootstrap()).output().expect("python runs");
-    let said = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    assert!(output.status.success(), "{}{}", said(&output.stdout), said(&output.stderr));
-    print!("{}", said(&output.stdout));
+    let printed = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    assert!(output.status.success(), "{}{}", printed(&output.stdout), printed(&output.stderr));
+    print!("{}", printed(&output.stdout));
 }

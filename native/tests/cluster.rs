@@ -113,8 +113,8 @@ fn an_administrator_is_obeyed_or_told_why_not() {
         admin::perform(&bootstrap, action).map_err(|failure| failure.to_string())
     };
     let refused = |words: &str, why: &str| {
-        let said = act(words).expect_err(words);
-        assert!(said.contains(why), "{words}: {said}");
+        let output = act(words).expect_err(words);
+        assert!(output.contains(why), "{words}: {output}");
     };
     act("create-topic:orders:3:3").expect("a topic");
     act("admin:grow:orders:4").expect("more partitions");
@@ -241,10 +241,10 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
     let path = |name: &str| dir.path().join(name).to_string_lossy().into_owned();
     let fails = |code: i32, args: &[&str], words: &[&str]| {
         let output = run(args);
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(code), "{args:?}: {said}");
-        words.iter().for_each(|word| assert!(said.contains(word), "{args:?} should say {word:?}: {said}"));
-        assert!(!said.contains("backtrace") && !said.contains("panicked"), "{said}");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(code), "{args:?}: {printed}");
+        words.iter().for_each(|word| assert!(printed.contains(word), "{args:?} should say {word:?}: {printed}"));
+        assert!(!printed.contains("backtrace") && !printed.contains("panicked"), "{printed}");
     };
     fails(2, &["up", "--borkers", "3"], &["--brokers"]);
     fails(

@@ -79,7 +79,7 @@ fn offsets_of_groups() {
     log.validate_and_append(&mut disk, &batch.build(), 0, 1_700_000_000_000).unwrap();
     log.close(&mut disk).unwrap();
     let file = dir.path().join("__consumer_offsets-9/00000000000000000000.log");
-    let said = kafka.dump_log(&["--offsets-decoder"], &[file]);
+    let output = kafka.dump_log(&["--offsets-decoder"], &[file]);
     for words in [
         r#"key: {"type":"2","data":{"group":"billing"}} payload: {"version":"3","data":{"protocolType":"consumer","generation":5,"protocol":"cooperative-sticky","leader":"A-1""#,
         r#""subscription":{"topics":["orders"],"userData":null,"ownedPartitions":[{"topic":"orders","partitions":[2]}],"generationId":4,"rackId":null}"#,
@@ -87,9 +87,9 @@ fn offsets_of_groups() {
         r#"payload: {"version":"4","data":{"offset":42,"leaderEpoch":3,"metadata":"half way","commitTimestamp":1700000000000,"topicId":"BwcHBwcHBwcHBwcHBwcHBw"}}"#,
         r#"payload: {"version":"1","data":{"offset":42,"metadata":"half way","commitTimestamp":1700000000000,"expireTimestamp":1800000000000}}"#,
     ] {
-        assert!(said.contains(words), "{words}\n{said}");
+        assert!(output.contains(words), "{words}\n{output}");
     }
-    assert_eq!(said.lines().filter(|line| line.contains("payload: <DELETE>")).count(), 2, "{said}");
+    assert_eq!(output.lines().filter(|line| line.contains("payload: <DELETE>")).count(), 2, "{output}");
 }
 
 #[test]
@@ -126,36 +126,39 @@ fn segments_indexes_and_snapshots() {
     let of = |suffix: &str| names.iter().filter(|name| name.ends_with(suffix)).map(path).collect::<Vec<_>>();
     assert!(of(".log").len() > 2, "{names:?}");
 
-    let said = kafka.dump_log(&["--deep-iteration", "--print-data-log"], &of(".log"));
-    assert!(said.contains(&format!("baseOffset: {} lastOffset: {}", end - 1, end - 1)), "{said}");
+    let output = kafka.dump_log(&["--deep-iteration", "--print-data-log"], &of(".log"));
+    assert!(output.contains(&format!("baseOffset: {} lastOffset: {}", end - 1, end - 1)), "{output}");
     for codec in Codec::ALL {
-        let batches = said.lines().filter(|line| line.contains(&format!("compresscodec: {}", codec.name()))).count();
-        assert!(batches >= 60, "{codec:?}: {batches}\n{said}");
+        let batches = output.lines().filter(|line| line.contains(&format!("compresscodec: {}", codec.name()))).count();
+        assert!(batches >= 60, "{codec:?}: {batches}\n{output}");
     }
-    let records = said.lines().filter(|line| line.trim_start().starts_with("| offset:")).count();
-    assert_eq!(records as i64, end, "{said}");
-    assert!(said.contains("isvalid: true") && !said.contains("isvalid: false"), "{said}");
-    assert!(said.contains("headerKeys: [trace,trace]"), "{said}");
-    assert!(said.contains("endTxnMarker: COMMIT coordinatorEpoch: 7"), "{said}");
+    let records = output.lines().filter(|line| line.trim_start().starts_with("| offset:")).count();
+    assert_eq!(records as i64, end, "{output}");
+    assert!(output.contains("isvalid: true") && !output.contains("isvalid: false"), "{output}");
+    assert!(output.contains("headerKeys: [trace,trace]"), "{output}");
+    assert!(output.contains("endTxnMarker: COMMIT coordinatorEpoch: 7"), "{output}");
 
     // The tool reports an invalid index entry with "Found ..." or "Mismatches in".
-    let said = kafka.dump_log(&[], &of("index"));
-    assert!(said.lines().filter(|line| line.contains("offset: ")).count() > 50, "{said}");
-    assert!(!said.contains("Mismatches") && !said.contains("Found") && !said.contains("out of order"), "{said}");
+    let output = kafka.dump_log(&[], &of("index"));
+    assert!(output.lines().filter(|line| line.contains("offset: ")).count() > 50, "{output}");
+    assert!(
+        !output.contains("Mismatches") && !output.contains("Found") && !output.contains("out of order"),
+        "{output}"
+    );
 
-    let said = kafka.dump_log(&[], &of(".snapshot"));
+    let output = kafka.dump_log(&[], &of(".snapshot"));
     let last = format!(
         "producerId: 4000 producerEpoch: 0 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.empty lastTimestamp: \
          1700000000594 firstSequence: {} lastSequence: {}",
         sequence - 5,
         sequence - 1
     );
-    assert!(said.contains(&last), "{said}");
+    assert!(output.contains(&last), "{output}");
     assert!(
-        said.contains(
+        output.contains(
             "producerId: 4001 producerEpoch: 3 coordinatorEpoch: 7 currentTxnFirstOffset: OptionalLong.empty"
         ),
-        "{said}"
+        "{output}"
     );
 }
 
@@ -192,8 +195,8 @@ fn the_metadata_log() {
     log.close(&mut disk).unwrap();
 
     let file = dir.path().join("__cluster_metadata-0/00000000000000000000.log");
-    let said = kafka.dump_log(&["--cluster-metadata-decoder", "--deep-iteration"], &[file]);
-    assert!(said.contains("LeaderChange: {\"version\":0,\"leaderId\":101"), "{said}");
-    assert!(said.contains("{\"type\":\"TOPIC_RECORD\",\"version\":0,\"data\":{\"name\":\"orders\""), "{said}");
-    assert!(said.contains("\"type\":\"PARTITION_RECORD\"") && said.contains("\"isr\":[1,2]"), "{said}");
+    let output = kafka.dump_log(&["--cluster-metadata-decoder", "--deep-iteration"], &[file]);
+    assert!(output.contains("LeaderChange: {\"version\":0,\"leaderId\":101"), "{output}");
+    assert!(output.contains("{\"type\":\"TOPIC_RECORD\",\"version\":0,\"data\":{\"name\":\"orders\""), "{output}");
+    assert!(output.contains("\"type\":\"PARTITION_RECORD\"") && output.contains("\"isr\":[1,2]"), "{output}");
 }

@@ -9,10 +9,10 @@ use lab::{run, stderr};
 #[test]
 fn kill_the_leader_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "kill-the-leader", "--native"]);
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("ok on a real cluster: 4 goals, 3 right scripts"), "{said}");
-    assert!(said.contains("ok as an exercise"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{printed}{}", stderr(&output));
+    assert!(printed.contains("ok on a real cluster: 4 goals, 3 right scripts"), "{printed}");
+    assert!(printed.contains("ok as an exercise"), "{printed}");
 }
 
 /// Tests the lesson `groups-share-partitions` on a real cluster. In it, consumers join and leave a group, and a killed
@@ -20,10 +20,10 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
 #[test]
 fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("ok on a real cluster: 3 goals, 3 right scripts"), "{said}");
-    assert!(said.contains("ok as an exercise"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{printed}{}", stderr(&output));
+    assert!(printed.contains("ok on a real cluster: 3 goals, 3 right scripts"), "{printed}");
+    assert!(printed.contains("ok as an exercise"), "{printed}");
 }
 
 #[test]

@@ -193,8 +193,8 @@ fn credentials_may_be_saved_with_a_byte_order_mark_and_crlf() {
     create(dir.path(), 1, port, true);
     assert_eq!(read(&kcat), before);
     // The request for confirmation follows the check that `up` created the files.
-    let said = stderr(&unconfirmed_fresh(dir.path(), &["--secure"]));
-    assert!(said.contains("Add --yes"), "{said}");
+    let output = stderr(&unconfirmed_fresh(dir.path(), &["--secure"]));
+    assert!(output.contains("Add --yes"), "{output}");
 }
 
 fn unconfirmed_fresh(dir: &Path, flags: &[&str]) -> std::process::Output {
@@ -237,8 +237,8 @@ fn a_kcat_file_is_rejected_with_the_name_of_the_properties_file() {
 fn attach_explains_a_missing_login_and_a_denied_quorum() {
     let cluster = Cluster::up(&["--secure", "--brokers", "1", "--controllers", "1"]);
     let attach = || lab::lab(&["attach", "--http", "127.0.0.1:0", "--bootstrap", &cluster.bootstrap()]);
-    let said = stderr(&attach().output().unwrap());
-    assert!(said.contains("with --command-config") && !said.contains("is running"), "{said}");
+    let output = stderr(&attach().output().unwrap());
+    assert!(output.contains("with --command-config") && !output.contains("is running"), "{output}");
 
     let (app, log) = (cluster.dir.path().join("credentials/app.properties"), tempfile::NamedTempFile::new().unwrap());
     let mut command = attach();
@@ -248,8 +248,8 @@ fn attach_explains_a_missing_login_and_a_denied_quorum() {
     let first = BufReader::new(attached.stdout.as_mut().unwrap()).lines().next();
     let _ = attached.kill();
     attached.wait().unwrap();
-    let said = read(log.path());
-    assert!(first.is_some() && said.contains("DESCRIBE permission on the cluster"), "{said}");
+    let output = read(log.path());
+    assert!(first.is_some() && output.contains("DESCRIBE permission on the cluster"), "{output}");
 }
 
 #[test]

@@ -126,8 +126,8 @@ struct ClusterProps {
 
 #[component]
 fn Cluster(props: &ClusterProps) -> Html {
-    let (said, is_home) = (use_notification(), Section::of(&props.address) == Section::Home);
-    let (lab, snapshot) = use_cluster(&props.address, &said);
+    let (notification, is_home) = (use_notification(), Section::of(&props.address) == Section::Home);
+    let (lab, snapshot) = use_cluster(&props.address, &notification);
     let ui = use_ui(&snapshot);
     use_effect_with(ui.settings.clone(), |settings| {
         settings.apply();
@@ -148,8 +148,8 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
     let narrow = use_is_phone();
     let dismiss = Callback::from({
-        let said = said.setter();
-        move |_| said.set(None)
+        let notification = notification.setter();
+        move |_| notification.set(None)
     });
     let handles = Handles { lab, choose: ui.dispatcher() };
     let snapshot = Rc::clone(&snapshot);
@@ -173,7 +173,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             }
             if !snapshot.shows_only_metrics() { <Announcer snapshot={snapshot.clone()} /> }
             <WordCard />
-            if let Some(said) = &*said { <Message said={said.clone()} {dismiss} /> }
+            if let Some(notification) = &*notification { <Message notification={notification.clone()} {dismiss} /> }
             <Dialogs ui={state} snapshot={snapshot} />
         </ContextProvider<Marked>>
         </ContextProvider<Handles>>
@@ -234,33 +234,33 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
 /// unless it contains a link for the user to copy.
 #[hook]
 fn use_notification() -> UseStateHandle<Option<Notification>> {
-    let said = use_state(|| None::<Notification>);
-    let leaving = said.clone();
-    use_effect_with(said.clone(), move |text| {
+    let notification = use_state(|| None::<Notification>);
+    let leaving = notification.clone();
+    use_effect_with(notification.clone(), move |text| {
         let timer = text
             .as_ref()
-            .is_some_and(|said| said.link.is_none())
+            .is_some_and(|notification| notification.link.is_none())
             .then(|| Timeout::new(NOTIFICATION_MS, move || leaving.set(None)));
         move || drop(timer)
     });
-    said
+    notification
 }
 
 /// A hook that opens the cluster named by the URL fragment `address`. Returns a handle that controls the cluster, and
-/// the latest snapshot to render. Errors and other notifications for the user are written to the state handle `said`.
+/// the latest snapshot to render. Errors and other notifications for the user are written to the state handle `notification`.
 #[hook]
 fn use_cluster(
     address: &AttrValue,
-    said: &UseStateHandle<Option<Notification>>,
+    notification: &UseStateHandle<Option<Notification>>,
 ) -> (Lab, UseStateHandle<Rc<Snapshot>>) {
     let lab = {
-        let (address, said) = (address.clone(), said.clone());
+        let (address, notification) = (address.clone(), notification.clone());
         use_memo((), move |()| {
             let unreadable = Memory::set_aside_unreadable();
             let (lab, trouble) = Lab::open(&address);
             let messages: Vec<String> = trouble.into_iter().chain(unreadable).collect();
             if !messages.is_empty() {
-                said.set(Some(Notification { text: messages.join(" "), is_trouble: true, link: None }));
+                notification.set(Some(Notification { text: messages.join(" "), is_trouble: true, link: None }));
             }
             lab
         })
@@ -270,7 +270,7 @@ fn use_cluster(
         let lab = lab.clone();
         use_state(move || lab.snapshot())
     };
-    let (publish, say) = (snapshot.setter(), said.setter());
+    let (publish, say) = (snapshot.setter(), notification.setter());
     use_effect_with(lab.clone(), move |lab| {
         let say = Callback::from(move |text: Notification| say.set(Some(text)));
         lab.listen(Callback::from(move |snapshot: Rc<Snapshot>| publish.set(snapshot)), say);

@@ -48,16 +48,16 @@ impl TestClient {
         let mut lines: Vec<(i16, i16, String)> = Vec::new();
         for version in from..=to {
             let tree = Tree::parse(body, self);
-            let said = self.ask_once(server, *key, version, &words, &tree);
+            let output = self.ask_once(server, *key, version, &words, &tree);
             match lines.last_mut() {
-                Some((_, last, same)) if *same == said => *last = version,
-                _ => lines.push((version, version, said)),
+                Some((_, last, same)) if *same == output => *last = version,
+                _ => lines.push((version, version, output)),
             }
         }
         let mut printed = String::new();
-        for (from, to, said) in lines {
+        for (from, to, output) in lines {
             let versions = if from == to { format!("v{from}") } else { format!("v{from}-{to}") };
-            writeln!(printed, "{versions} {said}").expect("a string");
+            writeln!(printed, "{versions} {output}").expect("a string");
         }
         printed.trim_end().to_owned()
     }
@@ -103,9 +103,9 @@ impl TestClient {
                     controller: server == CONTROLLER,
                     asker: self,
                 };
-                let said = read.fields(schema, schema.flexible.contains(version));
+                let output = read.fields(schema, schema.flexible.contains(version));
                 let left = read.left.remaining();
-                if left == 0 { said } else { format!("{said} and {left} bytes more") }
+                if left == 0 { output } else { format!("{output} and {left} bytes more") }
             }
             ExternalResponse::Closed => "the connection is closed".into(),
             ExternalResponse::Refused => "no connection is accepted".into(),

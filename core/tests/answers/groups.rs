@@ -96,7 +96,7 @@ impl TestClient {
     /// Runs a consumer group command of a test script, such as `join`, and returns its output. `name` is the command's
     /// first argument, usually a member's name. Returns `None` if `verb` is not a group command.
     pub fn group(&mut self, verb: &str, name: &str, words: &CommandArgs<'_>) -> Option<CommandResult> {
-        let said = match verb {
+        let output = match verb {
             "coordinator" => return Some(self.coordinator(name)),
             "join" => self.join(name, words),
             "sync" => self.sync(name, words),
@@ -110,11 +110,11 @@ impl TestClient {
             "delete-group" => self.delete_group(words),
             _ => return None,
         };
-        let said = if words.flag("whole") { said.map(|_| std::mem::take(&mut self.last)) } else { said };
+        let output = if words.flag("whole") { output.map(|_| std::mem::take(&mut self.last)) } else { output };
         // Kafka describes a group from its log, so wait for the write.
         self.cluster.wait_ms(100);
         let state = self.state(&group_ids(words)[0]).unwrap_or_else(|why| why);
-        Some(Ok(format!("{}\n{state}", said.unwrap_or_else(|why| why))))
+        Some(Ok(format!("{}\n{state}", output.unwrap_or_else(|why| why))))
     }
 
     fn member(&self, name: &str, words: &CommandArgs<'_>) -> (String, i32) {

@@ -68,8 +68,8 @@ impl Reading {
         let key = format!("quiz.{name}");
         self.text(&key, lesson.words.heading(&key), false);
         let options = lesson.words.items(&key).iter().filter_map(|item| item.split_once(": ")?.1.split_once(" | "));
-        let (said, why): (Vec<&str>, Vec<&str>) = options.unzip();
-        said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
+        let (message, why): (Vec<&str>, Vec<&str>) = options.unzip();
+        message.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
     /// Adds to `self.early` each glossary term that `text` uses before it has been introduced. `key` names the lesson

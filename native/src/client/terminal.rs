@@ -54,10 +54,11 @@ impl Terminal {
         let (bootstrap, number) = (bootstrap.into(), self.commands);
         self.commands += 1;
         tokio::task::spawn_blocking(move || {
-            let said =
-                |said: &str, runs| tell(TerminalCommand { number, line: line.clone(), said: said.to_owned(), runs });
-            if let Err(failure) = run(&bootstrap, &line, typed, said) {
-                said(&failure.to_string(), false);
+            let output = |output: &str, runs| {
+                tell(TerminalCommand { number, line: line.clone(), said: output.to_owned(), runs })
+            };
+            if let Err(failure) = run(&bootstrap, &line, typed, output) {
+                output(&failure.to_string(), false);
             }
         });
         Ok(())
@@ -87,10 +88,10 @@ pub fn run(
         // Report a tool as running even before it prints anything, so that the next input line is routed to it.
         let mut told = None;
         loop {
-            let (said, runs) = tool.output();
-            if told.as_ref() != Some(&said) || !runs {
-                tell(&said, runs);
-                told = Some(said);
+            let (output, runs) = tool.output();
+            if told.as_ref() != Some(&output) || !runs {
+                tell(&output, runs);
+                told = Some(output);
             }
             if !runs {
                 return Ok(());

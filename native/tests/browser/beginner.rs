@@ -103,8 +103,8 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
 
     // The confirmation for a copied link is not styled as an error.
     page.press_button("Share").await;
-    let said = page.until("a message", "document.querySelector('.say')?.className", |class| class.is_string()).await;
-    assert_eq!(said, "say plain");
+    let text = page.until("a message", "document.querySelector('.say')?.className", |class| class.is_string()).await;
+    assert_eq!(text, "say plain");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

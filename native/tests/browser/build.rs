@@ -18,7 +18,7 @@ async fn choose(page: &Page, role: &str, name: &str, value: &str) {
 }
 
 async fn wait_for_scenario_line(page: &Page, line: &str) {
-    page.until(line, TEXT, |text| text.as_str().is_some_and(|text| text.lines().any(|said| said == line))).await;
+    page.until(line, TEXT, |text| text.as_str().is_some_and(|text| text.lines().any(|message| message == line))).await;
 }
 
 #[tokio::test]

@@ -25,13 +25,13 @@ async fn kafkas_own_tools_in_the_console() {
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "kafka-topics --list", "--list\norders").await;
-    let said = type_line(
+    let message = type_line(
         &page,
         "bin/kafka-topics.sh --bootstrap-server localhost:9092 --describe --topic orders",
         "Partition: 2",
     )
     .await;
-    assert!(said.contains("PartitionCount: 3\tReplicationFactor: 3"), "{said}");
+    assert!(message.contains("PartitionCount: 3\tReplicationFactor: 3"), "{message}");
     type_line(&page, "kafka-topics --create --topic x --replication-factor 5", "only 3 broker(s) are registered").await;
 
     // Tab completes as far as it is unambiguous, and the arrow keys recall the history.

@@ -191,12 +191,12 @@ async fn broken_link_says_what_is_wrong() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#s=this-is-no-session"), 1440, 900).await;
     page.until("the sandbox", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
-    let said = page
+    let text = page
         .until("a message about the link", "document.body.innerText", |v| {
             v.as_str().is_some_and(|t| t.contains("link"))
         })
         .await;
-    assert!(said.is_string());
+    assert!(text.is_string());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -163,13 +163,13 @@ async fn progress_goes_out_and_in_as_a_file() {
     assert!(file.contains("\"kafka_lab_progress\": 1") && file.contains("\"keys\""), "{file}");
 
     let dir = tempfile::tempdir().expect("a folder");
-    let said = "[...document.querySelectorAll('.dialog [role=status]')].map(e => e.innerText).join('')";
+    let message = "[...document.querySelectorAll('.dialog [role=status]')].map(e => e.innerText).join('')";
     let add = async |name: &str, text: &str| {
         let path = dir.path().join(name);
         std::fs::write(&path, text).expect("it is written");
         choose(&page, &path).await;
         let about =
-            page.until(name, said, |text| text.as_str().is_some_and(|t| t.contains("Added") || t.contains(name)));
+            page.until(name, message, |text| text.as_str().is_some_and(|t| t.contains("Added") || t.contains(name)));
         about.await.as_str().unwrap_or_default().to_owned()
     };
     // Importing a file that is not a progress file deletes nothing.

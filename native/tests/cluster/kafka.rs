@@ -54,10 +54,10 @@ impl Kafka {
             .args(arguments)
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
+        let printed = String::from_utf8_lossy(&output.stdout).into_owned();
         let complaint = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success() && !complaint.contains("Exception"), "{complaint}\n{said}");
-        said
+        assert!(output.status.success() && !complaint.contains("Exception"), "{complaint}\n{printed}");
+        printed
     }
 }
 

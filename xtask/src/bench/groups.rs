@@ -193,11 +193,11 @@ fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &
     command.args([bootstrap, "many", "many", &MEMBERS.to_string(), &partitions.to_string()]);
     let mut group = Process(command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
     let mut input = group.0.stdin.take().context("stdin is piped")?;
-    let said = lines(group.0.stdout.take().context("stdout is piped")?);
-    let settled = || said.recv_timeout(TIMEOUT).context("the group did not become stable");
+    let output = lines(group.0.stdout.take().context("stdout is piped")?);
+    let settled = || output.recv_timeout(TIMEOUT).context("the group did not become stable");
     settled()?;
     // The last members may still be joining.
-    while said.recv_timeout(Duration::from_secs(10)).is_ok() {}
+    while output.recv_timeout(Duration::from_secs(10)).is_ok() {}
     let (before, rest) = (cpu_seconds(pids), Duration::from_secs(10));
     thread::sleep(rest);
     let at_rest = (cpu_seconds(pids) - before) / rest.as_secs_f64();

@@ -123,16 +123,16 @@ impl Suite {
             child.kill()?;
             child.wait()?;
         }
-        let said = String::from_utf8_lossy(&fs::read(&log)?).into_owned();
+        let printed = String::from_utf8_lossy(&fs::read(&log)?).into_owned();
         let tests = self.tests.iter().filter(|test| test.scenario == scenario && test.number() == number);
-        Ok(tests.map(|test| outcome(test, &said)).collect())
+        Ok(tests.map(|test| outcome(test, &printed)).collect())
     }
 }
 
-/// Returns the test's name and outcome, parsed from `said`, the output of librdkafka's test runner. A test that is
+/// Returns the test's name and outcome, parsed from `output`, the output of librdkafka's test runner. A test that is
 /// missing from the summary table, as after an aborted run, counts as failed.
-fn outcome(test: &Test, said: &str) -> (String, Outcome) {
-    let plain = plain(said);
+fn outcome(test: &Test, output: &str) -> (String, Outcome) {
+    let plain = plain(output);
     let mut row = plain.lines().filter_map(|line| {
         let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);
         (cells.next()? == test.name).then(|| (cells.next().unwrap_or_default(), cells.collect::<Vec<_>>()))

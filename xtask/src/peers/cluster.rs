@@ -140,9 +140,9 @@ impl Cluster {
             Ok(format!("{}{}", String::from_utf8_lossy(&out.stdout), String::from_utf8_lossy(&out.stderr)))
         };
         let mut wrong = Vec::new();
-        let mut expect = |what: &str, said: &str, holds: bool| {
+        let mut expect = |what: &str, output: &str, holds: bool| {
             if !holds {
-                wrong.push(format!("{what}: {}", said.trim()));
+                wrong.push(format!("{what}: {}", output.trim()));
             }
         };
         let described = tool(&["--describe"])?;

@@ -31,7 +31,7 @@ pub struct Library {
 pub struct Member {
     pub name: &'static str,
     child: Child,
-    said: Receiver<String>,
+    output: Receiver<String>,
     pub assigned: BTreeSet<usize>,
     /// The partition and offset of each record that the member has read.
     pub records: BTreeSet<(usize, i64)>,
@@ -95,7 +95,7 @@ impl Library {
             .stderr(Stdio::piped())
             .spawn()
             .with_context(|| format!("failed to start {}", self.name))?;
-        let (tell, said) = channel();
+        let (tell, output) = channel();
         let out = child.stdout.take().context("stdout is piped")?;
         let err = child.stderr.take().context("stderr is piped")?;
         let tell_too = tell.clone();
@@ -104,7 +104,7 @@ impl Library {
             BufReader::new(err).lines().map_while(Result::ok).try_for_each(|l| tell_too.send(l))
         });
         let (assigned, records, values, complaint) = Default::default();
-        Ok(Member { name: self.name, child, said, assigned, records, values, complaint, left: false, running: true })
+        Ok(Member { name: self.name, child, output, assigned, records, values, complaint, left: false, running: true })
     }
 }
 
@@ -116,7 +116,7 @@ impl Member {
     /// Updates the member's known assignment and consumed records from the lines that its process has printed since the
     /// last call.
     pub fn drain_output(&mut self) {
-        while let Ok(line) = self.said.try_recv() {
+        while let Ok(line) = self.output.try_recv() {
             self.handle_line(&line);
         }
     }

@@ -294,9 +294,9 @@ impl NodeConfig {
         }
         if let Some(field) = field(name) {
             let key = table::key(Scope::Broker, name)?;
-            let said_otherwise = key.synonyms.iter().any(|synonym| self.properties.contains_key(synonym.name));
+            let is_overridden = key.synonyms.iter().any(|synonym| self.properties.contains_key(synonym.name));
             let value = field.get(self);
-            return (!said_otherwise && value != default_of_field(name)).then_some(value);
+            return (!is_overridden && value != default_of_field(name)).then_some(value);
         }
         let (host, port) = (&self.advertised.host, self.advertised.port);
         match name {

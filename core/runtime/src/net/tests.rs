@@ -63,13 +63,13 @@ impl World {
     fn run(&mut self, command: &str) -> String {
         let (verb, words) = CommandArgs::of(command);
         let node = NodeId(words.0.first().and_then(|word| word.parse().ok()).unwrap_or_default());
-        let mut said = Vec::new();
+        let mut output = Vec::new();
         match verb {
             "client" => *self = Self::new(&words),
             "ready" => {
                 let endpoint = Endpoint { host: format!("broker-{node}"), port: 9092 };
                 let ready = self.with(|client, ctx| client.ready(ctx, node, &endpoint));
-                said.push(if ready { "yes" } else { "no" }.to_owned());
+                output.push(if ready { "yes" } else { "no" }.to_owned());
             }
             "opened" => {
                 let opened =
@@ -103,14 +103,14 @@ impl World {
                 while let Some(at) = self.client.deadline().filter(|&at| at <= until) {
                     self.now = at;
                     self.with(NetworkClient::expire);
-                    said.extend(self.take_output_lines());
+                    output.extend(self.take_output_lines());
                 }
                 self.now = until;
             }
             other => panic!("no command {other}"),
         }
-        said.extend(self.take_output_lines());
-        said.join("\n")
+        output.extend(self.take_output_lines());
+        output.join("\n")
     }
 
     fn respond_with_versions(&mut self, node: NodeId, words: &CommandArgs<'_>) {

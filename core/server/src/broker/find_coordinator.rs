@@ -54,7 +54,7 @@ impl Broker {
             ..Default::default()
         };
         // Batched responses carry only the error code, without a message.
-        let said = |error: ErrorCode| if reply.version < BATCHED_SINCE { error.message() } else { "" };
+        let message = |error: ErrorCode| if reply.version < BATCHED_SINCE { error.message() } else { "" };
         let resource = match key_type {
             GROUP => Some(Resource::Group(&key)),
             TRANSACTION => Some(Resource::TransactionalId(&key)),
@@ -63,18 +63,18 @@ impl Broker {
         };
         if let Some(denied) = resource.filter(|&what| !self.may(reply, what)).map(Resource::denied) {
             // For a share coordinator Kafka throws, and its generic error response has a message.
-            return refused(key, denied, if key_type == SHARE { denied.message() } else { said(denied) });
+            return refused(key, denied, if key_type == SHARE { denied.message() } else { message(denied) });
         }
         let (name, new_topic): (_, fn(&Self) -> CreatableTopic) = match key_type {
             GROUP => (OFFSETS_TOPIC, Self::offsets_topic),
             TRANSACTION => (TRANSACTION_STATE_TOPIC, Self::transaction_state_topic),
             SHARE if reply.version >= SHARE_SINCE && is_share_key(&key) => (SHARE_STATE_TOPIC, Self::share_state_topic),
-            SHARE => return refused(key, ErrorCode::InvalidRequest, said(ErrorCode::InvalidRequest)),
+            SHARE => return refused(key, ErrorCode::InvalidRequest, message(ErrorCode::InvalidRequest)),
             _ => return refused(key, ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
         };
         let unavailable = |key| {
             let error = ErrorCode::CoordinatorNotAvailable;
-            refused(key, error, said(error))
+            refused(key, error, message(error))
         };
         let Some(topic) = self.image.topic(name) else {
             self.create_topics(ctx, vec![new_topic(self)]);

@@ -490,8 +490,8 @@ fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Rejection> {
 fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceResponse {
     let unreadable = refusal.whole && refusal.error == ErrorCode::CorruptMessage.code();
     // INVALID_TXN_STATE also keeps its message.
-    let said = unreadable || !refusal.records.is_empty() || refusal.error == ErrorCode::InvalidTxnState.code();
-    let error_message = Some(refusal.message).filter(|message| said && !message.is_empty());
+    let has_details = unreadable || !refusal.records.is_empty() || refusal.error == ErrorCode::InvalidTxnState.code();
+    let error_message = Some(refusal.message).filter(|message| has_details && !message.is_empty());
     PartitionProduceResponse {
         index,
         error_code: refusal.error,

@@ -16,11 +16,11 @@ impl World {
     pub fn typed(&self) -> Option<TerminalCommand> {
         let (number, line) = self.lines.iter().enumerate().next_back()?;
         let node = self.nodes.iter().find(|node| node.role == Role::Tool(number))?;
-        let said = match &node.process {
+        let output = match &node.process {
             Some(Process::Tool(tool)) => tool.console_output(),
-            _ => &node.last_view.said,
+            _ => &node.last_view.output,
         };
-        Some(TerminalCommand { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
+        Some(TerminalCommand { number, line: line.clone(), said: output.into(), runs: node.process.is_some() })
     }
 
     pub(super) fn has_command_succeeded(&self, number: usize) -> bool {

@@ -89,7 +89,7 @@ pub(super) struct LastView {
     pub(super) client: Option<ClientView>,
     pub(super) external: Option<Box<ExternalView>>,
     /// The terminal output of a command-line tool, if the node ran one.
-    pub(super) said: String,
+    pub(super) output: String,
     /// Whether that tool finished with exit status 0.
     pub(super) has_succeeded: bool,
 }

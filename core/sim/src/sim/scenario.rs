@@ -202,23 +202,24 @@ impl Scenario {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
             return Err(ScenarioError { line: 1, why });
         }
-        let mut said = statements(text);
-        if let Some(surplus) = said.get(MAX_STATEMENTS) {
+        let mut parsed = statements(text);
+        if let Some(surplus) = parsed.get(MAX_STATEMENTS) {
             return Err(surplus.error(format!("the scenario is too long; write at most {MAX_STATEMENTS} statements")));
         }
-        let first = said.first().cloned().unwrap_or(Statement { line: 1, text: String::new() });
+        let first = parsed.first().cloned().unwrap_or(Statement { line: 1, text: String::new() });
         let mut scenario = if is_name(&first.text) {
             let text = library::text_of(&first.text).map_err(|why| first.error(why))?;
-            said.remove(0);
+            parsed.remove(0);
             Self { name: first.text.clone(), ..Self::read(text)? }
         } else {
             Self::cluster("", 3, 3)
         };
-        let last: BTreeMap<_, _> = said.iter().enumerate().map(|(i, statement)| (statement.replaceable(), i)).collect();
+        let last: BTreeMap<_, _> =
+            parsed.iter().enumerate().map(|(i, statement)| (statement.replaceable(), i)).collect();
         // Totals are enforced at the end, since a later statement may lower them. The error names the statement that
         // exceeded them.
         let mut excess = None;
-        for (i, statement) in said.iter().enumerate() {
+        for (i, statement) in parsed.iter().enumerate() {
             let kind = statement.replaceable();
             if kind.is_some() && last[&kind] != i {
                 continue;

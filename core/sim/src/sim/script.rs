@@ -169,10 +169,11 @@ fn advance(
 }
 
 fn start(words: &[String]) -> Result<World, String> {
-    let (seeds, said): (Vec<&str>, Vec<&str>) = words.iter().map(String::as_str).partition(|w| w.starts_with("seed="));
+    let (seeds, output): (Vec<&str>, Vec<&str>) =
+        words.iter().map(String::as_str).partition(|w| w.starts_with("seed="));
     let seed =
         seeds.last().map_or(Ok(1), |seed| seed["seed=".len()..].parse().map_err(|_| "the seed is not a number"))?;
-    Ok(World::new(Scenario::parse(&said.join(","))?, seed))
+    Ok(World::new(Scenario::parse(&output.join(","))?, seed))
 }
 
 fn tool(world: &mut World, line: &str, out: &mut String) -> Result<(), String> {
@@ -184,9 +185,10 @@ fn tool(world: &mut World, line: &str, out: &mut String) -> Result<(), String> {
         }
         world.run_for(10);
     }
-    let said = world.typed().map(|typed| typed.said).unwrap_or_default();
+    let output = world.typed().map(|typed| typed.said).unwrap_or_default();
     // A blank line would end the expected output.
-    said.lines()
+    output
+        .lines()
         .map(str::trim_end)
         .filter(|line| !line.is_empty())
         .for_each(|l| writeln!(out, "{l}").expect("text grows"));

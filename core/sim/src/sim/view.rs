@@ -117,7 +117,7 @@ impl World {
         let node = &mut self.nodes[ix];
         let Some(process) = &node.process else { return };
         if let Process::Tool(tool) = process {
-            node.last_view.said = tool.console_output().into();
+            node.last_view.output = tool.console_output().into();
             node.last_view.has_succeeded = !tool.runs() && tool.status() == 0;
             return;
         }

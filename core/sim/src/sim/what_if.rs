@@ -58,14 +58,14 @@ pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> 
     let of_topic = |name: &&str| table::key(Scope::Broker, key).is_none() && key.ends_with(name);
     let known = table::keys(Scope::Topic).iter().map(|known| known.name);
     let key = known.filter(of_topic).max_by_key(|name| name.len()).unwrap_or(key);
-    let said = format!("{key}=");
+    let prefix = format!("{key}=");
     let overrule = |action: &Action| match action {
-        Action::Type { line } if line.contains(&said) => {
-            let mut parts = line.split(&said);
+        Action::Type { line } if line.contains(&prefix) => {
+            let mut parts = line.split(&prefix);
             let mut changed = parts.next().unwrap_or_default().to_owned();
             for part in parts {
                 let end = part.find([',', ' ', ']', '"', '\'']).unwrap_or(part.len());
-                changed += &format!("{said}{new}{}", &part[end..]);
+                changed += &format!("{prefix}{new}{}", &part[end..]);
             }
             Action::Type { line: changed }
         }

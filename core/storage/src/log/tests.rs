@@ -51,7 +51,7 @@ impl World {
         let (verb, words) = CommandArgs::of(command);
         self.disk.set_clock(self.now_ms);
         match self.run_action(verb, &words) {
-            Ok(said) => said,
+            Ok(output) => output,
             Err(error) => format!("disk error: {error}"),
         }
     }

@@ -56,7 +56,7 @@ pub(super) struct Observer {
     silent: BTreeMap<NodeId, Instant>,
     /// The state of each broker from its last successful poll, with the time of that poll. It is still shown while the
     /// broker is unresponsive.
-    said: BTreeMap<NodeId, (Time, BrokerView)>,
+    reported: BTreeMap<NodeId, (Time, BrokerView)>,
     min_insync_replicas: BTreeMap<String, i32>,
     configs_at: Option<Instant>,
     /// Whether a denied DescribeQuorum request has been logged.
@@ -84,7 +84,7 @@ impl Observer {
             cluster_id: String::new(),
             clients: BTreeMap::new(),
             silent: BTreeMap::new(),
-            said: BTreeMap::new(),
+            reported: BTreeMap::new(),
             min_insync_replicas: BTreeMap::new(),
             configs_at: None,
             has_logged_denial: false,
@@ -228,7 +228,7 @@ impl Observer {
         let id = NodeId(told.broker_id);
         let address = Endpoint { host: told.host.clone(), port: told.port as u16 };
         let hosted: Vec<&PartitionView> = partitions.iter().filter(|p| p.replicas.contains(&id)).collect();
-        let before = self.said.get(&id).map(|(_, broker)| broker.replicas.clone()).unwrap_or_default();
+        let before = self.reported.get(&id).map(|(_, broker)| broker.replicas.clone()).unwrap_or_default();
         let mut high_watermarks = self.high_watermarks(partitions);
         let heard = self.client(id, &address).and_then(|client| {
             let replicas = broker::replicas(client, id, &hosted, &before)?;
@@ -254,7 +254,7 @@ impl Observer {
                     share_partitions,
                     ..BrokerView::default()
                 };
-                self.said.insert(id, (self.clock.time(), broker));
+                self.reported.insert(id, (self.clock.time(), broker));
             }
             Err(_) => {
                 self.clients.remove(&id);
@@ -264,7 +264,7 @@ impl Observer {
                 }
             }
         }
-        let (as_of, mut broker) = self.said.get(&id).cloned().unwrap_or_default();
+        let (as_of, mut broker) = self.reported.get(&id).cloned().unwrap_or_default();
         broker.fenced = told.is_fenced;
         NodeView {
             id,
@@ -281,7 +281,8 @@ impl Observer {
     /// Returns the high watermarks that the leaders of `partitions` last reported.
     fn high_watermarks(&self, partitions: &[PartitionView]) -> BTreeMap<TopicPartition, i64> {
         let leaders: BTreeMap<_, _> = partitions.iter().map(|partition| (&partition.name, partition.leader)).collect();
-        let replicas = self.said.iter().flat_map(|(id, (_, broker))| broker.replicas.iter().map(move |r| (id.0, r)));
+        let replicas =
+            self.reported.iter().flat_map(|(id, (_, broker))| broker.replicas.iter().map(move |r| (id.0, r)));
         let led = replicas.filter(|(id, replica)| leaders.get(&replica.name) == Some(id));
         led.map(|(_, replica)| (replica.name.clone(), replica.high_watermark)).collect()
     }
@@ -305,7 +306,7 @@ impl Observer {
     }
 
     fn absent(&self, id: NodeId) -> NodeView {
-        let (as_of, broker) = self.said.get(&id).cloned().unwrap_or_default();
+        let (as_of, broker) = self.reported.get(&id).cloned().unwrap_or_default();
         let broker = Some(BrokerView { fenced: true, ..broker });
         NodeView { id, process: ProcessState::Down, as_of, broker, ..NodeView::default() }
     }

@@ -24,7 +24,7 @@ const MAX_TRACKED_LINES: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Journal {
-    said: BTreeMap<String, Instant>,
+    logged: BTreeMap<String, Instant>,
     pub(super) isr_shrinks: u64,
     pub(super) isr_expands: u64,
     pub(super) elections: u64,
@@ -66,12 +66,12 @@ impl Journal {
 
     fn write_once(&mut self, line: String, is_warning: bool) {
         let now = Instant::now();
-        if self.said.get(&line).is_some_and(|at| now - *at < DEDUP_WINDOW) {
+        if self.logged.get(&line).is_some_and(|at| now - *at < DEDUP_WINDOW) {
             return;
         }
-        self.said.retain(|_, at| now - *at < DEDUP_WINDOW);
-        if self.said.len() < MAX_TRACKED_LINES {
-            self.said.insert(line.clone(), now);
+        self.logged.retain(|_, at| now - *at < DEDUP_WINDOW);
+        if self.logged.len() < MAX_TRACKED_LINES {
+            self.logged.insert(line.clone(), now);
         }
         if is_warning { warn!("{line}") } else { info!("{line}") }
     }

@@ -28,10 +28,10 @@ struct Memory {
 #[component]
 pub fn Announcer(props: &AnnouncerProps) -> Html {
     let lab = use_lab();
-    let said = use_state(Vec::<(usize, AttrValue)>::new);
+    let announcements = use_state(Vec::<(usize, AttrValue)>::new);
     let memory = use_mut_ref(Memory::default);
     {
-        let said = said.clone();
+        let announcements = announcements.clone();
         use_effect_with(props.snapshot.clone(), move |s: &Rc<Snapshot>| {
             let mut memory = memory.borrow_mut();
             let now_ms = js_sys::Date::now();
@@ -56,17 +56,17 @@ pub fn Announcer(props: &AnnouncerProps) -> Html {
             if let Some(text) = text {
                 memory.last_ms = now_ms;
                 memory.count += 1;
-                let mut all = (*said).clone();
+                let mut all = (*announcements).clone();
                 all.push((memory.count, text.into()));
                 let surplus = all.len().saturating_sub(KEPT);
                 all.drain(..surplus);
-                said.set(all);
+                announcements.set(all);
             }
         });
     }
     html! {
         <div class="hide" role="log" aria-label="Announcements" aria-live="polite">
-            { for said.iter().map(|(i, text)| html! { <p key={*i}>{ text }</p> }) }
+            { for announcements.iter().map(|(i, text)| html! { <p key={*i}>{ text }</p> }) }
         </div>
     }
 }

@@ -7,13 +7,13 @@ use crate::state::lab::Notification;
 
 #[derive(Properties, PartialEq)]
 pub struct MessageProps {
-    pub said: Notification,
+    pub notification: Notification,
     pub dismiss: Callback<MouseEvent>,
 }
 
 #[component]
 pub fn Message(props: &MessageProps) -> Html {
-    let Notification { text, is_trouble, link } = &props.said;
+    let Notification { text, is_trouble, link } = &props.notification;
     let shown = use_node_ref();
     {
         let shown = shown.clone();

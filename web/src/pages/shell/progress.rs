@@ -14,20 +14,20 @@ const NAME: &str = "kafka-lab-progress.json";
 #[component]
 pub fn Progress() -> Html {
     let memory = use_memory();
-    let said = use_state(|| None::<String>);
+    let message = use_state(|| None::<String>);
     // A data URL contains the file, so nothing is sent to a server.
     let address = format!("data:application/json;charset=utf-8,{}", js_sys::encode_uri_component(&memory.to_file()));
     let onchange = {
-        let said = said.clone();
+        let message = message.clone();
         Callback::from(move |event: Event| {
             let Some(input) = event.target_dyn_into::<HtmlInputElement>() else { return };
             let Some(file) = input.files().and_then(|files| files.item(0)) else { return };
-            let said = said.clone();
+            let message = message.clone();
             spawn_local(async move {
                 let name = file.name();
                 let read =
                     if file.size() > MAX_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
-                said.set(Some(match read.and_then(|text| Memory::import(&text)) {
+                message.set(Some(match read.and_then(|text| Memory::import(&text)) {
                     Ok(says) => format!("Added. Your progress is now: {says}."),
                     Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
                 }));
@@ -51,7 +51,7 @@ pub fn Progress() -> Html {
                 <a class="btn" download={NAME} href={address}>{ "Save as a file" }</a>
                 <label class="btn file"><input type="file" accept=".json,application/json" {onchange} />{ "Add from a file" }</label>
             </p>
-            <p class="small" role="status">{ (*said).clone() }</p>
+            <p class="small" role="status">{ (*message).clone() }</p>
         </>
     }
 }

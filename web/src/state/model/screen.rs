@@ -10,7 +10,7 @@ const MAX_LINES: usize = 200;
 #[derive(Clone, PartialEq)]
 pub(crate) enum Line {
     Command(String),
-    Said(String),
+    Output(String),
     Refused(String),
     /// A console entry for a Kafka command-line tool: the command line, and the output printed so far. The output grows
     /// while the tool runs.

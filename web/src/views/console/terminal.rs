@@ -29,17 +29,17 @@ const NO_SHELL: &str =
 /// Executes a console command that is not a Kafka tool, such as `kill 1` or `help`, and returns the line to print.
 fn execute(lab: &Lab, command: &str) -> Line {
     match command {
-        "help" => Line::Said(words::help(&lab.view())),
+        "help" => Line::Output(words::help(&lab.view())),
         "play" => {
             lab.play(true);
-            Line::Said("playing".into())
+            Line::Output("playing".into())
         }
         line if is_wait(line) => match lab.run_on(line) {
-            Ok(()) => Line::Said("running until the condition holds".into()),
+            Ok(()) => Line::Output("running until the condition holds".into()),
             Err(error) => Line::Refused(error),
         },
         line => match words::parse(line, &lab.view()).and_then(|action| lab.act(&action).map(|()| action)) {
-            Ok(action) => Line::Said(confirmation(lab, &action)),
+            Ok(action) => Line::Output(confirmation(lab, &action)),
             Err(error) => Line::Refused(error),
         },
     }
@@ -161,7 +161,7 @@ fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
 fn print(key: usize, line: &Line) -> Html {
     match line {
         Line::Command(text) => html! { <div {key} class="cmd">{ format!("> {text}") }</div> },
-        Line::Said(text) => html! { <div {key}>{ text }</div> },
+        Line::Output(text) => html! { <div {key}>{ text }</div> },
         Line::Refused(text) => html! { <div {key} class="bad">{ text }</div> },
         Line::Tool(typed) => html! {
             <div {key}><div class="cmd">{ format!("> {}", typed.line) }</div><pre>{ typed.said.trim_end() }</pre></div>
@@ -214,7 +214,7 @@ fn keys(
                 let Some((line, choices)) = complete(&input.value(), &lab.view()) else { return };
                 input.set_value(&line);
                 if !choices.is_empty() {
-                    screen.dispatch(Change::Add(vec![Line::Said(choices.join("  "))]));
+                    screen.dispatch(Change::Add(vec![Line::Output(choices.join("  "))]));
                 }
             }
             ("ArrowUp", _) => {

@@ -119,9 +119,9 @@ mod tests {
     #[test]
     fn members_are_called_by_their_names() {
         let sim = Sim::after("sandbox,A.group.id=billing", &[]);
-        let said = |event: &Event| without_uuids(&event.text(&sim.view()), &event.kind);
-        let said: Vec<String> = sim.events_since(0).iter().map(said).collect();
-        assert!(said.iter().any(|text| text == "Member A joined group billing"), "{said:?}");
-        assert!(said.iter().any(|text| text.contains("member ID A-") && text.contains("… to a new member")));
+        let message = |event: &Event| without_uuids(&event.text(&sim.view()), &event.kind);
+        let message: Vec<String> = sim.events_since(0).iter().map(message).collect();
+        assert!(message.iter().any(|text| text == "Member A joined group billing"), "{message:?}");
+        assert!(message.iter().any(|text| text.contains("member ID A-") && text.contains("… to a new member")));
     }
 }

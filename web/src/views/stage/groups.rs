@@ -37,8 +37,8 @@ pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     let a_line = if row { ((width - MEMBER_WIDTH) / PARTITION_WIDTH).floor().max(1.0) as usize } else { 1 };
     let lines = |shares: usize| shares.div_ceil(a_line).saturating_sub(1) as f64 * NEXT;
     // A member that is down or paused needs a line for its session timeout.
-    let said = |m: &Member| if row && is_down_or_paused(m) && !m.shares.is_empty() { NEXT } else { 0.0 };
-    let rows: f64 = group.members.iter().map(|m| FIRST + lines(m.shares.len()) + said(m)).sum();
+    let note_height = |m: &Member| if row && is_down_or_paused(m) && !m.shares.is_empty() { NEXT } else { 0.0 };
+    let rows: f64 = group.members.iter().map(|m| FIRST + lines(m.shares.len()) + note_height(m)).sum();
     let unread = if row { group.unread.len().div_ceil(2) } else { group.unread.len() } as f64 * NEXT;
     let names = if row || group.group_type == GroupType::Share { 0.0 } else { NAMES };
     HEAD + STEP + names + rows + unread + group.share_partitions.len() as f64 * share::LINE + END

@@ -164,19 +164,19 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Adds a label for a link delay of `ms` at (`x`, `y`) to `said`, the labels placed so far. The label moves down to
+/// Adds a label for a link delay of `ms` at (`x`, `y`) to `labels`, the labels placed so far. The label moves down to
 /// avoid the others, and is dropped if it meets one with the same delay.
-fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
-    let near = |said: &[(f64, f64, u64)], y: f64| {
-        said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()
+fn place_delay_label(labels: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
+    let near = |labels: &[(f64, f64, u64)], y: f64| {
+        labels.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()
     };
-    while let Some((.., other_ms)) = near(said, y) {
+    while let Some((.., other_ms)) = near(labels, y) {
         if other_ms == ms {
             return;
         }
         y += 14.0;
     }
-    said.push((x, y, ms));
+    labels.push((x, y, ms));
 }
 
 fn draw(lane: &Wire, state: State) -> Html {

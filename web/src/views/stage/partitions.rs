@@ -213,7 +213,7 @@ fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, Posit
                 let group = consumer.group_id.as_ref().map(|id| format!(" of {id}")).unwrap_or_default();
                 let behind = committed.unwrap_or(at);
                 let lag = (h.high_watermark - if p.committed >= 0 { p.committed } else { p.position }).max(0);
-                let said = match p.committed {
+                let message = match p.committed {
                     ..0 => format!("{}, lag {lag}", p.position),
                     committed => format!("{}, committed {committed}, lag {lag}", p.position),
                 };
@@ -224,7 +224,7 @@ fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, Posit
                         if let Some(committed) = committed { <path class="stub" d={format!("M{committed} 24v-12")} /> }
                         <path class="pin hollow" d={format!("M{at} 24l-6-10.5a6.4 6.4 0 1 1 12 0z")} />
                         <text class="t b to-mid" x={at.to_string()} y="15.5">{ consumer.name.chars().next() }</text>
-                        <text class="t" x={(end.max(at) + 12.0).to_string()} y="21">{ said }</text>
+                        <text class="t" x={(end.max(at) + 12.0).to_string()} y="21">{ message }</text>
                     </g>
                 }
             }) }

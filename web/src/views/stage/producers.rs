@@ -81,14 +81,14 @@ pub fn ProduceForm(props: &ProduceFormProps) -> Html {
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             let text = |node: &NodeRef| node.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
-            let (key, mut said) = (text(&key), text(&value));
+            let (key, mut message) = (text(&key), text(&value));
             // Clear only the value, because the next record may use the same key.
             if let Some(field) = value.cast::<HtmlInputElement>() {
                 field.set_value("");
             }
             *sent.borrow_mut() += 1;
-            if said.is_empty() {
-                said = format!("yours {}", sent.borrow());
+            if message.is_empty() {
+                message = format!("yours {}", sent.borrow());
             }
             let key = (!key.is_empty()).then_some(key);
             lab.act_or_notify(&Action::Produce {
@@ -96,7 +96,7 @@ pub fn ProduceForm(props: &ProduceFormProps) -> Html {
                 topic: topic.clone(),
                 partition: None,
                 key,
-                value: said,
+                value: message,
             });
         })
     };

@@ -178,17 +178,17 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
 fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     let acts = action_marks(events, clients);
     let word = |act: &ActionMark| format!("{} {}", act.verb, act.whom.join(", ")).trim().to_owned();
-    let mut said: Vec<ActionMark> = Vec::new();
+    let mut labels: Vec<ActionMark> = Vec::new();
     for act in &acts {
-        match said.last_mut() {
+        match labels.last_mut() {
             Some(last) if last.verb == act.verb && scale.x(act.at) < scale.x(last.at) + width(&word(last)) + 16.0 => {
                 last.whom.extend(act.whom.iter().filter(|whom| !last.whom.contains(whom)).cloned().collect::<Vec<_>>());
             }
-            _ => said.push(act.clone()),
+            _ => labels.push(act.clone()),
         }
     }
     let (mut free_from, mut taken) = (0.0, Vec::new());
-    let words: Vec<Html> = said
+    let words: Vec<Html> = labels
         .iter()
         .map(|act| {
             let (x, word) = (scale.x(act.at), word(act));

@@ -26,7 +26,7 @@ pub type Response = Result<Value, Failed>;
 pub async fn serve(library: &str, version: &str, respond: impl AsyncFn(&str, &Value) -> Response) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-        let said = match serde_json::from_str::<Value>(&line) {
+        let output = match serde_json::from_str::<Value>(&line) {
             Ok(command) => match respond(command["do"].as_str().unwrap_or_default(), &command).await {
                 Ok(respond) => respond,
                 Err(Failed::Lacks(why)) => json!({ "lacks": why }),
@@ -34,7 +34,7 @@ pub async fn serve(library: &str, version: &str, respond: impl AsyncFn(&str, &Va
             },
             Err(error) => json!({ "error": error.to_string() }),
         };
-        println!("{said}");
+        println!("{output}");
     }
 }
 

@@ -30,7 +30,7 @@ pub enum Response {
 pub struct Running {
     child: Child,
     input: ChildStdin,
-    said: Receiver<String>,
+    output: Receiver<String>,
     errors: Option<JoinHandle<String>>,
     /// The library version that the program reported.
     pub version: String,
@@ -49,14 +49,14 @@ impl Running {
         let input = child.stdin.take().context("stdin is piped")?;
         let out = child.stdout.take().context("stdout is piped")?;
         let mut err = child.stderr.take().context("stderr is piped")?;
-        let (tell, said) = channel();
+        let (tell, output) = channel();
         std::thread::spawn(move || BufReader::new(out).lines().map_while(Result::ok).try_for_each(|l| tell.send(l)));
         let errors = std::thread::spawn(move || {
             let mut all = Vec::new();
             let _ = err.read_to_end(&mut all);
             String::from_utf8_lossy(&all).into_owned()
         });
-        let mut running = Self { child, input, said, errors: Some(errors), version: String::new() };
+        let mut running = Self { child, input, output, errors: Some(errors), version: String::new() };
         let first = running.read_response(limit).map_err(|why| anyhow!(why))?;
         running.version = first["version"].as_str().context("its first line names its version")?.to_owned();
         Ok(running)
@@ -83,7 +83,9 @@ impl Running {
     fn read_response(&mut self, limit: Duration) -> Result<Value, String> {
         let until = Instant::now() + limit;
         loop {
-            match self.said.recv_timeout(INTERRUPT_CHECK_INTERVAL.min(until.saturating_duration_since(Instant::now())))
+            match self
+                .output
+                .recv_timeout(INTERRUPT_CHECK_INTERVAL.min(until.saturating_duration_since(Instant::now())))
             {
                 Ok(line) => {
                     if let Ok(response @ Value::Object(_)) = serde_json::from_str(&line) {

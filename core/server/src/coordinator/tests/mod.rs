@@ -39,7 +39,7 @@ fn text_files() {
             high_watermark: 0,
             refusal: None,
             lines: 0,
-            said: String::new(),
+            output: String::new(),
         };
         move |line| world.run(line)
     });
@@ -54,7 +54,7 @@ struct World {
     high_watermark: i64,
     refusal: Option<ErrorCode>,
     lines: u64,
-    said: String,
+    output: String,
 }
 
 impl World {
@@ -69,7 +69,7 @@ impl World {
         self.out.begin(Some(EventId(self.lines)));
         line.split(", ").for_each(|command| self.perform(command));
         self.drain();
-        std::mem::take(&mut self.said)
+        std::mem::take(&mut self.output)
     }
 
     fn perform(&mut self, command: &str) {
@@ -94,7 +94,7 @@ impl World {
     fn request(&mut self, who: &str, step: impl FnOnce(&mut Counters, &mut Env<Counters>)) {
         let partition = self.runtime.partition_for(&MetadataImage::default(), who);
         if let Err(error) = self.with(|r, ctx, image| r.serve(ctx, image, partition, step)) {
-            writeln!(self.said, "{who}: {}", error.name()).unwrap();
+            writeln!(self.output, "{who}: {}", error.name()).unwrap();
         }
     }
 
@@ -138,7 +138,7 @@ impl World {
                     Effect::Own(Response { who, text, cause }) => {
                         let since = cause.filter(|cause| cause.0 != self.lines);
                         let since = since.map_or(String::new(), |cause| format!(" (line {})", cause.0));
-                        writeln!(self.said, "{} ms, {who}: {text}{since}", self.now_ms).unwrap();
+                        writeln!(self.output, "{} ms, {who}: {text}{since}", self.now_ms).unwrap();
                     }
                 }
             }

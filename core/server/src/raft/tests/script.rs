@@ -29,9 +29,9 @@ fn stories() {
     lab_testkit::run_scripts("raft", || {
         let mut story = Script { world: World::new(&[101], &[], 0), told: 0, quiet: false };
         move |command| {
-            let mut said = String::new();
-            story.perform(command, &mut said);
-            said
+            let mut output = String::new();
+            story.perform(command, &mut output);
+            output
         }
     });
 }

@@ -88,7 +88,8 @@ impl Generator {
         }
         self.option(100, "cleanup.policy", &["compact", "compact", "\"compact,delete\""]);
         // One segment per batch, with all of them recopied for each new one, would take minutes.
-        let stays = |said: &&str| !said.starts_with("segment.index.bytes=") && !said.starts_with("file.delete.delay");
+        let stays =
+            |option: &&str| !option.starts_with("segment.index.bytes=") && !option.starts_with("file.delete.delay");
         self.text = self.text.split(',').filter(stays).collect::<Vec<_>>().join(",");
         self.text.push_str(",segment.index.bytes=1000,file.delete.delay.ms=1000");
         self.option(100, "log.cleaner.min.cleanable.ratio", &["0.03", "0.1", "0.3"]);

@@ -13,24 +13,25 @@ impl Scenario {
         let (ours, theirs) = (self.lines(), other.lines());
         let same =
             |line: &Line, lines: &[Line]| lines.iter().position(|l| (l.kind, &l.name) == (line.kind, &line.name));
-        let mut said = Vec::new();
+        let mut differences = Vec::new();
         for line in &ours {
             match same(line, &theirs) {
-                Some(at) => said.extend(changes(line, &theirs[at])),
+                Some(at) => differences.extend(changes(line, &theirs[at])),
                 // The broker count already shows that the broker was added.
                 None if line.kind == "broker" => {
                     let own = line.choices.iter().filter(|choice| choice.said);
-                    said.extend(own.map(|choice| format!("{}={} of broker {}", choice.key, choice.value, line.name)));
+                    differences
+                        .extend(own.map(|choice| format!("{}={} of broker {}", choice.key, choice.value, line.name)));
                 }
-                None => said.push(format!("{} {}", line.kind, line.name)),
+                None => differences.push(format!("{} {}", line.kind, line.name)),
             }
         }
         let gone = theirs.iter().filter(|line| line.kind != "broker" && same(line, &ours).is_none());
-        said.extend(gone.map(|line| format!("no {} {}", line.kind, line.name)));
-        let more = said.len().saturating_sub(MAX_LISTED);
-        said.truncate(MAX_LISTED);
+        differences.extend(gone.map(|line| format!("no {} {}", line.kind, line.name)));
+        let more = differences.len().saturating_sub(MAX_LISTED);
+        differences.truncate(MAX_LISTED);
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        said.join(", ") + &more
+        differences.join(", ") + &more
     }
 }
 
@@ -48,11 +49,11 @@ fn changes(line: &Line, before: &Line) -> Vec<String> {
     });
     let change = |key: &str| {
         let (now, then) = (find(line, key), find(before, key));
-        let said = [&now, &then].into_iter().flatten().any(|choice| choice.said);
+        let differences = [&now, &then].into_iter().flatten().any(|choice| choice.said);
         // A topic lists only its own overrides, so a missing setting has the default value.
         let default = [&now, &then].into_iter().flatten().map(|choice| choice.default.clone()).next()?;
         let [now, then] = [now, then].map(|choice| choice.map_or_else(|| default.clone(), |choice| choice.value));
-        (said && now != then).then(|| format!("{key}={now}{of}"))
+        (differences && now != then).then(|| format!("{key}={now}{of}"))
     };
     keys.into_iter().filter_map(change).collect()
 }

@@ -58,9 +58,9 @@ impl Scenario {
             let of_brokers = key.synonyms.first().and_then(|synonym| field(synonym.name));
             let default =
                 of_brokers.map_or_else(|| key.default.unwrap_or_default().into(), |it| it.get(&self.node_config));
-            let said = group.configs.iter().find(|(known, _)| known == key.name);
-            let value = said.map_or_else(|| default.clone(), |(_, value)| value.clone());
-            Choice { key: key.name, value, default, said: said.is_some() }
+            let explicit = group.configs.iter().find(|(known, _)| known == key.name);
+            let value = explicit.map_or_else(|| default.clone(), |(_, value)| value.clone());
+            Choice { key: key.name, value, default, said: explicit.is_some() }
         };
         group_keys().map(choice).collect()
     }

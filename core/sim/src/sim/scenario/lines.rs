@@ -107,12 +107,13 @@ impl Line {
     /// only the settings that were set explicitly. A broker or cluster line with no such settings gives an empty
     /// string.
     pub fn text(&self) -> String {
-        let said = self.choices.iter().filter(|choice| choice.said);
-        let said: Vec<String> = said.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
+        let explicit = self.choices.iter().filter(|choice| choice.said);
+        let explicit: Vec<String> =
+            explicit.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
         match self.kind {
-            "" => said.join("\n"),
-            "broker" if said.is_empty() => String::new(),
-            kind => [&[kind.to_owned(), quoted(&self.name)], &said[..]].concat().join(" "),
+            "" => explicit.join("\n"),
+            "broker" if explicit.is_empty() => String::new(),
+            kind => [&[kind.to_owned(), quoted(&self.name)], &explicit[..]].concat().join(" "),
         }
     }
 
@@ -201,11 +202,11 @@ impl Scenario {
         let own = topic.configs.iter().filter_map(|(key, _)| table::key(Scope::Topic, key));
         let own = own.map(|key| key.name).filter(|name| !TOPIC_ACTED_ON.contains(name));
         let config = |key: &'static str| {
-            let said = topic.configs.iter().find(|(known, _)| known == key);
+            let explicit = topic.configs.iter().find(|(known, _)| known == key);
             let default = self.default_of_topic(key);
-            let value = said.map_or_else(|| default.clone(), |(_, value)| value.clone());
+            let value = explicit.map_or_else(|| default.clone(), |(_, value)| value.clone());
             // Keep a topic's explicit setting even if it equals the broker default.
-            Choice { key, value, default, said: said.is_some() }
+            Choice { key, value, default, said: explicit.is_some() }
         };
         let configs = TOPIC_ACTED_ON.iter().copied().chain(own).map(config);
         [Choice::always("partitions", topic.partitions), copies].into_iter().chain(configs).collect()

@@ -162,9 +162,9 @@ fn a_draft_is_its_text() {
     let topic = line(&draft, "topic");
     draft.rename(topic, "shop");
     draft.choose(topic, "retention.ms", Some("5000"));
-    let said = "# Ours.\ncontrollers=3\nbrokers=3\ntopic shop partitions=1 rf=3 retention.ms=5000\n\
+    let text = "# Ours.\ncontrollers=3\nbrokers=3\ntopic shop partitions=1 rf=3 retention.ms=5000\n\
                 consumer A subscribe=shop group.id=g\nconsumer B subscribe=shop group.id=g\n";
-    assert_eq!((draft.text(), draft.wrong()), (said, None));
+    assert_eq!((draft.text(), draft.wrong()), (text, None));
     draft.choose(topic, "retention.ms", Some("long"));
     assert!(draft.wrong().unwrap().starts_with("line 4: ") && !draft.is_behind(), "{draft:?}");
     draft.choose(topic, "retention.ms", None);

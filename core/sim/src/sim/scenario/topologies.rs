@@ -48,10 +48,10 @@ impl Scenario {
     /// scenario. The error points to the last line of `text` that declares or configures the invalid application.
     pub(super) fn topology_error(&self, text: &str) -> Option<ScenarioError> {
         let (name, why) = self.check_topologies().err()?;
-        let (said, declaration, setting) = (statements(text), ["application", &name], format!("{name}."));
+        let (parsed, declaration, setting) = (statements(text), ["application", &name], format!("{name}."));
         let is_about =
             |it: &&Statement| it.text.starts_with(&setting) || it.text.split_whitespace().take(2).eq(declaration);
-        Some(said.iter().rfind(is_about).or(said.last())?.error(why))
+        Some(parsed.iter().rfind(is_about).or(parsed.last())?.error(why))
     }
 
     fn check_topology(&self, application: &ApplicationConfig) -> Result<(), String> {
