@@ -140,7 +140,7 @@ impl Fork<'_> {
 /// preferred.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
-    let is_told = |event: &Event| {
+    let is_reported = |event: &Event| {
         let is_internal = event.kind.partition().is_some_and(|partition| partition.topic.starts_with("__"));
         !is_internal
             && !event.kind.is_background()
@@ -156,7 +156,7 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
     let place = newest(&|event| weighs(event) && is_requested(event)).or_else(|| newest(&weighs))?;
     let decided = events[place].clone();
     let mut others: Vec<Event> = Vec::new();
-    let mut near: Vec<usize> = (0..events.len()).filter(|i| *i != place && is_told(&events[*i])).collect();
+    let mut near: Vec<usize> = (0..events.len()).filter(|i| *i != place && is_reported(&events[*i])).collect();
     near.sort_by_key(|i| i.abs_diff(place));
     for i in near {
         let event = &events[i];

@@ -161,8 +161,8 @@ impl<'a> Check<'a> {
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();
-        let told = if when.is_empty() { problem } else { format!("{when}: {problem}") };
-        self.found.entry((of.to_string(), kind)).or_insert(self.lesson.diagnostic(of, told, cure));
+        let text = if when.is_empty() { problem } else { format!("{when}: {problem}") };
+        self.found.entry((of.to_string(), kind)).or_insert(self.lesson.diagnostic(of, text, cure));
     }
 }
 

@@ -38,8 +38,8 @@ impl Variables {
     /// Returns `text` with its `{placeholders}` replaced by their values, omitting each sentence that has a placeholder
     /// without a value yet.
     pub fn fill_known_sentences(&self, text: &str) -> String {
-        let told = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
-        told.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
+        let message = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
+        message.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
     }
 
     /// Whether every placeholder in `text` has a value.

@@ -75,8 +75,13 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
 
     // After kill -9 of the leader, a new leader is elected and writes continue.
     let (leader, _) = cluster.partition("orders").unwrap();
-    let told: Value = serde_json::from_str(&cluster.control(&["kill", &leader.to_string(), "--json"])).expect("json");
-    assert_eq!((&told["asked"]["action"], &told["now"]["state"]), (&"kill".into(), &"down".into()), "{told}");
+    let reported: Value =
+        serde_json::from_str(&cluster.control(&["kill", &leader.to_string(), "--json"])).expect("json");
+    assert_eq!(
+        (&reported["asked"]["action"], &reported["now"]["state"]),
+        (&"kill".into(), &"down".into()),
+        "{reported}"
+    );
     let next =
         until("another leader", || cluster.partition("orders").map(|(l, _)| l).filter(|l| *l > 0 && *l != leader));
     assert_ne!(next, leader);

@@ -75,7 +75,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             };
             producer.send(record).await.expect("there is room in the buffer");
         }
-        let told = if number.is_multiple_of(2) {
+        let reported = if number.is_multiple_of(2) {
             // Drop the producer before or during the commit.
             let _ = tokio::time::timeout(Duration::from_millis(random.u64(..6)), producer.end(true)).await;
             producer = start();
@@ -86,8 +86,8 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             TransferOutcome::Aborted
         };
         producer.deliveries();
-        has_left_open = told == TransferOutcome::Nothing;
-        transfers.insert(transfer, told);
+        has_left_open = reported == TransferOutcome::Nothing;
+        transfers.insert(transfer, reported);
     }
     transfers
 }
@@ -169,22 +169,22 @@ fn money_is_neither_created_nor_lost() {
         (transfers, accidents)
     });
 
-    let expected = transfers.values().filter(|told| **told == TransferOutcome::Committed).count();
+    let expected = transfers.values().filter(|reported| **reported == TransferOutcome::Committed).count();
     assert!(expected > 0, "no transfer was committed (seed {seed})");
     // The markers of the last transactions may still be in flight.
     let entries =
         until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * expected));
     let mut halves: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
     entries.iter().for_each(|(transfer, amount)| halves.entry(transfer).or_default().push(*amount));
-    for (transfer, told) in &transfers {
+    for (transfer, reported) in &transfers {
         let found = halves.get(transfer.as_str()).map_or(&[][..], Vec::as_slice);
         let is_whole = found.len() == 2 && found[0] + found[1] == 0;
-        let is_right = match told {
+        let is_right = match reported {
             TransferOutcome::Committed => is_whole,
             TransferOutcome::Aborted => found.is_empty(),
             TransferOutcome::Nothing => is_whole || found.is_empty(),
         };
-        assert!(is_right, "transfer {transfer}: told {told:?}, and its entries are {found:?} (seed {seed})");
+        assert!(is_right, "transfer {transfer}: told {reported:?}, and its entries are {found:?} (seed {seed})");
     }
     assert_eq!(entries.iter().map(|(_, amount)| amount).sum::<i64>(), 0);
     let [killed, frozen, stopped] = accidents;

@@ -239,7 +239,7 @@ fn mutual_tls_maps_principals_and_failures_name_their_cause() {
     let by_address = format!("{admin}# by address\n");
     node.succeeds(0, &format!("{by_address}ssl.endpoint.identification.algorithm="), "topics list", "");
 
-    for (index, settings, told, logged) in [
+    for (index, settings, reported, logged) in [
         (0, presenting(""), "requires a client certificate", "the client sent no certificate"),
         (0, presenting("expired.pem"), "rejected our certificate as expired", "expired on 2001-01-01"),
         (0, presenting("stranger.pem"), "does not trust the issuer", "has an untrusted issuer"),
@@ -250,7 +250,7 @@ fn mutual_tls_maps_principals_and_failures_name_their_cause() {
     ] {
         // The blocking client, a producer and a tool each report failures in their own way.
         for line in ["topics list", "produce t", "tool kafka-topics --list"] {
-            node.fails(index, &settings, line, told);
+            node.fails(index, &settings, line, reported);
         }
         node.logs(logged);
     }

@@ -14,25 +14,25 @@ pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() 
 /// Runs the test script `text`, passing each command to `story`, which executes it and returns the output. Returns the
 /// script with the actual output after each `----` line. Lines that start with `#` are comments.
 fn run_script(text: &str, mut story: impl FnMut(&str) -> String) -> String {
-    let mut told = String::new();
+    let mut message = String::new();
     for block in text.split("\n\n") {
         let block = block.trim_matches('\n');
         let input = block.split_once("\n----").map_or(block, |(input, _)| input);
-        if !told.is_empty() {
-            told.push('\n');
+        if !message.is_empty() {
+            message.push('\n');
         }
-        told.push_str(input);
-        told.push('\n');
+        message.push_str(input);
+        message.push('\n');
         let commands: Vec<&str> = input.lines().filter(|line| !line.starts_with('#') && !line.is_empty()).collect();
         if !commands.is_empty() {
-            told.push_str("----\n");
+            message.push_str("----\n");
         }
         for line in commands.iter().flat_map(|command| story(command).lines().map(str::to_owned).collect::<Vec<_>>()) {
-            told.push_str(line.trim_end());
-            told.push('\n');
+            message.push_str(line.trim_end());
+            message.push('\n');
         }
     }
-    told
+    message
 }
 
 /// The arguments of a command: `key=value` pairs or plain words.

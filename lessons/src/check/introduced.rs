@@ -96,8 +96,8 @@ impl Reading {
 
     fn uses(&mut self, key: &str, piece: &str, text: &str) {
         // Report each term only once.
-        let told = self.early.iter().map(|(_, word, _)| *word);
-        let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(told).collect();
+        let message = self.early.iter().map(|(_, word, _)| *word);
+        let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(message).collect();
         for found in glossary::find(piece, &mut known) {
             if let glossary::Piece::Word(_, word) = found
                 && word.needs_introduction

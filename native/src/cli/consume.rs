@@ -100,13 +100,13 @@ pub(super) fn require(bootstrap: &Target, topic: &str, partitions: &[i32]) -> Ou
 /// topic.
 fn wait_for_topic(bootstrap: &Target, topic: &str) -> Outcome {
     let mut client = Client::connect(bootstrap)?;
-    let mut has_told = false;
+    let mut has_reported = false;
     loop {
         let topics = client.metadata(Some(&[topic.to_owned()]))?.topics;
         if !topics.iter().any(|found| ErrorCode::from_code(found.error_code).is_retriable()) {
             return Ok(());
         }
-        if !std::mem::replace(&mut has_told, true) {
+        if !std::mem::replace(&mut has_reported, true) {
             print::note(&format!("topic {topic} does not exist yet; waiting for it (Ctrl-C to quit)"));
         }
         std::thread::sleep(Duration::from_millis(250));

@@ -154,9 +154,9 @@ struct Meter {
     /// A histogram of the record latencies of the whole benchmark run, in microseconds.
     latency: Histogram<u64>,
     recent: Histogram<u64>,
-    told_at: Instant,
-    told_records: u64,
-    told_bytes: u64,
+    reported_at: Instant,
+    reported_records: u64,
+    reported_bytes: u64,
     quiet: bool,
     /// The number of records with each outcome, by its name in JSON. Only `perf produce` has these.
     outcomes: Vec<(&'static str, u64)>,
@@ -173,9 +173,9 @@ impl Meter {
             bytes: 0,
             latency: empty(),
             recent: empty(),
-            told_at: now,
-            told_records: 0,
-            told_bytes: 0,
+            reported_at: now,
+            reported_records: 0,
+            reported_bytes: 0,
             quiet,
             outcomes: Vec::new(),
         }
@@ -189,19 +189,19 @@ impl Meter {
 
     /// Restarts the clock, so that the run's preparation is not measured.
     fn begin(&mut self) {
-        (self.began, self.told_at) = (Instant::now(), Instant::now());
+        (self.began, self.reported_at) = (Instant::now(), Instant::now());
     }
 
     /// Prints a progress line if one is due. `cause` returns the error that is delaying the run, if there is one. It is
     /// printed even with `--json`.
     fn progress(&mut self, cause: impl FnOnce() -> Option<String>) {
-        let elapsed = self.told_at.elapsed();
+        let elapsed = self.reported_at.elapsed();
         if elapsed < PROGRESS {
             return;
         }
         let cause = cause();
         if !self.quiet || cause.is_some() {
-            let (records, bytes) = (self.records - self.told_records, self.bytes - self.told_bytes);
+            let (records, bytes) = (self.records - self.reported_records, self.bytes - self.reported_bytes);
             let seconds = elapsed.as_secs_f64();
             let mut line = format!(
                 "{:>10} records, {:>9.0} records/s, {:>7.2} MB/s",
@@ -218,7 +218,7 @@ impl Meter {
             print::note(&line);
         }
         self.recent.reset();
-        (self.told_at, self.told_records, self.told_bytes) = (Instant::now(), self.records, self.bytes);
+        (self.reported_at, self.reported_records, self.reported_bytes) = (Instant::now(), self.records, self.bytes);
     }
 
     fn finish(&self, what: &str, as_json: bool) {

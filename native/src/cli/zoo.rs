@@ -82,10 +82,10 @@ fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
         let _ = std::io::stdout().flush();
         exit(0);
     }));
-    let (tell, told) = mpsc::channel();
+    let (tell, receiver) = mpsc::channel();
     thread::spawn(move || {
         let outcome = fuzz::run(seed, scenario).expect("the scenario is valid");
         let _ = tell.send(outcome.violations.first().map(|broken| broken.replacen(": ", "\t", 1)));
     });
-    told.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("hang\tthe seed did not end".into()))
+    receiver.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("hang\tthe seed did not end".into()))
 }

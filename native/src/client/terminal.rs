@@ -86,12 +86,12 @@ pub fn run(
     block_on(async {
         let tool = RunningTool::start_with(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, &security);
         // Report a tool as running even before it prints anything, so that the next input line is routed to it.
-        let mut told = None;
+        let mut reported = None;
         loop {
             let (output, runs) = tool.output();
-            if told.as_ref() != Some(&output) || !runs {
+            if reported.as_ref() != Some(&output) || !runs {
                 tell(&output, runs);
-                told = Some(output);
+                reported = Some(output);
             }
             if !runs {
                 return Ok(());

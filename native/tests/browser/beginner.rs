@@ -142,10 +142,10 @@ async fn an_incident_does_not_say_what_was_done_before_it() {
     let page = Page::open(&server.url("/#lesson=incident-hanging"), 1440, 900).await;
     page.press_button("Inspect").await;
     page.find("region", "Timeline").await;
-    let told = "[...document.querySelectorAll('.timeline, .dock')].map(e => e.textContent).join()";
+    let message = "[...document.querySelectorAll('.timeline, .dock')].map(e => e.textContent).join()";
     let tells = |text: serde_json::Value, act: &str| text.as_str().expect("words").contains(act);
-    assert!(!tells(page.eval(told).await, "paused"));
+    assert!(!tells(page.eval(message).await, "paused"));
     page.act("pause 1").await;
-    assert!(tells(page.eval(told).await, "paused"), "what one does oneself is told");
+    assert!(tells(page.eval(message).await, "paused"), "what one does oneself is told");
     page.close().await;
 }

@@ -93,14 +93,15 @@ async fn landmarks_and_names_of_the_contract() {
             page.find("button", button).await.focus().await;
             page.press("Enter").await;
         }
-        let told = page
+        let message = page
             .until("the second step", "document.querySelector('.lesson .text').innerText", |text| {
                 text.as_str().is_some_and(|text| text.contains("It leads "))
             })
             .await;
-        let led = told.as_str().and_then(|text| text.strip_prefix("It leads ")?.split(':').next()).unwrap_or_default();
+        let led =
+            message.as_str().and_then(|text| text.strip_prefix("It leads ")?.split(':').next()).unwrap_or_default();
         let drawn = format!("document.querySelector('[aria-label=\"Partition {led}\"]')?.dataset.leader");
-        assert_eq!(page.eval(&drawn).await, "1", "{told}");
+        assert_eq!(page.eval(&drawn).await, "1", "{message}");
         assert_eq!(page.console_errors().await, Vec::<String>::new());
         page.close().await;
     }

@@ -73,8 +73,8 @@ impl Candidate {
             let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
             let why = match &lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question").answered_by {
                 AnsweredBy::Source(source) => {
-                    let told = self.page.eval("document.querySelector('.result + details')?.textContent").await;
-                    assert_eq!(told, format!("Source{source}"), "{last}");
+                    let text = self.page.eval("document.querySelector('.result + details')?.textContent").await;
+                    assert_eq!(text, format!("Source{source}"), "{last}");
                     "The answer comes from the source below."
                 }
                 AnsweredBy::Kafka(_) => "The cluster's current state shows the answer.",

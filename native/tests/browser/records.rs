@@ -11,17 +11,17 @@ async fn a_record_tells_what_it_is_and_its_journey() {
 
     let card = "document.querySelector('[role=tooltip]')?.innerText ?? ''";
     page.find("button", "Record 0 of orders-0 on broker 1").await.focus().await;
-    let told = page.until("its card", card, |text| text.as_str().is_some_and(|t| t.contains("Record 0"))).await;
+    let message = page.until("its card", card, |text| text.as_str().is_some_and(|t| t.contains("Record 0"))).await;
     for fact in ["key alice", "value 1", "written at 00:00:08.", "producer P1", "on broker 1, committed"] {
-        assert!(told.as_str().is_some_and(|text| text.contains(fact)), "no {fact:?} in {told}");
+        assert!(message.as_str().is_some_and(|text| text.contains(fact)), "no {fact:?} in {message}");
     }
     page.press("Enter").await;
     page.find("heading", "Record 0 of orders-0").await;
     let stations =
         "[...document.querySelectorAll('[aria-label=\"Lifecycle, oldest first\"] p b')].map(b => b.innerText).join()";
-    let told = page.eval(stations).await;
-    assert!(told.as_str().is_some_and(|it| it.starts_with("buffered,sent,appended,committed,")), "{told}");
-    let count = told.to_string().split(',').count();
+    let message = page.eval(stations).await;
+    assert!(message.as_str().is_some_and(|it| it.starts_with("buffered,sent,appended,committed,")), "{message}");
+    let count = message.to_string().split(',').count();
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
     // Rewinding to a lifecycle event keeps the record selected, and later events are marked as still ahead.

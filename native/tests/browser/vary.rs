@@ -73,9 +73,9 @@ async fn why_names_who_changed_the_setting() {
     let page = Page::open(&server.url(&format!("/#s={}", session.to_link())), 1440, 900).await;
     page.find("tab", "Why").await.focus().await;
     page.press("Enter").await;
-    let told = "document.querySelector('[aria-label^=\"Changes to\"]')?.innerText ?? ''";
-    let told = page.until("who changed it", told, |text| text != "").await;
-    assert!(told.as_str().is_some_and(|text| text.contains("is now false") && text.contains(line)), "{told}");
+    let message = "document.querySelector('[aria-label^=\"Changes to\"]')?.innerText ?? ''";
+    let message = page.until("who changed it", message, |text| text != "").await;
+    assert!(message.as_str().is_some_and(|text| text.contains("is now false") && text.contains(line)), "{message}");
     page.screenshot("why-setting").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
@@ -97,11 +97,11 @@ async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     page.until("time to go on", &plays, |plays| plays == true).await;
     page.press(" ").await;
 
-    let told = "document.querySelector('.seeds [role=status]')?.innerText ?? ''";
-    let told = page.until("all seeds", told, |text| text != "").await;
-    let told = told.as_str().expect("a sentence").to_owned();
-    assert!(told.starts_with("longest time without a leader, ms: at baseline,"), "{told}");
-    assert!(told.ends_with("Lower on 50 seeds, higher on 0."), "{told}");
+    let message = "document.querySelector('.seeds [role=status]')?.innerText ?? ''";
+    let message = page.until("all seeds", message, |text| text != "").await;
+    let message = message.as_str().expect("a sentence").to_owned();
+    assert!(message.starts_with("longest time without a leader, ms: at baseline,"), "{message}");
+    assert!(message.ends_with("Lower on 50 seeds, higher on 0."), "{message}");
     page.screenshot("vary-seeds").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
 

@@ -210,7 +210,7 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> (Child, Vec<String>) {
         .spawn()
         .expect("the binary runs");
     let out = child.stdout.take().expect("piped");
-    let (tell, told) = std::sync::mpsc::channel();
+    let (tell, receiver) = std::sync::mpsc::channel();
     // Keep reading after the ready line, so that the supervisor never writes to a closed pipe.
     std::thread::spawn(move || {
         let mut printed = Vec::new();
@@ -221,7 +221,7 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> (Child, Vec<String>) {
             printed.push(line);
         }
     });
-    let Ok(printed) = told.recv_timeout(DEADLINE) else {
+    let Ok(printed) = receiver.recv_timeout(DEADLINE) else {
         signal(child.id(), "TERM");
         panic!("the cluster did not become ready");
     };

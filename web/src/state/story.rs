@@ -109,10 +109,10 @@ impl EventHistory {
     /// Returns the event for the caption under the cluster diagram: the newest one up to `now` that `shown` accepts.
     /// Skips the routine events of a follower catching up and a record being buffered.
     pub fn caption(&self, now: Time, shown: impl Fn(&Event) -> bool) -> Option<&Event> {
-        let told = |event: &&Event| {
+        let reported = |event: &&Event| {
             !matches!(event.kind, EventKind::FollowerCaughtUp { .. } | EventKind::RecordBuffered { .. }) && shown(event)
         };
-        self.until(now).iter().rev().find(told)
+        self.until(now).iter().rev().find(reported)
     }
 }
 

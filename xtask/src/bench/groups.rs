@@ -84,7 +84,7 @@ impl Drop for Process {
 }
 
 fn lines(out: ChildStdout) -> Receiver<(Instant, String)> {
-    let (tell, told) = channel();
+    let (tell, receiver) = channel();
     thread::spawn(move || {
         for line in BufReader::new(out).lines().map_while(Result::ok) {
             if tell.send((Instant::now(), line)).is_err() {
@@ -92,7 +92,7 @@ fn lines(out: ChildStdout) -> Receiver<(Instant, String)> {
             }
         }
     });
-    told
+    receiver
 }
 
 /// A consumer group member, run as a `kcat` process that prints the partition number of each record that it consumes.

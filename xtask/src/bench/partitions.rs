@@ -131,8 +131,8 @@ fn run_topics_command(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<
 /// partition must have a leader and all replicas in sync.
 fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Result<()> {
     let done = lab::poll(TIMEOUT, || {
-        let told = metadata(address).ok()?;
-        (told.brokers == factor && told.whole == partitions && told.partitions == partitions).then_some(())
+        let reported = metadata(address).ok()?;
+        (reported.brokers == factor && reported.whole == partitions && reported.partitions == partitions).then_some(())
     });
     done.with_context(|| {
         format!("did not reach {partitions} fully replicated partitions within {} s", TIMEOUT.as_secs())
@@ -169,8 +169,8 @@ fn timed_metadata(address: &str) -> Result<f64> {
 fn metadata(address: &str) -> Result<MetadataSummary> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
     let mut response = ResponseReader(&bytes);
-    let mut told = MetadataSummary { brokers: response.count()?, ..MetadataSummary::default() };
-    for _ in 0..told.brokers {
+    let mut reported = MetadataSummary { brokers: response.count()?, ..MetadataSummary::default() };
+    for _ in 0..reported.brokers {
         response.skip(4)?;
         response.string()?;
         response.skip(4)?;
@@ -189,12 +189,12 @@ fn metadata(address: &str) -> Result<MetadataSummary> {
             let isr = response.count()?;
             response.skip(4 * isr)?;
             if !internal {
-                told.partitions += 1;
-                told.whole += usize::from(leader != usize::MAX && isr == replicas);
+                reported.partitions += 1;
+                reported.whole += usize::from(leader != usize::MAX && isr == replicas);
             }
         }
     }
-    Ok(told)
+    Ok(reported)
 }
 
 struct ResponseReader<'a>(&'a [u8]);

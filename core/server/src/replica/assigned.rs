@@ -38,7 +38,7 @@ impl ReplicaManager {
             Some(_) => ChangeKind::There,
             None => ChangeKind::Gone,
         };
-        self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
+        self.pending_changes.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
 
     /// Applies the next few queued partition metadata changes to this broker's replicas. The number per call is
@@ -49,7 +49,7 @@ impl ReplicaManager {
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let mut may_have_created = false;
         for _ in 0..STEP {
-            let Some(((kind, key), cause)) = self.told.pop_first() else { break };
+            let Some(((kind, key), cause)) = self.pending_changes.pop_first() else { break };
             may_have_created |= kind == ChangeKind::There;
             // Restore each change's own cause, since none of them causes the next.
             ctx.out.because(cause);
@@ -62,7 +62,7 @@ impl ReplicaManager {
 
     /// Whether any queued partition metadata changes have not yet been applied to this broker's replicas.
     pub fn is_behind(&self) -> bool {
-        !self.told.is_empty()
+        !self.pending_changes.is_empty()
     }
 
     /// Brings this broker's replica of one partition in line with the metadata `image`. Opens or creates its log if

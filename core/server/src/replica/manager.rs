@@ -56,7 +56,7 @@ pub struct ReplicaManager {
     pub(super) config: Arc<NodeConfig>,
     pub(super) partitions: Partitions,
     /// The queue of partition metadata changes that have not been applied to this broker's replicas yet.
-    pub(super) told: PendingChanges,
+    pub(super) pending_changes: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
     /// The partition of each log in `unclaimed`, by directory name. These logs were found at startup, but the metadata
@@ -143,7 +143,7 @@ impl ReplicaManager {
         let mut manager = Self {
             local: config.node_id,
             partitions: Partitions::default(),
-            told: PendingChanges::new(),
+            pending_changes: PendingChanges::new(),
             unclaimed: BTreeMap::new(),
             unclaimed_dirs: BTreeMap::new(),
             deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },

@@ -467,9 +467,10 @@ events! { event, known;
 /// Translates a trace event into the events that goal expressions can match, each as (name, fields). There may be none
 /// or several. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
-    let told =
-        |told: &FactType| (told.tell)(event, known).into_iter().map(|fields| (told.name, fields)).collect::<Vec<_>>();
-    EVENTS.iter().flat_map(told).collect()
+    let reported = |reported: &FactType| {
+        (reported.tell)(event, known).into_iter().map(|fields| (reported.name, fields)).collect::<Vec<_>>()
+    };
+    EVENTS.iter().flat_map(reported).collect()
 }
 
 fn error_name(code: i16) -> &'static str {

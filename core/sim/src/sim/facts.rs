@@ -42,7 +42,7 @@ pub struct ConnFacts {
     ///
     /// A Fetch response that only advances the high watermark is normally background traffic. These offsets tell
     /// whether it commits records that the user has seen, in which case it is shown.
-    told: BTreeMap<(Uuid, i32), FetchProgress>,
+    progress: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -119,12 +119,12 @@ pub fn describe(
     if !watched {
         return Ok(None);
     }
-    let told = match ApiKey::from_code(request.api_key) {
+    let described = match ApiKey::from_code(request.api_key) {
         Some(key) if sent.response => response(conn, names, key, request.api_version, frame),
         Some(key) => self::request(conn, names, key, request.api_version, frame),
         None => None,
     };
-    let Summary { label, records, payloads, background, detail } = told.unwrap_or_else(|| {
+    let Summary { label, records, payloads, background, detail } = described.unwrap_or_else(|| {
         let name = ApiKey::from_code(request.api_key).map_or("an unknown API", ApiKey::name);
         if sent.response { summary(format!("answers {name}")) } else { summary(name.to_string()) }
     });

@@ -184,17 +184,17 @@ impl LessonClients {
     }
 
     fn take_report(&mut self) -> ClientsReport {
-        let mut told = ClientsReport::default();
+        let mut report = ClientsReport::default();
         for producer in self.producers.values() {
             producer.deliveries();
-            told.events.extend(producer.take_events());
-            told.clients.push(ClientView::Producer(producer.view()));
+            report.events.extend(producer.take_events());
+            report.clients.push(ClientView::Producer(producer.view()));
         }
         for member in self.consumers.values_mut() {
-            member.poll(&mut told);
+            member.poll(&mut report);
         }
-        told.events.sort_by_key(|event| event.at);
-        told
+        report.events.sort_by_key(|event| event.at);
+        report
     }
 }
 

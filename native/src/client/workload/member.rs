@@ -86,11 +86,11 @@ impl Member {
         Ok(())
     }
 
-    /// Adds this client's new events and current state to `told`, the report for the supervisor.
+    /// Adds this client's new events and current state to `report`, the report for the supervisor.
     ///
     /// If the client has exited or has missed its shutdown deadline, this also releases the client and reports a
     /// `Stopped` event.
-    pub(super) fn poll(&mut self, told: &mut ClientsReport) {
+    pub(super) fn poll(&mut self, report: &mut ClientsReport) {
         if let Some(client) = &self.client {
             client.discard_results();
             self.events.extend(client.take_events());
@@ -102,14 +102,14 @@ impl Member {
             }
         }
         let id = self.config.id();
-        told.events.append(&mut self.events);
-        told.happened.extend(self.happened.drain(..).map(|(at, kind)| (at, id, kind)));
+        report.events.append(&mut self.events);
+        report.happened.extend(self.happened.drain(..).map(|(at, kind)| (at, id, kind)));
         let process = match (self.runs(), self.ends) {
             (false, _) => ProcessState::Down,
             (true, None) => ProcessState::Alive,
             (true, Some(_)) => ProcessState::Stopping,
         };
-        told.clients.push(self.view.clone().in_state(process));
+        report.clients.push(self.view.clone().in_state(process));
     }
 
     fn record_event(&mut self, kind: EventKind) {

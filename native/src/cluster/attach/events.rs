@@ -13,7 +13,7 @@ const WHY: &str = "detected by polling, so the cause is unknown";
 /// Infers events, such as a leader change, by comparing successive polls of a cluster, and gives them sequential IDs.
 #[derive(Debug, Default)]
 pub(super) struct EventInferrer {
-    told: u64,
+    reported: u64,
 }
 
 impl EventInferrer {
@@ -30,9 +30,9 @@ impl EventInferrer {
         }
         members(&before.groups(), &after.groups(), &mut kinds);
         let event = |(node, kind)| {
-            self.told += 1;
+            self.reported += 1;
             // Event IDs use node 0, which stands for the world, because no real node generated them.
-            Event { id: EventId::new(NodeId(0), self.told), at: after.at, node, cause: None, kind }
+            Event { id: EventId::new(NodeId(0), self.reported), at: after.at, node, cause: None, kind }
         };
         kinds.into_iter().map(event).collect()
     }

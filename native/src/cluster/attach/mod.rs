@@ -115,10 +115,10 @@ async fn poll_cluster(
         match seen {
             Ok(seen) => {
                 trouble.clear();
-                let told = news.of(&view.borrow(), &seen);
+                let reported = news.of(&view.borrow(), &seen);
                 view.send_replace(Arc::new(seen));
-                if !told.is_empty() {
-                    let _ = events.send(Arc::new(told));
+                if !reported.is_empty() {
+                    let _ = events.send(Arc::new(reported));
                 }
             }
             Err(failure) if failure.cause() != trouble => {

@@ -221,12 +221,12 @@ impl Observer {
 
     fn broker(
         &mut self,
-        told: &DescribeClusterBroker,
+        reported: &DescribeClusterBroker,
         responses: &ClusterDescription,
         partitions: &[PartitionView],
     ) -> NodeView {
-        let id = NodeId(told.broker_id);
-        let address = Endpoint { host: told.host.clone(), port: told.port as u16 };
+        let id = NodeId(reported.broker_id);
+        let address = Endpoint { host: reported.host.clone(), port: reported.port as u16 };
         let hosted: Vec<&PartitionView> = partitions.iter().filter(|p| p.replicas.contains(&id)).collect();
         let before = self.reported.get(&id).map(|(_, broker)| broker.replicas.clone()).unwrap_or_default();
         let mut high_watermarks = self.high_watermarks(partitions);
@@ -237,8 +237,8 @@ impl Observer {
             let groups = groups::coordinated_by(client, id)?;
             Ok((replicas, groups::share_partitions(client, &groups, &high_watermarks)?, groups))
         });
-        let process = if heard.is_err() && told.is_fenced { ProcessState::Down } else { ProcessState::Alive };
-        let is_stale = heard.is_err() && !told.is_fenced;
+        let process = if heard.is_err() && reported.is_fenced { ProcessState::Down } else { ProcessState::Alive };
+        let is_stale = heard.is_err() && !reported.is_fenced;
         match heard {
             Ok((replicas, share_partitions, groups)) => {
                 let replayed = responses.quorum.iter().flat_map(|q| q.observers.iter().chain(&q.current_voters));
@@ -246,7 +246,7 @@ impl Observer {
                     replayed.filter(|state| state.replica_id == id.0).map(|state| state.log_end_offset).max();
                 let broker = BrokerView {
                     broker_epoch: -1,
-                    fenced: told.is_fenced,
+                    fenced: reported.is_fenced,
                     metadata_offset: replayed.unwrap_or(-1),
                     controller: responses.quorum.as_ref().map(|quorum| NodeId(quorum.leader_id)),
                     replicas,
@@ -265,14 +265,14 @@ impl Observer {
             }
         }
         let (as_of, mut broker) = self.reported.get(&id).cloned().unwrap_or_default();
-        broker.fenced = told.is_fenced;
+        broker.fenced = reported.is_fenced;
         NodeView {
             id,
             process,
             as_of,
             is_stale,
             address: address.to_string(),
-            rack: told.rack.clone(),
+            rack: reported.rack.clone(),
             broker: Some(broker),
             ..NodeView::default()
         }

@@ -49,7 +49,7 @@ pub(crate) enum Message {
     Lesson(Option<Box<(Scenario, Target)>>),
     /// A report from a lesson's producers and consumers. The number identifies the lesson that started them, so that
     /// late reports from an earlier lesson can be ignored.
-    Told(u64, clients::ClientsReport),
+    Reported(u64, clients::ClientsReport),
 }
 
 /// A handle to a running cluster, through which callers read its state and events and send it actions.

@@ -123,7 +123,7 @@ impl Supervisor {
         let (messages, inbox) = mpsc::unbounded_channel();
         let (publish_view, view) = watch::channel(Arc::default());
         let (events, _) = broadcast::channel(64);
-        let (ready, told_ready) = watch::channel(false);
+        let (ready, reported_ready) = watch::channel(false);
         let (bootstrap, current_bootstrap) = watch::channel(layout.file.bootstrap.clone());
         let handle = Handle {
             current_bootstrap,
@@ -133,7 +133,7 @@ impl Supervisor {
             cluster_id: layout.file.cluster_id.clone(),
             bootstrap: layout.file.bootstrap.clone(),
             cannot: handle::unsupported_features().into(),
-            ready: told_ready,
+            ready: reported_ready,
             security: SecuritySource::of(&layout),
         };
         let nodes = layout.file.nodes.iter().map(|entry| (entry.id, NodeProcess::new(entry.clone()))).collect();
@@ -268,26 +268,26 @@ impl Supervisor {
             Message::Lesson(lesson) => {
                 self.classes += 1;
                 let (me, messages) = (self.classes, self.messages.clone());
-                let tell = move |told| drop(messages.send(Message::Told(me, told)));
+                let tell = move |report| drop(messages.send(Message::Reported(me, report)));
                 self.clients.clear();
                 // Dropping the old sender stops the previous lesson's clients.
                 self.class = lesson
                     .map(|lesson| *lesson)
                     .map(|(scenario, target)| clients::start(scenario, target, self.clock, tell));
             }
-            Message::Told(of, told) if of == self.classes => {
-                self.clients = told.clients;
+            Message::Reported(of, report) if of == self.classes => {
+                self.clients = report.clients;
                 let before = self.event_count;
-                let happened = (1..).zip(told.happened).map(|(i, (at, node, kind))| {
+                let happened = (1..).zip(report.happened).map(|(i, (at, node, kind))| {
                     let id = EventId::new(NodeId(0), before + i);
                     Event { id, at, node, cause: None, kind }
                 });
-                let mut events = told.events;
+                let mut events = report.events;
                 events.extend(happened);
                 events.sort_by_key(|event| event.at);
                 self.queue_events(events);
             }
-            Message::Told(..) => {}
+            Message::Reported(..) => {}
             Message::Watchers(change) => {
                 let before = self.watchers > 0;
                 self.watchers += change;

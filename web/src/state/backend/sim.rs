@@ -66,7 +66,7 @@ struct Original {
     timeline: Timeline,
     /// How many of the original run's events `play_original` has already returned. The next call returns only later
     /// ones.
-    told: usize,
+    reported: usize,
 }
 
 impl Sim {
@@ -339,13 +339,13 @@ impl Sim {
         if self.original.as_ref().is_none_or(|original| original.run != run) {
             let mut timeline = self.timeline.clone();
             timeline.switch(run.0, until).ok()?;
-            self.original = Some(Original { run, timeline, told: 0 });
+            self.original = Some(Original { run, timeline, reported: 0 });
         }
-        let Original { timeline, told, .. } = self.original.as_mut()?;
+        let Original { timeline, reported, .. } = self.original.as_mut()?;
         timeline.seek(until);
-        let events = timeline.world().events_since(*told).filter(|event| !event.kind.is_background()).cloned();
+        let events = timeline.world().events_since(*reported).filter(|event| !event.kind.is_background()).cloned();
         let events = events.collect();
-        *told = timeline.world().events().len();
+        *reported = timeline.world().events().len();
         Some((timeline.world().view(), events))
     }
 

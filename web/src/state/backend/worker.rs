@@ -30,19 +30,19 @@ pub fn work() -> bool {
     EventListener::new(&scope, "message", move |event| {
         let Some(task) = message::<Task>(event) else { return };
         let session = Session::from_link(&task.session).map_err(|error| error.to_string());
-        let told = match session.and_then(|session| WhatIf::new(&session, &task.setting)) {
+        let result = match session.and_then(|session| WhatIf::new(&session, &task.setting)) {
             Ok(what_if) => task.seeds.iter().try_for_each(|seed| send(&Ok((*seed, what_if.run(*seed))), &tell)),
             Err(why) => send(&Err(why), &tell),
         };
-        told.expect("a worker can post a message to its page");
+        result.expect("a worker can post a message to its page");
     })
     .forget();
     // Signal that the worker is ready for a task.
     scope.post_message(&JsValue::NULL).is_ok()
 }
 
-fn send(told: &Result<SeedResult, String>, to: &DedicatedWorkerGlobalScope) -> Result<(), JsValue> {
-    to.post_message(&serde_json::to_string(told).expect("outcomes serialize to JSON").into())
+fn send(result: &Result<SeedResult, String>, to: &DedicatedWorkerGlobalScope) -> Result<(), JsValue> {
+    to.post_message(&serde_json::to_string(result).expect("outcomes serialize to JSON").into())
 }
 
 fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
@@ -58,13 +58,13 @@ pub struct RunningWorker {
 }
 
 impl RunningWorker {
-    /// Starts a web worker that runs the simulations in `task`. The callback `told` receives each seed's result as it
+    /// Starts a web worker that runs the simulations in `task`. The callback `result` receives each seed's result as it
     /// arrives, or an error if the task is invalid.
-    pub fn begin(task: &Task, told: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
+    pub fn begin(task: &Task, result: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
         let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));
         let listener = EventListener::new(&worker, "message", move |event| match message(event) {
-            Some(ended) => told(ended),
+            Some(ended) => result(ended),
             None => drop(to.post_message(&task.as_str().into())),
         });
         Ok(Self { worker, _listener: listener })

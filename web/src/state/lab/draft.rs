@@ -10,7 +10,7 @@ pub struct Draft {
     pub typed: String,
     /// Whether the learner has submitted a free-text answer. The page then shows the expected key points, so that the
     /// learner can tick those that the answer covered.
-    pub told: bool,
+    pub is_submitted: bool,
 }
 
 impl Draft {
@@ -27,7 +27,7 @@ impl Draft {
         match kind {
             Kind::Number => self.typed.trim().parse().ok().map(Reply::Number),
             // Ticking none of the key points is also an answer.
-            Kind::Words => self.told.then(|| Reply::Options(self.chosen.clone())),
+            Kind::Words => self.is_submitted.then(|| Reply::Options(self.chosen.clone())),
             _ => (!self.chosen.is_empty()).then(|| Reply::Options(self.chosen.clone())),
         }
     }

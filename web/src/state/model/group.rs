@@ -235,8 +235,8 @@ impl Reader<'_> {
         let process = consumer.map_or(if is_former { ProcessState::Down } else { ProcessState::Alive }, |c| c.process);
         let gone = process == ProcessState::Down || process == ProcessState::Paused;
         // Use the consumer's own positions, or the coordinator's assignment if the client is external, down or paused.
-        let told = consumer.filter(|c| !gone && !c.foreign);
-        let shares = told.map_or(&member.partitions, |c| &c.positions);
+        let reported = consumer.filter(|c| !gone && !c.foreign);
+        let shares = reported.map_or(&member.partitions, |c| &c.positions);
         let has_not_heard = shares.is_empty() && !member.partitions.is_empty();
         let reconciled = self.group.filter(|_| self.group_type == GroupType::Consumer);
         let shares = shares.iter().filter(|_| self.group_type != GroupType::Share).map(|p| {

@@ -231,9 +231,10 @@ mod tests {
         ];
         let story: Vec<Event> =
             kinds.into_iter().zip(1..).map(|((node, kind), i)| event(i, node, (i == 2).then_some(1), kind)).collect();
-        let told = |epoch| stages(&story, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
-        assert_eq!(told(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
-        assert_eq!(told(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
-        assert!(told(2).is_empty());
+        let reported =
+            |epoch| stages(&story, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
+        assert_eq!(reported(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
+        assert_eq!(reported(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
+        assert!(reported(2).is_empty());
     }
 }

@@ -7,11 +7,11 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::state::lab::{Lab, Snapshot};
 
-/// A change to the config `key` that explains a later event, shown in the inspector's Why tab. `told` holds the
+/// A change to the config `key` that explains a later event, shown in the inspector's Why tab. `events` holds the
 /// `ConfigChanged` event, then the user action behind it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
-    told: Vec<Event>,
+    events: Vec<Event>,
 }
 
 impl SettingChange {
@@ -20,7 +20,7 @@ impl SettingChange {
             <section class="why" key={self.key}>
                 <h2>{ format!("What set {}?", self.key) }</h2>
                 <ol class="chain" aria-label={format!("Changes to {}, newest first", self.key)}>
-                    { for self.told.iter().enumerate().map(|(i, event)| html! { <Clause key={event.id.0} event={event.clone()} text={event.text(snapshot.view.as_ref())} first={i == 0} /> }) }
+                    { for self.events.iter().enumerate().map(|(i, event)| html! { <Clause key={event.id.0} event={event.clone()} text={event.text(snapshot.view.as_ref())} first={i == 0} /> }) }
                 </ol>
             </section>
         }
@@ -42,7 +42,7 @@ pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> 
             let changed = of_topic.or_else(|| newest(lab, event, key, None));
             let Some(changed) = changed else { continue };
             let by = causes(lab, changed.clone(), None).into_iter().find(|event| event.kind.is_action());
-            setters.push(SettingChange { key, told: std::iter::once(changed).chain(by).collect() });
+            setters.push(SettingChange { key, events: std::iter::once(changed).chain(by).collect() });
         }
     }
     setters

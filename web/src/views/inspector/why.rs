@@ -43,11 +43,11 @@ pub fn Why(props: &WhyProps) -> Html {
         _ => start.kind.partition().cloned(),
     };
     let chain = causes(&lab, start, partition.as_ref());
-    let mut told: Vec<&Event> = chain.iter().filter(|event| is_clause(event, partition.as_ref())).collect();
+    let mut listed: Vec<&Event> = chain.iter().filter(|event| is_clause(event, partition.as_ref())).collect();
     // Every voter reports the same commit, so show it only once.
-    told.dedup_by(|a, b| [a, b].iter().all(|e| matches!(e.kind, EventKind::MetadataHighWatermark { .. })));
-    let short = !*whole && (told.len() > CLAUSES || told.len() < chain.len());
-    let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&told) };
+    listed.dedup_by(|a, b| [a, b].iter().all(|e| matches!(e.kind, EventKind::MetadataHighWatermark { .. })));
+    let short = !*whole && (listed.len() > CLAUSES || listed.len() < chain.len());
+    let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&listed) };
     let toggle = {
         let whole = whole.clone();
         Callback::from(move |_| whole.set(!*whole))
@@ -231,11 +231,11 @@ fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     }
 }
 
-/// Shortens the causal chain `told` to at most [`CLAUSES`] events by dropping events from the middle. The chain runs
+/// Shortens the causal chain `shown` to at most [`CLAUSES`] events by dropping events from the middle. The chain runs
 /// from the newest event back to the root cause. The result keeps the newest events and the root cause.
-fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
-    if told.len() <= CLAUSES {
-        return told.to_vec();
+fn shorten<'a>(shown: &[&'a Event]) -> Vec<&'a Event> {
+    if shown.len() <= CLAUSES {
+        return shown.to_vec();
     }
-    told[..CLAUSES - 1].iter().chain(told.last()).copied().collect()
+    shown[..CLAUSES - 1].iter().chain(shown.last()).copied().collect()
 }

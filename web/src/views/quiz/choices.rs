@@ -52,7 +52,7 @@ fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'
 }
 
 /// Renders the feedback below an answer option after submission: a short label, followed by the option's explanation.
-/// `told` is the label's text, such as "Correct answer".
-pub(super) fn reason(option: &AnswerOption, told: &str) -> Html {
-    html! { <><span class="verdict">{ told.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
+/// `feedback` is the label's text, such as "Correct answer".
+pub(super) fn reason(option: &AnswerOption, feedback: &str) -> Html {
+    html! { <><span class="verdict">{ feedback.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
 }

@@ -62,7 +62,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     });
     let answered = active.draft.reply(question.kind).is_some();
     let is_later = !question.reveal.actions.is_empty() && !active.locked && props.sure.is_none();
-    let is_writing = question.kind == Kind::Words && !active.draft.told;
+    let is_writing = question.kind == Kind::Words && !active.draft.is_submitted;
     let (stem, output, code) =
         (crate::views::widgets::text::filled(&question.stem), question.output.clone(), question.code.clone());
     let answer = AnswerProps { active: active.clone(), question };
@@ -177,7 +177,7 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let partly = if is_part { "Your selections are correct, but you missed at least one. " } else { "" };
     // The verdict takes the focus if no button follows it.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
-    let told = html! {
+    let feedback = html! {
         <>
             <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p>
             if let Some(source) = &question.source { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
@@ -185,10 +185,10 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     };
     match &active.instead {
         Some(instead) => {
-            html! { <>{ told }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }
+            html! { <>{ feedback }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }
         }
-        None if nothing_done => told,
-        None => html! { <>{ told }<ShowMe button={next} /></> },
+        None if nothing_done => feedback,
+        None => html! { <>{ feedback }<ShowMe button={next} /></> },
     }
 }
 

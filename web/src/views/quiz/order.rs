@@ -16,11 +16,11 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     if active.locked {
         let rows = question.in_order().into_iter().enumerate().map(|(place, i)| {
             let (option, stood) = (&question.options[i], put.iter().position(|other| *other == i).unwrap_or_default());
-            let (class, told) = match stood == place {
+            let (class, feedback) = match stood == place {
                 true => ("option happened", "Correct position".to_owned()),
                 false => ("option missed", format!("You put this in position {}", stood + 1)),
             };
-            html! { <li key={option.name.clone()} {class}><span class="what">{ filled(&option.text) }</span>{ reason(option, &told) }</li> }
+            html! { <li key={option.name.clone()} {class}><span class="what">{ filled(&option.text) }</span>{ reason(option, &feedback) }</li> }
         });
         return html! { <ol class="order" aria-label="What happened, in order">{ for rows }</ol> };
     }

@@ -17,13 +17,13 @@ pub(super) fn OwnWords(props: &AnswerProps) -> Html {
             lab.draft(|draft| draft.typed = typed);
         })
     };
-    let compare = Callback::from(move |_: MouseEvent| lab.draft(|draft| draft.told = true));
+    let compare = Callback::from(move |_: MouseEvent| lab.draft(|draft| draft.is_submitted = true));
     html! {
         <>
             <label class="words"><span>{ "In your own words" }</span>
-                <textarea rows="4" maxlength="1000" value={draft.typed.clone()} readonly={draft.told} {oninput} />
+                <textarea rows="4" maxlength="1000" value={draft.typed.clone()} readonly={draft.is_submitted} {oninput} />
             </label>
-            if draft.told {
+            if draft.is_submitted {
                 <p class="small dim" role="status">{ "Select the statements that your answer included. Some of them are misconceptions." }</p>
                 <Choices active={props.active.clone()} question={props.question.clone()} />
             } else {

@@ -106,8 +106,8 @@ fn Playhead(props: &PlayheadProps) -> Html {
     let label_x = x.min(right - 30.0).max(LEFT + 30.0);
     // Hide an axis label completely if the playhead label would cover only part of it.
     let touched = |(x, text): &&(f64, String)| x + 3.0 < label_x + 31.0 && x + 3.0 + width(text) > label_x - 31.0;
-    let is_told = |(from, to): &&(Time, Time)| props.scale.x(*to) - props.scale.x(*from) > 54.0;
-    let folds = props.scale.folds.iter().filter(is_told).map(|fold| {
+    let is_reported = |(from, to): &&(Time, Time)| props.scale.x(*to) - props.scale.x(*from) > 54.0;
+    let folds = props.scale.folds.iter().filter(is_reported).map(|fold| {
         let text = Scale::folded(*fold);
         ((props.scale.x(fold.0) + props.scale.x(fold.1) - width(&text)) / 2.0 - 3.0, text)
     });

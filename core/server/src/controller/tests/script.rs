@@ -65,8 +65,8 @@ struct Script {
     bench: Bench,
     /// The brokers that send heartbeats automatically.
     beating: BTreeSet<i32>,
-    told_events: usize,
-    told_offset: i64,
+    reported_events: usize,
+    reported_offset: i64,
 }
 
 fn list(text: &str) -> Vec<i32> {
@@ -86,8 +86,8 @@ fn split(partition: &str) -> (String, i32) {
 
 impl Script {
     fn new(bench: Bench) -> Self {
-        let (told_events, told_offset) = (bench.events.len(), bench.controller.committed.offset());
-        Self { bench, beating: BTreeSet::new(), told_events, told_offset }
+        let (reported_events, reported_offset) = (bench.events.len(), bench.controller.committed.offset());
+        Self { bench, beating: BTreeSet::new(), reported_events, reported_offset }
     }
 
     fn run(&mut self, command: &str) -> Vec<String> {
@@ -504,14 +504,14 @@ impl Script {
     /// `batches` command, except no-op records.
     fn log(&mut self) -> Vec<String> {
         let view = self.bench.controller.view(&self.bench.disk, Now { mono: self.bench.now, wall_ms: 0 });
-        let from = std::mem::replace(&mut self.told_offset, view.log_end_offset - 1);
+        let from = std::mem::replace(&mut self.reported_offset, view.log_end_offset - 1);
         let new = view.tail.iter().filter(|r| r.offset > from && r.mark != "NO");
         new.map(|r| format!("{} {}", r.mark, r.text)).collect()
     }
 
     fn batches(&mut self) -> Vec<String> {
         let raft = &self.bench.controller.raft;
-        let from = std::mem::replace(&mut self.told_offset, raft.log_end_offset() - 1) + 1;
+        let from = std::mem::replace(&mut self.reported_offset, raft.log_end_offset() - 1) + 1;
         let batches = raft.read_batches(&self.bench.disk, from, usize::MAX);
         let count = |header: &lab_protocol::wire::batch::BatchHeader| header.next_offset() - header.base_offset;
         let counts = batches.iter().map(|batch| count(&batch.header)).filter(|&count| count > 1);
@@ -521,7 +521,7 @@ impl Script {
     /// Returns one line for each trace event about brokers, topics, partitions or features that the controller emitted
     /// since the last call. More than `EVENTS_SHOWN` events are shortened to the first two and a count.
     fn events(&mut self) -> Vec<String> {
-        let new = &self.bench.events[self.told_events..];
+        let new = &self.bench.events[self.reported_events..];
         let shown = |kind: &&EventKind| {
             matches!(
                 kind,
@@ -546,7 +546,7 @@ impl Script {
             let first = lines[..2].join("\n");
             lines = vec![first, format!("  and {} more", lines.len() - 2)];
         }
-        self.told_events = self.bench.events.len();
+        self.reported_events = self.bench.events.len();
         lines
     }
 }

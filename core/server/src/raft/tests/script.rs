@@ -27,7 +27,7 @@ use super::world::World;
 #[test]
 fn stories() {
     lab_testkit::run_scripts("raft", || {
-        let mut story = Script { world: World::new(&[101], &[], 0), told: 0, quiet: false };
+        let mut story = Script { world: World::new(&[101], &[], 0), reported: 0, quiet: false };
         move |command| {
             let mut output = String::new();
             story.perform(command, &mut output);
@@ -38,7 +38,7 @@ fn stories() {
 
 struct Script {
     world: World,
-    told: usize,
+    reported: usize,
     quiet: bool,
 }
 
@@ -54,7 +54,7 @@ impl Script {
                 };
                 let seed = value("seed=").map_or(1, |seed| seed.parse().unwrap());
                 self.world = World::new(&ids("voters="), &ids("observers="), seed);
-                self.told = 0;
+                self.reported = 0;
                 self.world.start_all();
             }
             ["run", ms] => self.world.run_ms(ms.parse().unwrap()),
@@ -117,11 +117,11 @@ impl Script {
             ["loud"] => self.quiet = false,
             _ => panic!("what does {line:?} mean?"),
         }
-        let news = &self.world.log[self.told..];
+        let news = &self.world.log[self.reported..];
         if !self.quiet {
             news.iter().for_each(|(at, id, kind)| event(out, *at, *id, kind));
         }
-        self.told = self.world.log.len();
+        self.reported = self.world.log.len();
     }
 
     fn id(&self, word: &str) -> NodeId {

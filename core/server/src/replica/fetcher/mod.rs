@@ -83,7 +83,7 @@ struct Session {
     epoch: i32,
     /// The offsets and epochs last sent to the leader for each partition in the session. An incremental Fetch omits the
     /// partitions for which these are unchanged.
-    told: BTreeMap<PartitionKey, SentState>,
+    sent_states: BTreeMap<PartitionKey, SentState>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

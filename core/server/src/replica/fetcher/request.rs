@@ -72,7 +72,7 @@ impl ReplicaManager {
         } else {
             // A new session needs a full request.
             fetcher.changed.clear();
-            session.told.clear();
+            session.sent_states.clear();
             fetcher.followed.keys().copied().collect()
         };
         let mut topics: BTreeMap<Uuid, Vec<FetchPartition>> = BTreeMap::new();
@@ -82,27 +82,27 @@ impl ReplicaManager {
             let followed = followed.filter(|_| !fetcher.throttled.contains(&key));
             let partition = followed.and_then(|_| self.partitions.get(&key)).filter(|p| p.offline.is_none());
             let Some(partition) = partition else {
-                if session.told.remove(&key).is_some() {
+                if session.sent_states.remove(&key).is_some() {
                     forgotten_topics.entry(key.topic_id).or_default().push(key.partition);
                 }
                 continue;
             };
-            let told = SentState::of(partition);
-            if session.told.insert(key, told) == Some(told) {
+            let reported = SentState::of(partition);
+            if session.sent_states.insert(key, reported) == Some(reported) {
                 continue;
             }
             topics.entry(key.topic_id).or_default().push(FetchPartition {
                 partition: key.partition,
-                current_leader_epoch: told.leader_epoch,
-                fetch_offset: told.fetch_offset,
-                last_fetched_epoch: told.last_fetched_epoch,
-                log_start_offset: told.log_start_offset,
+                current_leader_epoch: reported.leader_epoch,
+                fetch_offset: reported.fetch_offset,
+                last_fetched_epoch: reported.last_fetched_epoch,
+                log_start_offset: reported.log_start_offset,
                 partition_max_bytes: config.replica_fetch_max_bytes,
                 replica_directory_id: config.directory_id,
                 high_watermark: partition.high_watermark(),
             });
         }
-        if session.told.is_empty() {
+        if session.sent_states.is_empty() {
             fetcher.skip_fetch(now.plus_ms(config.replica_fetch_backoff_ms.max(1)));
             return None;
         }

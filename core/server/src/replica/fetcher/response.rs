@@ -79,7 +79,7 @@ impl ReplicaManager {
         for topic in response.responses {
             for data in topic.partitions {
                 let key = PartitionKey { topic_id: topic.topic_id, partition: data.partition_index };
-                let request = self.fetchers.get(&leader).and_then(|f| f.session.told.get(&key)).copied();
+                let request = self.fetchers.get(&leader).and_then(|f| f.session.sent_states.get(&key)).copied();
                 if let Some(request) = request {
                     ctx.out.because(cause);
                     self.process_partition_data(ctx, leader, key, request, data);

@@ -177,8 +177,8 @@ impl Session {
     #[cfg(debug_assertions)]
     pub(super) fn was_sent(&self, planned: &PlannedPartition, data: &PartitionData) -> bool {
         let cached = self.index.get(&self.key(planned)).and_then(|order| self.order.get(order));
-        let told = cached.map(|cached| (cached.high_watermark, cached.log_start_offset));
-        told == Some((data.high_watermark, data.log_start_offset))
+        let reported = cached.map(|cached| (cached.high_watermark, cached.log_start_offset));
+        reported == Some((data.high_watermark, data.log_start_offset))
     }
 
     #[cfg(debug_assertions)]

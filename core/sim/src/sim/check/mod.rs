@@ -392,10 +392,17 @@ impl Checks {
         self.reads.ended(id);
     }
 
-    /// Checks producer `id` after it has handled an input, and adds any violations to `found`. `told` holds the
+    /// Checks producer `id` after it has handled an input, and adds any violations to `found`. `delivered` holds the
     /// delivery reports that the input produced.
-    pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
-        told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
+    pub fn producer(
+        &mut self,
+        id: NodeId,
+        producer: &Producer,
+        delivered: &[Delivery],
+        now: Now,
+        found: &mut Findings,
+    ) {
+        delivered.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
         if let Some((transactional_id, producer_id)) = producer.transactional_identity() {
             self.losses.identify(transactional_id, producer_id);
         }
@@ -418,8 +425,8 @@ impl Checks {
     /// Does nothing unless `acks_all` is set and `delivery` reports success with a known offset.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
-        let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
-        let Some(base_offset) = told else { return };
+        let delivered = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
+        let Some(base_offset) = delivered else { return };
         if self.committed.acknowledged(delivery, base_offset, found) {
             let at = self.committed.position(&delivery.partition, base_offset);
             self.acked.delivered(id, delivery, at, &self.producers, found);

@@ -125,12 +125,12 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
         for p in &topic.partitions {
             let counted = if quorum { count_metadata(names, &p.records) } else { count(&p.records) };
             records += counted.records;
-            let told = conn.told.entry((topic.topic_id, p.partition_index)).or_default();
+            let progress = conn.progress.entry((topic.topic_id, p.partition_index)).or_default();
             // A high watermark is notable only when it advances over displayable records.
-            let passes = told.high_watermark < told.shown_end && p.high_watermark > told.high_watermark;
-            told.high_watermark = p.high_watermark;
+            let passes = progress.high_watermark < progress.shown_end && p.high_watermark > progress.high_watermark;
+            progress.high_watermark = p.high_watermark;
             if counted.worth_showing {
-                told.shown_end = counted.end;
+                progress.shown_end = counted.end;
             }
             let name = TopicPartition::new(topic_name(names, &topic.topic, topic.topic_id), p.partition_index);
             let (part, mut is_news) = partition_part(&name.to_string(), p, &counted, passes);

@@ -158,23 +158,23 @@ fn a_forgotten_frame_is_rebuilt() {
 #[test]
 fn going_back_remembers_what_happened_until_then() {
     let mut t = timeline();
-    let told = |t: &Timeline| t.world().events().iter().map(|event| (event.id, event.at)).collect::<Vec<_>>();
+    let reported = |t: &Timeline| t.world().events().iter().map(|event| (event.id, event.at)).collect::<Vec<_>>();
     t.seek(ms(7_300));
-    let before = told(&t);
+    let before = reported(&t);
     t.seek(ms(61_000));
     t.seek(ms(7_300));
-    assert_eq!(told(&t), before);
+    assert_eq!(reported(&t), before);
     // A fork shares its parent's events up to the fork, and the parent keeps its later ones.
     t.act(&KILL).unwrap();
-    assert_eq!(told(&t)[..before.len()], before);
+    assert_eq!(reported(&t)[..before.len()], before);
     t.seek(ms(30_000));
     t.switch(0, ms(61_000)).unwrap();
-    assert_eq!(told(&t)[..before.len()], before);
+    assert_eq!(reported(&t)[..before.len()], before);
     // Seeking to a time whose events were evicted replays part of the history.
     t.seek(ms(22_000_000));
-    assert!(told(&t)[0].1 > ms(3_000_000), "it has forgotten");
+    assert!(reported(&t)[0].1 > ms(3_000_000), "it has forgotten");
     t.seek(ms(3_000_000));
-    let since = told(&t)[0].1;
+    let since = reported(&t)[0].1;
     assert!((2_400_000..2_970_000).contains(&since.as_ms()), "{since:?}");
     assert!(t.keyframes[0].iter().skip(1).all(|world| world.events().iter().next().is_none()));
 }

@@ -177,9 +177,12 @@ fn a_broker_is_a_broker_whatever_its_number() {
         use NodeKind::{Broker, Controller};
         [Controller, Broker, Broker]
     });
-    let told: Vec<String> = world.events_since(killed).map(|event| event.text(&view)).collect();
-    assert!(told[0].starts_with("Broker 1001 was killed"), "{}", told[0]);
-    assert!(told.iter().any(|text| text.starts_with("Broker 150 sends a request to controller 101")), "{told:?}");
+    let reported: Vec<String> = world.events_since(killed).map(|event| event.text(&view)).collect();
+    assert!(reported[0].starts_with("Broker 1001 was killed"), "{}", reported[0]);
+    assert!(
+        reported.iter().any(|text| text.starts_with("Broker 150 sends a request to controller 101")),
+        "{reported:?}"
+    );
     for goal in ["ever(BrokerStop{node: 1001})", "ever(Fenced{broker: 1001})", "never(Fetch{by: 150})"] {
         let goal = Expr::parse(goal, &[]).unwrap();
         assert!(goal.eval(&Scope::new(&evidence)).unwrap().is_true(), "{goal:?}");
