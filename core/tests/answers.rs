@@ -196,16 +196,16 @@ fn every_api_that_clients_ask_has_its_answers() {
         let named = || rest.split(' ').next().filter(|_| verb.starts_with("ask"));
         short.or_else(named).map(str::to_owned)
     };
-    let (mut served, mut refused) = (BTreeSet::new(), BTreeSet::new());
+    let (mut served, mut rejected) = (BTreeSet::new(), BTreeSet::new());
     for file in files::files("answers") {
-        let to_whom = if file.ends_with("refused.txt") { &mut refused } else { &mut served };
+        let to_whom = if file.ends_with("refused.txt") { &mut rejected } else { &mut served };
         to_whom.extend(fs::read_to_string(file).unwrap().lines().filter_map(requested));
     }
     let comes_first =
         |name: &str| name == "ApiVersions" || name.starts_with("Sasl") || name.ends_with("DelegationToken");
     for name in ApiKey::ALL.iter().filter(|api| api.advertised(Listener::Broker).is_some()).map(|api| api.name()) {
         assert!(served.contains(name), "no file of testdata/answers asks {name}");
-        assert!(comes_first(name) || refused.contains(name), "refused.txt does not ask {name}");
+        assert!(comes_first(name) || rejected.contains(name), "refused.txt does not ask {name}");
     }
 }
 

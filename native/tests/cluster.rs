@@ -117,23 +117,23 @@ fn an_administrator_is_obeyed_or_told_why_not() {
         let action = parse_action(words).expect("an action");
         admin::perform(&bootstrap, action).map_err(|failure| failure.to_string())
     };
-    let refused = |words: &str, why: &str| {
+    let rejected = |words: &str, why: &str| {
         let output = act(words).expect_err(words);
         assert!(output.contains(why), "{words}: {output}");
     };
     act("create-topic:orders:3:3").expect("a topic");
     act("admin:grow:orders:4").expect("more partitions");
-    refused("admin:grow:orders:2", "INVALID_PARTITIONS");
+    rejected("admin:grow:orders:2", "INVALID_PARTITIONS");
     act("admin:config:orders:retention.ms:60000").expect("a setting");
-    refused("admin:config:orders:retention.m:60000", "INVALID_CONFIG");
+    rejected("admin:config:orders:retention.m:60000", "INVALID_CONFIG");
     // The partitions have different leaders, and DeleteRecords must go to each partition's leader.
     until("each partition has a leader", || {
         (0..4).all(|partition| act(&format!("admin:delete-records:orders-{partition}:0")).is_ok()).then_some(())
     });
     act("admin:reassign:orders-0:3,1").expect("other replicas");
-    refused("admin:elect:orders-1", "ELECTION_NOT_NEEDED");
+    rejected("admin:elect:orders-1", "ELECTION_NOT_NEEDED");
     act("admin:delete-topic:orders").expect("it goes");
-    refused("admin:delete-topic:nothing", "UNKNOWN_TOPIC_OR_PARTITION");
+    rejected("admin:delete-topic:nothing", "UNKNOWN_TOPIC_OR_PARTITION");
 }
 
 #[test]

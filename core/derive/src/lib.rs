@@ -418,7 +418,7 @@ fn write(fields: &[FieldAttributes]) -> TokenStream {
         let write = if field.never_plain() { quote!() } else { quote!(if #plain { #write }) };
         // As in Kafka's generated code, a value that the version cannot represent is dropped if the field is ignorable,
         // and rejected otherwise (unless the writer is lenient).
-        let refuse = if field.ignorable || versions.to_string() == "true" {
+        let reject = if field.ignorable || versions.to_string() == "true" {
             quote!()
         } else {
             quote! {
@@ -430,7 +430,7 @@ fn write(fields: &[FieldAttributes]) -> TokenStream {
                 }
             }
         };
-        quote!(#write #refuse)
+        quote!(#write #reject)
     });
     let mut tagged: Vec<_> = fields.iter().filter(|field| field.tag.is_some()).collect();
     tagged.sort_by_key(|field| field.tag);

@@ -40,7 +40,7 @@ fn batch_validation() {
 
     let error = |keys_required, earliest_ms| {
         let result = validate_records(&parsed, &RecordRules { keys_required, earliest_ms });
-        result.err().map(|refusal| ErrorCode::from_code(refusal.error))
+        result.err().map(|rejection| ErrorCode::from_code(rejection.error))
     };
     assert_eq!(error(false, Some(1000)), None);
     assert_eq!(error(false, Some(1001)), Some(ErrorCode::InvalidTimestamp));

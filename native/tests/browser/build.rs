@@ -4,7 +4,7 @@
 use crate::{page::Page, server::Server};
 
 const TEXT: &str = "document.querySelector('.build textarea')?.value ?? ''";
-const REFUSED: &str = "document.querySelector('.build [role=alert]')?.innerText ?? ''";
+const REJECTED: &str = "document.querySelector('.build [role=alert]')?.innerText ?? ''";
 const BROKERS: &str = "window.lab.view().nodes.filter(n => n.kind === 'broker').length";
 
 /// Finds the form field with this ARIA `role` and accessible `name`, sets it to `value`, and fires the events that a
@@ -46,7 +46,7 @@ async fn a_cluster_is_built_and_has_an_address() {
     choose(&page, "combobox", "Add a setting to topic orders", "max.message.bytes").await;
     choose(&page, "textbox", "max.message.bytes of topic orders", "10").await;
     page.press_button("Start this cluster").await;
-    let why = page.until("a refusal", REFUSED, |why| why != "").await;
+    let why = page.until("a refusal", REJECTED, |why| why != "").await;
     let cure = "Change max.message.bytes=10 of topic orders; the default is 1048588";
     assert!(why.as_str().is_some_and(|why| why.contains(cure)), "{why}");
     page.screenshot("build-refused").await;
@@ -71,7 +71,7 @@ async fn two_built_clusters_are_compared() {
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.press_button("Compare with current cluster").await;
-    let why = page.until("a refusal", REFUSED, |why| why != "").await;
+    let why = page.until("a refusal", REJECTED, |why| why != "").await;
     assert!(why.as_str().is_some_and(|why| why.contains("change a setting first")), "{why}");
     choose(&page, "combobox", "brokers of the cluster", "4").await;
     choose(&page, "textbox", "broker.rack of broker 4", "d").await;
@@ -94,7 +94,7 @@ async fn a_broken_text_names_line_and_cure() {
     page.press_button("Build").await;
     page.screenshot("build-phone").await;
     choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partition=3").await;
-    let why = page.until("a refusal", REFUSED, |why| why != "").await;
+    let why = page.until("a refusal", REJECTED, |why| why != "").await;
     assert!(why.as_str().is_some_and(|why| why.starts_with("line 2: ") && why.contains("write partitions")), "{why}");
     choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partitions=3").await;
     page.find("combobox", "replication factor of topic orders").await;
@@ -124,7 +124,7 @@ async fn an_application_is_built_with_a_table_and_its_database_is_killed() {
     page.press_button("Build").await;
     page.press_button("Add application").await;
     choose(&page, "textbox", "steps of application T1", "insert invoices").await;
-    let why = page.until("a refusal", REFUSED, |why| why != "").await;
+    let why = page.until("a refusal", REJECTED, |why| why != "").await;
     assert!(why.as_str().is_some_and(|why| why.starts_with("line ") && why.contains("no table")), "{why}");
     page.press_button("Add table").await;
     wait_for_scenario_line(&page, "table invoices").await;

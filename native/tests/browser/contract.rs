@@ -217,8 +217,8 @@ async fn live_page_shows_and_makes_a_real_kill() {
     page.until("the tour to ask for a topic", tour, |v| v.as_str().is_some_and(|text| text.contains(create))).await;
     page.screenshot("live-without-topic").await;
     // A rejected action returns the reason to the caller.
-    let refused = "window.lab.act({ action: 'kill', node: 9 })";
-    page.until("a refusal", refused, |v| v.as_str().is_some_and(|why| why.contains("there is no node 9"))).await;
+    let rejected = "window.lab.act({ action: 'kill', node: 9 })";
+    page.until("a refusal", rejected, |v| v.as_str().is_some_and(|why| why.contains("there is no node 9"))).await;
     let kill = page.find("button", "Kill broker 2").await;
     kill.focus().await;
     page.press("Enter").await;
@@ -259,9 +259,9 @@ async fn replays_what_a_real_node_did() {
 
     let mut damaged = recording;
     damaged[40] ^= 1;
-    let refused = format!("(() => {{ try {{ return {}; }} catch (e) {{ return e.message; }} }})()", replay(&damaged));
-    let refused = page.eval(&refused).await;
-    assert!(refused.as_str().is_some_and(|why| why.contains("no readable header")), "{refused}");
+    let rejected = format!("(() => {{ try {{ return {}; }} catch (e) {{ return e.message; }} }})()", replay(&damaged));
+    let rejected = page.eval(&rejected).await;
+    assert!(rejected.as_str().is_some_and(|why| why.contains("no readable header")), "{rejected}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

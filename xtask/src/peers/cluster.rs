@@ -150,8 +150,8 @@ impl Cluster {
         let lags: Vec<&str> = rows.filter_map(|line| line.split_whitespace().nth(5)).collect();
         expect("kafka-consumer-groups --describe", &described, !lags.is_empty() && lags.iter().all(|lag| *lag == "0"));
         let reset = ["--reset-offsets", "--to-earliest", "--topic", topic, "--execute"];
-        let refused = tool(&reset)?;
-        expect("a reset with active members", &refused, refused.contains("inactive"));
+        let rejected = tool(&reset)?;
+        expect("a reset with active members", &rejected, rejected.contains("inactive"));
         for member in members.iter_mut() {
             member.leave()?;
         }

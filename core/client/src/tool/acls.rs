@@ -32,7 +32,7 @@ pub(super) const ACLS: Spec = Spec {
             resource-pattern-type= operation* allow-principal* deny-principal* allow-host* deny-host* principal* \
             producer consumer idempotent force bootstrap-controller!",
     run: Run::Asks(run),
-    refused: describe_error,
+    format_error: describe_error,
 };
 
 /// The flags that name resources, with the type of each.

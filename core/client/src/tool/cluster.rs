@@ -287,9 +287,9 @@ impl Transport for Cluster<'_, '_> {
             Some(CachedResponse::Frame { version, frame }) => {
                 frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
             }
-            Some(CachedResponse::Nothing(refusal)) => {
+            Some(CachedResponse::Nothing(rejection)) => {
                 self.next += 1;
-                return Err(Stop::Failed(refusal.clone()));
+                return Err(Stop::Failed(rejection.clone()));
             }
         };
         let Ok(response) = response else { return failed("Cannot parse the broker's response") };

@@ -24,7 +24,7 @@ pub(super) const LEADER_ELECTION: Spec = Spec {
     usage: "--election-type TYPE (--topic TOPIC --partition N | --all-topic-partitions | --path-to-json-file FILE)",
     flags: "election-type= topic= partition= all-topic-partitions path-to-json-file= admin.config=",
     run: Run::Asks(run),
-    refused: |refusal, _| refusal.text.clone(),
+    format_error: |refusal, _| refusal.text.clone(),
 };
 
 #[derive(Deserialize)]
@@ -78,7 +78,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
             code => code,
         })?;
     check(response.error_code, None)?;
-    let (mut elected, mut valid, mut refused) = (Vec::new(), Vec::new(), 0);
+    let (mut elected, mut valid, mut rejected) = (Vec::new(), Vec::new(), 0);
     for topic in response.replica_election_results {
         for result in topic.partition_result {
             let partition = format!("{}-{}", printable(&topic.topic), result.partition_id);
@@ -88,7 +88,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
                 _ => {
                     let why = exception(&ToolError::new(result.error_code, result.error_message.as_deref()));
                     out.error(&format!("Error completing leader election ({name}) for partition: {partition}: {why}"));
-                    refused += 1;
+                    rejected += 1;
                 }
             }
         }
@@ -99,5 +99,5 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     if !valid.is_empty() {
         writeln!(out, "Valid replica already elected for partitions {}", valid.join(", "))?;
     }
-    if refused > 0 { failed(format!("{refused} replica(s) could not be elected")) } else { Ok(()) }
+    if rejected > 0 { failed(format!("{rejected} replica(s) could not be elected")) } else { Ok(()) }
 }

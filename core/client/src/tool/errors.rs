@@ -74,7 +74,7 @@ pub(super) fn default_message(code: ErrorCode) -> &'static str {
 
 /// Formats an error as Java prints an exception, with the class name and then the message. For example:
 /// `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does not exist.`
-pub(super) fn exception(refusal: &ToolError) -> String {
-    let class = ERRORS.iter().find(|row| row.0 == refusal.code).map_or("Api", |row| row.1);
-    format!("org.apache.kafka.common.errors.{class}Exception: {}", refusal.text)
+pub(super) fn exception(error: &ToolError) -> String {
+    let class = ERRORS.iter().find(|row| row.0 == error.code).map_or("Api", |row| row.1);
+    format!("org.apache.kafka.common.errors.{class}Exception: {}", error.text)
 }

@@ -129,7 +129,7 @@ struct Spec {
     run: Run,
     /// The function that formats an error for printing, in the style of this tool. Its second argument is the tool's
     /// command-line arguments, joined into one string.
-    refused: fn(&ToolError, &str) -> String,
+    format_error: fn(&ToolError, &str) -> String,
 }
 
 impl Spec {
@@ -397,7 +397,7 @@ impl Tool {
         self.work = Work::Done;
         match why {
             Stop::Waits => {}
-            Stop::Failed(refusal) => self.out.error(&(self.spec.refused)(&refusal, &self.args)),
+            Stop::Failed(error) => self.out.error(&(self.spec.format_error)(&error, &self.args)),
             Stop::Misused(why) => self.out.error(&format!("{why}\n{}", help::options(self.spec))),
         }
     }

@@ -26,7 +26,7 @@ pub(super) const METADATA_QUORUM: Spec = Spec {
     flags: "status replication human-readable dry-run controller-id= controller-directory-id= \
             bootstrap-controller! i:controller-id d:controller-directory-id",
     run: Run::Asks(run),
-    refused: |refusal, _| match refusal.code {
+    format_error: |refusal, _| match refusal.code {
         ErrorCode::None => refusal.text.clone(),
         _ => exception(refusal),
     },

@@ -23,7 +23,7 @@ pub(super) const CLUSTER: Spec = Spec {
     flags: "id= include-fenced-brokers bootstrap-controller! i:id c:command-config config:command-config \
             C:bootstrap-controller",
     run: Run::Asks(run),
-    refused: |refusal, _| match refusal.code {
+    format_error: |refusal, _| match refusal.code {
         ErrorCode::None => refusal.text.clone(),
         _ => exception(refusal),
     },

@@ -27,7 +27,7 @@ pub(super) const SHARE_GROUPS: Spec = Spec {
     flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? verbose topic* \
             all-topics to-earliest to-latest to-datetime= execute dry-run timeout=",
     run: Run::Asks(run),
-    refused: |refusal, _| match refusal.code {
+    format_error: |refusal, _| match refusal.code {
         ErrorCode::None => format!("\nError: {}", refusal.text),
         _ => format!("\nError: Executing share group command failed due to {}", exception(refusal)),
     },

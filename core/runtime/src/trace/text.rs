@@ -458,10 +458,10 @@ mod tests {
         );
         let cut = EventKind::Truncated { partition, from: 44, to: 42, why: String::new() };
         assert_eq!(event(1001, cut).text(&Cluster), "Broker 1001 truncated records 42 to 43 of orders-0");
-        let refused = EventKind::ConnectRefused { to: NodeId(150) };
-        assert_eq!(event(2, refused.clone()).text(&Cluster), "Consumer A cannot connect to broker 150");
-        assert_eq!(event(3, refused.clone()).text(&Cluster), "Broker 3 cannot connect to broker 150");
-        assert_eq!(event(4, refused).text(&Cluster), "A client cannot connect to broker 150");
+        let rejected = EventKind::ConnectRefused { to: NodeId(150) };
+        assert_eq!(event(2, rejected.clone()).text(&Cluster), "Consumer A cannot connect to broker 150");
+        assert_eq!(event(3, rejected.clone()).text(&Cluster), "Broker 3 cannot connect to broker 150");
+        assert_eq!(event(4, rejected).text(&Cluster), "A client cannot connect to broker 150");
     }
 
     #[test]

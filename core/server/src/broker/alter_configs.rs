@@ -147,7 +147,7 @@ impl Broker {
             match result {
                 Ok(false) => None,
                 Ok(true) => Some(ResourceResult::new(change, Ok(()))),
-                Err(refusal) => Some(ResourceResult::new(change, Err(refusal))),
+                Err(rejection) => Some(ResourceResult::new(change, Err(rejection))),
             }
         };
         changes.iter().map(&mut respond).collect()

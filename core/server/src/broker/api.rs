@@ -89,7 +89,7 @@ pub(super) trait Guarded: Api {
     fn needs(&self, version: i16) -> Option<Resource<'_>>;
 
     /// Builds a response with `error` for every item in the request (Kafka: `AbstractRequest.getErrorResponse`).
-    fn refuse(&self, version: i16, error: ErrorCode) -> Self::Response;
+    fn reject(&self, version: i16, error: ErrorCode) -> Self::Response;
 }
 
 /// A request whose header has been parsed.
@@ -208,7 +208,7 @@ fn handle_guarded<R: Guarded>(
     let request: R = decode_body(reply.version, &body)?;
     match request.needs(reply.version).filter(|&resource| !broker.may(&reply, resource)) {
         Some(resource) => {
-            let response = request.refuse(reply.version, resource.denied());
+            let response = request.reject(reply.version, resource.denied());
             broker.conns.respond::<R>(ctx, &reply, &response);
         }
         None => request.handle(broker, ctx, reply),

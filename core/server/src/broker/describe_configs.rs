@@ -41,7 +41,7 @@ impl Guarded for ListConfigResourcesRequest {
         Some(Resource::Cluster)
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> ListConfigResourcesResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> ListConfigResourcesResponse {
         ListConfigResourcesResponse { error_code: error.code(), ..Default::default() }
     }
 }

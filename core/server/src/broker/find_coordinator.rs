@@ -45,7 +45,7 @@ impl Api for FindCoordinatorRequest {
 
 impl Broker {
     fn coordinator_of(&mut self, ctx: &mut Ctx, reply: &Reply, key_type: i8, key: String) -> Coordinator {
-        let refused = |key: String, error: ErrorCode, why: &str| Coordinator {
+        let rejected = |key: String, error: ErrorCode, why: &str| Coordinator {
             key,
             node_id: -1,
             port: -1,
@@ -63,18 +63,18 @@ impl Broker {
         };
         if let Some(denied) = resource.filter(|&what| !self.may(reply, what)).map(Resource::denied) {
             // For a share coordinator Kafka throws, and its generic error response has a message.
-            return refused(key, denied, if key_type == SHARE { denied.message() } else { message(denied) });
+            return rejected(key, denied, if key_type == SHARE { denied.message() } else { message(denied) });
         }
         let (name, new_topic): (_, fn(&Self) -> CreatableTopic) = match key_type {
             GROUP => (OFFSETS_TOPIC, Self::offsets_topic),
             TRANSACTION => (TRANSACTION_STATE_TOPIC, Self::transaction_state_topic),
             SHARE if reply.version >= SHARE_SINCE && is_share_key(&key) => (SHARE_STATE_TOPIC, Self::share_state_topic),
-            SHARE => return refused(key, ErrorCode::InvalidRequest, message(ErrorCode::InvalidRequest)),
-            _ => return refused(key, ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
+            SHARE => return rejected(key, ErrorCode::InvalidRequest, message(ErrorCode::InvalidRequest)),
+            _ => return rejected(key, ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
         };
         let unavailable = |key| {
             let error = ErrorCode::CoordinatorNotAvailable;
-            refused(key, error, message(error))
+            rejected(key, error, message(error))
         };
         let Some(topic) = self.image.topic(name) else {
             self.create_topics(ctx, vec![new_topic(self)]);

@@ -139,8 +139,8 @@ impl Broker {
             ApiKey::AlterConfigs => Some(self.reject_merged::<AlterConfigsRequest>(ctx, &forwarded, &(error, None))),
             _ => Some(self.reject_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &(error, None))),
         };
-        if let Some(refused) = mine {
-            if refused.is_err() {
+        if let Some(rejected) = mine {
+            if rejected.is_err() {
                 self.close(ctx, forwarded.reply.conn);
             }
             return;

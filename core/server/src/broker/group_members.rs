@@ -36,7 +36,7 @@ impl Guarded for JoinGroupRequest {
         Some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, version: i16, error: ErrorCode) -> JoinGroupResponse {
+    fn reject(&self, version: i16, error: ErrorCode) -> JoinGroupResponse {
         let protocol_name = protocol_name(version, None);
         JoinGroupResponse { error_code: error.code(), protocol_name, ..Default::default() }
     }
@@ -47,7 +47,7 @@ impl Api for SyncGroupRequest {
         if names_its_protocol(&self, reply.version) {
             broker.groups.sync(ctx, &broker.image, reply, self);
         } else {
-            let response = self.refuse(reply.version, ErrorCode::InconsistentGroupProtocol);
+            let response = self.reject(reply.version, ErrorCode::InconsistentGroupProtocol);
             broker.conns.respond::<Self>(ctx, &reply, &response);
         }
     }
@@ -61,7 +61,7 @@ impl Guarded for SyncGroupRequest {
         names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> SyncGroupResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> SyncGroupResponse {
         SyncGroupResponse { error_code: error.code(), ..Default::default() }
     }
 }
@@ -81,7 +81,7 @@ impl Guarded for HeartbeatRequest {
         Some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> HeartbeatResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> HeartbeatResponse {
         HeartbeatResponse { error_code: error.code(), ..Default::default() }
     }
 }
@@ -97,7 +97,7 @@ impl Guarded for LeaveGroupRequest {
         Some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> LeaveGroupResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> LeaveGroupResponse {
         LeaveGroupResponse { error_code: error.code(), ..Default::default() }
     }
 }

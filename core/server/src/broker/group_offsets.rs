@@ -70,7 +70,7 @@ impl Guarded for OffsetCommitRequest {
         Some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> OffsetCommitResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> OffsetCommitResponse {
         let partition = |partition_index| OffsetCommitResponsePartition { partition_index, error_code: error.code() };
         let topic = |topic: &OffsetCommitRequestTopic| OffsetCommitResponseTopic {
             name: topic.name.clone(),
@@ -134,7 +134,7 @@ impl Guarded for OffsetDeleteRequest {
         Some(Resource::Group(&self.group_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> OffsetDeleteResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> OffsetDeleteResponse {
         OffsetDeleteResponse { error_code: error.code(), ..Default::default() }
     }
 }
@@ -240,22 +240,22 @@ where
         ErrorCode::UnknownTopicOrPartition.code(),
         ErrorCode::UnknownTopicId.code(),
     ];
-    let is_refused = |part: &Part| before_it.contains(&error_code(part));
-    if !topics.iter().any(|(_, parts)| parts.is_empty() || parts.iter().any(is_refused)) {
+    let is_rejected = |part: &Part| before_it.contains(&error_code(part));
+    if !topics.iter().any(|(_, parts)| parts.is_empty() || parts.iter().any(is_rejected)) {
         return topics;
     }
-    let (mut refused, mut others) = (Vec::new(), Vec::new());
+    let (mut rejected, mut others) = (Vec::new(), Vec::new());
     for (topic, parts) in topics {
         if parts.is_empty() {
-            refused.push((topic.clone(), None));
+            rejected.push((topic.clone(), None));
         }
         for part in parts {
-            let list = if is_refused(&part) { &mut refused } else { &mut others };
+            let list = if is_rejected(&part) { &mut rejected } else { &mut others };
             list.push((topic.clone(), Some(part)));
         }
     }
     let mut merged: Vec<(Topic, Vec<Part>)> = Vec::new();
-    for (topic, part) in refused.into_iter().chain(others) {
+    for (topic, part) in rejected.into_iter().chain(others) {
         match merged.iter_mut().find(|(known, _)| *known == topic) {
             Some((_, parts)) => parts.extend(part),
             None => merged.push((topic, part.into_iter().collect())),

@@ -56,7 +56,7 @@ impl Guarded for DescribeLogDirsRequest {
         Some(Resource::Cluster)
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> DescribeLogDirsResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> DescribeLogDirsResponse {
         DescribeLogDirsResponse { error_code: error.code(), ..Default::default() }
     }
 }

@@ -100,7 +100,7 @@ impl Broker {
         requested: &MetadataRequestTopic,
         missing: &mut Vec<String>,
     ) -> MetadataResponseTopic {
-        let refused = |name: Option<String>, error: ErrorCode| MetadataResponseTopic {
+        let rejected = |name: Option<String>, error: ErrorCode| MetadataResponseTopic {
             error_code: error.code(),
             topic_id: requested.topic_id,
             is_internal: name.as_deref().is_some_and(is_internal),
@@ -110,24 +110,24 @@ impl Broker {
         let Some(name) = &requested.name else {
             return match self.image.topic_by_id(requested.topic_id) {
                 Some(topic) if !self.may(reply, Resource::Topic(&topic.name)) => {
-                    refused(None, ErrorCode::TopicAuthorizationFailed)
+                    rejected(None, ErrorCode::TopicAuthorizationFailed)
                 }
                 Some(topic) => describe(&self.image, topic, reply),
-                None => refused(None, ErrorCode::UnknownTopicId),
+                None => rejected(None, ErrorCode::UnknownTopicId),
             };
         };
         if !self.may(reply, Resource::Topic(name)) {
-            let denied = refused(Some(name.clone()), ErrorCode::TopicAuthorizationFailed);
+            let denied = rejected(Some(name.clone()), ErrorCode::TopicAuthorizationFailed);
             return MetadataResponseTopic { is_internal: false, ..denied };
         }
         if let Some(topic) = self.image.topic(name) {
             return describe(&self.image, topic, reply);
         }
         if topic_name::invalid(name).is_some() {
-            return refused(Some(name.clone()), ErrorCode::InvalidTopicException);
+            return rejected(Some(name.clone()), ErrorCode::InvalidTopicException);
         }
         missing.push(name.clone());
-        refused(Some(name.clone()), ErrorCode::UnknownTopicOrPartition)
+        rejected(Some(name.clone()), ErrorCode::UnknownTopicOrPartition)
     }
 
     /// Whether the principal may auto-create the topic, which requires the same permission as CreateTopics.

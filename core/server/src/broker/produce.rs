@@ -75,23 +75,23 @@ impl Api for ProduceRequest {
             for data in topic.partition_data {
                 let key = id.map(|topic_id| PartitionKey { topic_id, partition: data.index });
                 let checked = match &refuse_all {
-                    Some(refusal) => Err(refusal.clone()),
+                    Some(rejection) => Err(rejection.clone()),
                     None if !allowed => {
                         let error = ErrorCode::TopicAuthorizationFailed;
                         Err(Rejection::new(error, error.message()))
                     }
                     None => broker.check_request(version, key, &data),
                 };
-                let refused = match &bad_acks {
+                let rejected = match &bad_acks {
                     _ if checked.is_err() || data.records.is_null() => None,
-                    Some(refusal) => Some(refusal.clone()),
+                    Some(rejection) => Some(rejection.clone()),
                     None if is_internal(&name) && !may_write_internal => {
                         let message = format!("Cannot append to internal topic {name}");
                         Some(Rejection::new(ErrorCode::InvalidTopicException, message))
                     }
                     None => None,
                 };
-                merged.add(&topic.name, topic.topic_id, (data.index, key), checked, refused);
+                merged.add(&topic.name, topic.topic_id, (data.index, key), checked, rejected);
             }
         }
         let mut topics = merged.topics;
@@ -126,12 +126,12 @@ impl Broker {
                                 jobs.push((bytes.clone(), rules));
                             }
                         }
-                        Err(refusal) => planned.batch = Err(refusal),
+                        Err(rejection) => planned.batch = Err(rejection),
                     }
                 }
-                if let Err(refusal) = &planned.batch {
-                    let (partition, error) = (TopicPartition::new(topic.name.as_str(), planned.index), refusal.error);
-                    let why = &refusal.message;
+                if let Err(rejection) = &planned.batch {
+                    let (partition, error) = (TopicPartition::new(topic.name.as_str(), planned.index), rejection.error);
+                    let why = &rejection.message;
                     ctx.out.trace(|| EventKind::AppendRefused { partition, error, why: why.clone() });
                 }
             }
@@ -148,13 +148,13 @@ impl Broker {
         key: Option<PartitionKey>,
         data: &PartitionProduceData,
     ) -> Result<PlannedBatch, Rejection> {
-        let refuse = |error: ErrorCode| Rejection::new(error, error.message());
+        let reject = |error: ErrorCode| Rejection::new(error, error.message());
         let unknown_topic =
             if version >= BY_ID_SINCE { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
-        let key = key.ok_or_else(|| refuse(unknown_topic))?;
-        let topic = self.image.topic_by_id(key.topic_id).ok_or_else(|| refuse(unknown_topic))?;
+        let key = key.ok_or_else(|| reject(unknown_topic))?;
+        let topic = self.image.topic_by_id(key.topic_id).ok_or_else(|| reject(unknown_topic))?;
         if !topic.partitions.contains_key(&key.partition) {
-            return Err(refuse(ErrorCode::UnknownTopicOrPartition));
+            return Err(reject(ErrorCode::UnknownTopicOrPartition));
         }
         if data.records.is_null() {
             return Ok(PlannedBatch { bytes: Bytes::new(), checked: None, guard: None });
@@ -179,7 +179,7 @@ impl Broker {
                     return Some(Rejection::new(error, error.message()));
                 }
                 Ok(true) => {}
-                Err(refusal) => return Some(Rejection { whole: true, ..refusal }),
+                Err(rejection) => return Some(Rejection { whole: true, ..rejection }),
             }
         }
         // These checks apply only to partitions that exist.
@@ -262,7 +262,7 @@ struct Merged {
 
 impl Merged {
     /// Adds one partition entry of a Produce request. `planned` is the partition's index and, if the topic ID is known,
-    /// its key. `checked` is the batch or an early error, such as a failed authorization. `refused` is a later error,
+    /// its key. `checked` is the batch or an early error, such as a failed authorization. `rejected` is a later error,
     /// such as invalid `acks`.
     ///
     /// If the partition is repeated, this entry replaces the earlier one. The exception is an early error: it goes into
@@ -273,7 +273,7 @@ impl Merged {
         topic_id: Uuid,
         planned: (i32, Option<PartitionKey>),
         checked: Result<PlannedBatch, Rejection>,
-        refused: Option<Rejection>,
+        rejected: Option<Rejection>,
     ) {
         let (index, key) = planned;
         let place = self.once.place((name.to_owned(), topic_id), index);
@@ -282,7 +282,7 @@ impl Merged {
         }
         let partitions = &mut self.topics[place.topic].partitions;
         let answer_instead = checked.as_ref().err().cloned();
-        let batch = refused.map_or(checked, Err);
+        let batch = rejected.map_or(checked, Err);
         match partitions.get_mut(place.partition) {
             None => partitions.push(PlannedAppend { index, key, batch, answer_instead }),
             // The duplicate entry failed a request-level check. The response carries that error, but the earlier entry

@@ -41,7 +41,7 @@ impl Guarded for DescribeClientQuotasRequest {
         Some(Resource::Cluster)
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> DescribeClientQuotasResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> DescribeClientQuotasResponse {
         DescribeClientQuotasResponse {
             error_code: error.code(),
             error_message: None,
@@ -68,7 +68,7 @@ impl Guarded for DescribeUserScramCredentialsRequest {
         Some(Resource::Cluster)
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> DescribeUserScramCredentialsResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> DescribeUserScramCredentialsResponse {
         scram::error_response(self, error)
     }
 }

@@ -60,8 +60,8 @@ impl Bench {
         let mut outputs: Vec<Output> = self.out.drain().collect();
         // No other node exists, so every outbound connection is refused.
         let opens = |o: &Output| if let Output::Open { conn, .. } = o { Some(*conn) } else { None };
-        let refused: Vec<ConnId> = outputs.iter().filter_map(opens).collect();
-        for conn in refused {
+        let rejected: Vec<ConnId> = outputs.iter().filter_map(opens).collect();
+        for conn in rejected {
             outputs.extend(self.handle(Input::Closed { conn }));
         }
         outputs

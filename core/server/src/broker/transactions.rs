@@ -205,7 +205,7 @@ impl Guarded for EndTxnRequest {
         Some(Resource::TransactionalId(&self.transactional_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> EndTxnResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> EndTxnResponse {
         EndTxnResponse { error_code: error.code(), ..Default::default() }
     }
 }
@@ -215,7 +215,7 @@ impl Guarded for EndTxnRequest {
 impl Api for AddOffsetsToTxnRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let group = Resource::Group(&self.group_id);
-        let refused = if !broker.may(&reply, group) {
+        let rejected = if !broker.may(&reply, group) {
             Some(group.denied())
         } else if broker.image.topic(OFFSETS_TOPIC).is_none() {
             Some(ErrorCode::CoordinatorNotAvailable)
@@ -224,7 +224,7 @@ impl Api for AddOffsetsToTxnRequest {
         } else {
             None
         };
-        if let Some(error) = refused {
+        if let Some(error) = rejected {
             return broker.respond_transaction(ctx, &reply, Err(error));
         }
         let partition = broker.groups.partition_for(&broker.image, &self.group_id);
@@ -243,7 +243,7 @@ impl Guarded for AddOffsetsToTxnRequest {
         Some(Resource::TransactionalId(&self.transactional_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> AddOffsetsToTxnResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> AddOffsetsToTxnResponse {
         AddOffsetsToTxnResponse { error_code: error.code(), ..Default::default() }
     }
 }

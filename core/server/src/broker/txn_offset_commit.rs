@@ -28,8 +28,8 @@ impl Api for TxnOffsetCommitRequest {
             normalize_topics(&mut self, |name| broker.image.topic(name).filter(|_| access.may(Resource::Topic(name))));
         }
         let response = broker.check_offsets(&reply, &self);
-        let is_refused = |topic: &TxnOffsetCommitResponseTopic| topic.partitions.iter().all(|p| p.error_code != 0);
-        if response.topics.iter().all(is_refused) {
+        let is_rejected = |topic: &TxnOffsetCommitResponseTopic| topic.partitions.iter().all(|p| p.error_code != 0);
+        if response.topics.iter().all(is_rejected) {
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let supports = match reply.version {
@@ -60,7 +60,7 @@ impl Guarded for TxnOffsetCommitRequest {
         Some(Resource::TransactionalId(&self.transactional_id))
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> TxnOffsetCommitResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> TxnOffsetCommitResponse {
         build_response(self, |_, _| error)
     }
 }

@@ -65,7 +65,7 @@ impl Api for WriteTxnMarkersRequest {
         };
         if self.markers.iter().any(is_impossible) {
             // Kafka cannot build such a batch (`MemoryRecordsBuilder.setProducerState`), which fails the whole request.
-            let response = self.refuse(reply.version, ErrorCode::UnknownServerError);
+            let response = self.reject(reply.version, ErrorCode::UnknownServerError);
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let conn = reply.conn;
@@ -118,7 +118,7 @@ impl Guarded for WriteTxnMarkersRequest {
         Some(Resource::Cluster)
     }
 
-    fn refuse(&self, _version: i16, error: ErrorCode) -> WriteTxnMarkersResponse {
+    fn reject(&self, _version: i16, error: ErrorCode) -> WriteTxnMarkersResponse {
         // The response covers the last marker of each producer, even one without partitions
         // (`WriteTxnMarkersRequest.getErrorResponse`).
         let last: BTreeMap<_, _> = self.markers.iter().map(|marker| (marker.producer_id, marker)).collect();

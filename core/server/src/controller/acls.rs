@@ -61,7 +61,7 @@ impl Command for CreateAclsRequest {
         let requested: Vec<AclBinding> = self.creations.iter().map(AclBinding::from_creation).collect();
         // Kafka cannot construct such an ACL, and the exception fails the whole request (`ResourcePattern`).
         if requested.iter().any(AclBinding::has_filter_value) {
-            return self.refuse(ErrorCode::UnknownServerError).into();
+            return self.reject(ErrorCode::UnknownServerError).into();
         }
         let (mut batch, mut created) = (Batch::default(), BTreeSet::new());
         let mut results = Vec::new();
@@ -79,7 +79,7 @@ impl Command for CreateAclsRequest {
         Decision { batch, response: CreateAclsResponse { results, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> CreateAclsResponse {
+    fn reject(&self, error: ErrorCode) -> CreateAclsResponse {
         let result = AclCreationResult { error_code: error.code(), error_message: top_level_message(error) };
         CreateAclsResponse { results: vec![result; self.creations.len()], ..Default::default() }
     }
@@ -112,7 +112,7 @@ impl Command for DeleteAclsRequest {
         Decision { batch, response: DeleteAclsResponse { filter_results, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> DeleteAclsResponse {
+    fn reject(&self, error: ErrorCode) -> DeleteAclsResponse {
         let filter_results = vec![failed(error, top_level_message(error)); self.filters.len()];
         DeleteAclsResponse { filter_results, ..Default::default() }
     }

@@ -141,31 +141,31 @@ impl Controller {
             None => Err(ErrorCode::UnknownServerError),
         };
         if let Err(error) = allowed {
-            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(error)));
+            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.reject(error)));
         }
-        let refused = |error| to.frame_not_controller::<R>(&request.refuse(error));
+        let rejected = |error| to.frame_not_controller::<R>(&request.reject(error));
         // In Kafka, a request with such a timeout has already expired when it is enqueued (`KafkaEventQueue`).
         if self.active.is_some() && request.timeout_ms(access.quietly()) <= 0 {
-            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::RequestTimedOut)));
+            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.reject(ErrorCode::RequestTimedOut)));
         }
         self.conns.throttling_mut().enabled = self.mutations.begin(&to, &self.committed, &self.config);
         let decide = |state: &mut State<'_>| request.decide(to.version, state);
         let Some(Decision { batch, response }) = self.decide(ctx, Some(&to), decide) else {
-            self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
+            self.conns.respond_now(ctx, &to, rejected(ErrorCode::NotController));
             return;
         };
         for event in self.loggers.take_events() {
             ctx.out.note(|| event);
         }
         if R::OF_USERS && batch.len() > MAX_RECORDS {
-            self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::PolicyViolation)));
+            self.conns.respond_now(ctx, &to, to.frame::<R>(&request.reject(ErrorCode::PolicyViolation)));
             return;
         }
         if batch.upgrades_kraft_version {
             self.raft.upgrade_kraft_version(ctx);
         }
         if self.write(ctx, batch).is_err() {
-            self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
+            self.conns.respond_now(ctx, &to, rejected(ErrorCode::NotController));
             return;
         }
         let result = to.frame::<R>(&response);
@@ -177,7 +177,7 @@ impl Controller {
             self.conns.respond_now(ctx, &to, result);
             return;
         }
-        let not_controller = refused(ErrorCode::NotController);
+        let not_controller = rejected(ErrorCode::NotController);
         active.waiting.push_back(DeferredResponse { offset, to, response: result, not_controller });
     }
 

@@ -28,7 +28,7 @@ impl Command for AlterPartitionRequest {
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let broker = NodeId(self.broker_id);
         if let Err(error) = state.check_broker_epoch(broker, self.broker_epoch) {
-            return self.refuse(error).into();
+            return self.reject(error).into();
         }
         let mut batch = Batch::default();
         let mut topics = Vec::new();
@@ -50,7 +50,7 @@ impl Command for AlterPartitionRequest {
         Decision { batch, response: AlterPartitionResponse { topics, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> AlterPartitionResponse {
+    fn reject(&self, error: ErrorCode) -> AlterPartitionResponse {
         AlterPartitionResponse { error_code: error.code(), ..Default::default() }
     }
 }

@@ -30,7 +30,7 @@ impl Command for AlterPartitionReassignmentsRequest {
             return AlterPartitionReassignmentsResponse::default().into();
         }
         if self.timeout_ms <= 0 {
-            return self.refuse(ErrorCode::RequestTimedOut).into();
+            return self.reject(ErrorCode::RequestTimedOut).into();
         }
         let mut batch = Batch::default();
         let allow_factor_change = self.allow_replication_factor_change;
@@ -47,7 +47,7 @@ impl Command for AlterPartitionReassignmentsRequest {
         Decision { batch, response }
     }
 
-    fn refuse(&self, error: ErrorCode) -> AlterPartitionReassignmentsResponse {
+    fn reject(&self, error: ErrorCode) -> AlterPartitionReassignmentsResponse {
         AlterPartitionReassignmentsResponse {
             error_code: error.code(),
             error_message: top_level_message(error),

@@ -82,7 +82,7 @@ pub(super) trait Command: Request {
     }
 
     /// Builds a response with `error` for every item in the request.
-    fn refuse(&self, error: ErrorCode) -> Self::Response;
+    fn reject(&self, error: ErrorCode) -> Self::Response;
 }
 
 /// The error code and optional error message for one element of a request, such as a topic.

@@ -66,11 +66,11 @@ impl Command for AlterClientQuotasRequest {
         Decision { batch, response: AlterClientQuotasResponse { entries, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> AlterClientQuotasResponse {
-        let refused = |entry: &EntryData| {
+    fn reject(&self, error: ErrorCode) -> AlterClientQuotasResponse {
+        let rejected = |entry: &EntryData| {
             response_entry(normalize_entity(&entry.entity), Err((error, Some(error.message().into()))))
         };
-        AlterClientQuotasResponse { entries: self.entries.iter().map(refused).collect(), ..Default::default() }
+        AlterClientQuotasResponse { entries: self.entries.iter().map(rejected).collect(), ..Default::default() }
     }
 }
 
@@ -171,12 +171,12 @@ fn is_address(text: &str) -> bool {
 /// Checks that `key` is among the allowed quota `keys`, and that `value` is positive and fits the key's type (Kafka:
 /// `ClientQuotaControlManager.validateQuotaKeyValue`). NaN is accepted, as in Kafka.
 fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
-    let refuse = |why: String| error(ErrorCode::InvalidRequest, why);
+    let reject = |why: String| error(ErrorCode::InvalidRequest, why);
     let Some((_, kind)) = keys.iter().find(|(known, _)| *known == key) else {
-        return refuse(format!("Invalid configuration key {key}"));
+        return reject(format!("Invalid configuration key {key}"));
     };
     if value <= 0.0 {
-        return refuse(format!("Quota {key} must be greater than 0"));
+        return reject(format!("Quota {key} must be greater than 0"));
     }
     let (most, name) = match kind {
         Kind::Double => return Ok(()),
@@ -184,11 +184,11 @@ fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
         Kind::Int => (f64::from(i32::MAX), "an INT"),
     };
     if value > most {
-        return refuse(format!("Proposed value for {key} is too large for {name}."));
+        return reject(format!("Proposed value for {key} is too large for {name}."));
     }
     // Values within 1e-6 of an integer count as integers.
     if ((value + 1e-6) as i64 as f64 - value).abs() > 1e-6 {
-        return refuse(format!("{key} cannot be a fractional value."));
+        return reject(format!("{key} cannot be a fractional value."));
     }
     Ok(())
 }

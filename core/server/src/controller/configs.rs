@@ -50,7 +50,7 @@ impl Command for IncrementalAlterConfigsRequest {
         decide(self, state)
     }
 
-    fn refuse(&self, error: ErrorCode) -> Self::Response {
+    fn reject(&self, error: ErrorCode) -> Self::Response {
         error_response(self, error)
     }
 }
@@ -66,7 +66,7 @@ impl Command for AlterConfigsRequest {
         decide(self, state)
     }
 
-    fn refuse(&self, error: ErrorCode) -> Self::Response {
+    fn reject(&self, error: ErrorCode) -> Self::Response {
         error_response(self, error)
     }
 }
@@ -127,10 +127,10 @@ fn meets_unknown_operation(change: &ResourceChange) -> bool {
     keys.sort_by_key(|key| hash_map_slot(&key.name));
     let unknown = |key: &KeyChange| !(SET..=SUBTRACT).contains(&key.operation);
     let kind = ResourceType::from_code(change.kind);
-    let refuses = |key: &KeyChange| {
+    let rejects = |key: &KeyChange| {
         [APPEND, SUBTRACT].contains(&key.operation) && kind.is_some_and(|kind| list(kind, &key.name).is_none())
     };
-    keys.into_iter().find(|key| unknown(key) || refuses(key)).is_some_and(unknown)
+    keys.into_iter().find(|key| unknown(key) || rejects(key)).is_some_and(unknown)
 }
 
 fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batch, ApiError> {
@@ -351,9 +351,9 @@ fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
 
 /// Validates a group's complete configuration (Kafka: `GroupConfig.validate`).
 fn check_group_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Result<(), ApiError> {
-    let refuse = |message: String| error(ErrorCode::InvalidConfig, message);
+    let reject = |message: String| error(ErrorCode::InvalidConfig, message);
     if let Some(unknown) = all.keys().find(|key| table::key(Scope::Group, key).is_none()) {
-        return refuse(format!("Unknown group config name: {unknown}"));
+        return reject(format!("Unknown group config name: {unknown}"));
     }
     let values = values_of(Scope::Group, all, |key| configs::inherited(state.image, key, state.config))?;
     let number = |key: &str| values.get(key).and_then(|value| value.parse::<i64>().ok()).unwrap_or_default();
@@ -368,16 +368,16 @@ fn check_group_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
         let (min, max) = (format!("group.{kind}.min.{what}"), format!("group.{kind}.max.{most}"));
         let value = number(key.name);
         if layers.number(&min).is_some_and(|bound| value < bound) {
-            return refuse(format!("{} must be greater than or equal to {min}", key.name));
+            return reject(format!("{} must be greater than or equal to {min}", key.name));
         }
         if layers.number(&max).is_some_and(|bound| value > bound) {
-            return refuse(format!("{} must be less than or equal to {max}", key.name));
+            return reject(format!("{} must be less than or equal to {max}", key.name));
         }
     }
     for kind in ["consumer", "share", "streams"] {
         let (session, heartbeat) = (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
         if number(&session) <= number(&heartbeat) {
-            return refuse(format!("{session} must be greater than {heartbeat}"));
+            return reject(format!("{session} must be greater than {heartbeat}"));
         }
     }
     Ok(())

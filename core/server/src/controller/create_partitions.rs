@@ -39,7 +39,7 @@ impl Command for CreatePartitionsRequest {
             results.push(partitions_result(&topic.name, code, message));
             // Kafka would run out of memory here, which fails the whole request.
             if code == ErrorCode::UnknownServerError && topic.count > MAX_PLACEABLE_PARTITIONS as i32 {
-                return self.refuse(code).into();
+                return self.reject(code).into();
             }
         }
         let duplicate = |name: &&str| partitions_result(name, ErrorCode::InvalidRequest, Some(DUPLICATE_NAME.into()));
@@ -57,11 +57,11 @@ impl Command for CreatePartitionsRequest {
     fn timeout_ms(&self, access: Access<'_>) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
-        let is_refused = |name: &&str| repeated.contains(name) || !access.may(Resource::Topic(name));
-        if names.iter().all(is_refused) { i32::MAX } else { self.timeout_ms }
+        let is_rejected = |name: &&str| repeated.contains(name) || !access.may(Resource::Topic(name));
+        if names.iter().all(is_rejected) { i32::MAX } else { self.timeout_ms }
     }
 
-    fn refuse(&self, error: ErrorCode) -> CreatePartitionsResponse {
+    fn reject(&self, error: ErrorCode) -> CreatePartitionsResponse {
         let results = self.topics.iter().map(|t| partitions_result(&t.name, error, None)).collect();
         CreatePartitionsResponse { results, ..Default::default() }
     }

@@ -64,8 +64,8 @@ impl Command for CreateTopicsRequest {
         // If the batch is too large, no topic is created, not even those that would fit.
         if batch.len() > MAX_RECORDS {
             let message = "Unable to perform excessively large batch operation.";
-            let refused = |t: &CreatableTopic| failed(&t.name, ErrorCode::PolicyViolation, Some(message.into()));
-            let topics = self.topics.iter().map(refused).collect();
+            let rejected = |t: &CreatableTopic| failed(&t.name, ErrorCode::PolicyViolation, Some(message.into()));
+            let topics = self.topics.iter().map(rejected).collect();
             return CreateTopicsResponse { topics, ..Default::default() }.into();
         }
         let duplicate = |name: &&str| failed(name, ErrorCode::InvalidRequest, Some(DUPLICATE_NAME.into()));
@@ -74,10 +74,10 @@ impl Command for CreateTopicsRequest {
             batch = Batch::default();
         }
         if topics.iter().any(|topic| topic.error_code == ErrorCode::UnknownServerError.code()) {
-            return self.refuse(ErrorCode::UnknownServerError).into();
+            return self.reject(ErrorCode::UnknownServerError).into();
         }
         let response = if topics.iter().any(|topic| is_message_too_long(topic.error_message.as_ref())) {
-            self.refuse(ErrorCode::UnknownServerError)
+            self.reject(ErrorCode::UnknownServerError)
         } else {
             CreateTopicsResponse { topics, throttle_time_ms: state.mutations.throttle_time_ms() }
         };
@@ -91,11 +91,11 @@ impl Command for CreateTopicsRequest {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
         let may = |name: &str| access.may(Resource::Cluster) || access.may(Resource::Topic(name));
-        let is_refused = |name: &&str| *name == METADATA_TOPIC || repeated.contains(name) || !may(name);
-        if names.iter().all(is_refused) { i32::MAX } else { self.timeout_ms }
+        let is_rejected = |name: &&str| *name == METADATA_TOPIC || repeated.contains(name) || !may(name);
+        if names.iter().all(is_rejected) { i32::MAX } else { self.timeout_ms }
     }
 
-    fn refuse(&self, error: ErrorCode) -> CreateTopicsResponse {
+    fn reject(&self, error: ErrorCode) -> CreateTopicsResponse {
         let topics = self.topics.iter().map(|t| failed(&t.name, error, None)).collect();
         CreateTopicsResponse { topics, ..Default::default() }
     }

@@ -29,14 +29,14 @@ impl Command for DeleteTopicsRequest {
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         if !state.config.delete_topic_enable {
             let code = if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
-            return self.refuse(code).into();
+            return self.reject(code).into();
         }
         let mut batch = Batch::default();
         let mut responses = Vec::new();
         let (names, ids) = Provided::from_request(self, &mut responses);
         // Kafka resolves names and IDs on the controller, which times out immediately.
         if self.timeout_ms <= 0 && !(names.once.is_empty() && ids.once.is_empty()) {
-            return self.refuse(ErrorCode::RequestTimedOut).into();
+            return self.reject(ErrorCode::RequestTimedOut).into();
         }
         let found = find_deletable(state, &names, ids, &mut responses);
         for (topic_id, topic) in found {
@@ -51,7 +51,7 @@ impl Command for DeleteTopicsRequest {
         Decision { batch, response: DeleteTopicsResponse { responses, throttle_time_ms } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> DeleteTopicsResponse {
+    fn reject(&self, error: ErrorCode) -> DeleteTopicsResponse {
         let responses = requested_topics(self)
             .map(|(name, id)| DeletableTopicResult { error_message: None, ..not_deleted(name, id, error, None) })
             .collect();
@@ -139,17 +139,17 @@ impl Provided<Uuid> {
         responses: &mut Vec<DeletableTopicResult>,
     ) -> (Provided<&'a str>, Self) {
         let (mut names, mut ids) = (Provided::new(), Self::new());
-        let mut refuse = |name, id, why| responses.push(not_deleted(name, id, ErrorCode::InvalidRequest, Some(why)));
+        let mut reject = |name, id, why| responses.push(not_deleted(name, id, ErrorCode::InvalidRequest, Some(why)));
         for requested in requested_topics(request) {
             match requested {
-                (None, Uuid::ZERO) => refuse(None, Uuid::ZERO, "Neither topic name nor id were specified."),
+                (None, Uuid::ZERO) => reject(None, Uuid::ZERO, "Neither topic name nor id were specified."),
                 (None, id) => ids.add(id),
                 (Some(name), Uuid::ZERO) => names.add(name),
-                (Some(_), _) => refuse(requested.0, requested.1, "You may not specify both topic name and topic id."),
+                (Some(_), _) => reject(requested.0, requested.1, "You may not specify both topic name and topic id."),
             }
         }
-        names.repeated.iter().for_each(|name| refuse(Some(name), Uuid::ZERO, DUPLICATE_NAME));
-        ids.repeated.iter().for_each(|&id| refuse(None, id, "Duplicate topic id."));
+        names.repeated.iter().for_each(|name| reject(Some(name), Uuid::ZERO, DUPLICATE_NAME));
+        ids.repeated.iter().for_each(|&id| reject(None, id, "Duplicate topic id."));
         (names, ids)
     }
 }

@@ -20,7 +20,7 @@ impl Command for ElectLeadersRequest {
             return ElectLeadersResponse::default().into();
         }
         if self.timeout_ms <= 0 {
-            return self.refuse(ErrorCode::RequestTimedOut).into();
+            return self.reject(ErrorCode::RequestTimedOut).into();
         }
         let election = match self.election_type {
             0 => Election::Preferred,
@@ -65,7 +65,7 @@ impl Command for ElectLeadersRequest {
         Decision { batch, response: ElectLeadersResponse { replica_election_results, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> ElectLeadersResponse {
+    fn reject(&self, error: ErrorCode) -> ElectLeadersResponse {
         error_response(self, error, top_level_message(error).as_deref())
     }
 }
@@ -73,11 +73,11 @@ impl Command for ElectLeadersRequest {
 /// Builds a response with `error` for every requested partition (Kafka: `ElectLeadersRequest.getErrorResponse`).
 fn error_response(request: &ElectLeadersRequest, error: ErrorCode, message: Option<&str>) -> ElectLeadersResponse {
     let error_code = error.code();
-    let refused =
+    let rejected =
         |&partition_id: &i32| PartitionResult { partition_id, error_code, error_message: message.map(Into::into) };
     let topics = request.topic_partitions.iter().flatten().map(|requested| ReplicaElectionResult {
         topic: requested.topic.clone(),
-        partition_result: requested.partitions.iter().map(refused).collect(),
+        partition_result: requested.partitions.iter().map(rejected).collect(),
     });
     ElectLeadersResponse { error_code, replica_election_results: topics.collect(), ..Default::default() }
 }

@@ -139,7 +139,7 @@ impl Command for BrokerHeartbeatRequest {
         let id = NodeId(self.broker_id);
         let broker = match state.check_broker_epoch(id, self.broker_epoch) {
             Ok(broker) => broker.clone(),
-            Err(error) => return self.refuse(error).into(),
+            Err(error) => return self.reject(error).into(),
         };
         state.sessions.touch(id, broker.epoch, state.now, state.cause);
 
@@ -187,7 +187,7 @@ impl Command for BrokerHeartbeatRequest {
         Decision { batch, response }
     }
 
-    fn refuse(&self, error: ErrorCode) -> BrokerHeartbeatResponse {
+    fn reject(&self, error: ErrorCode) -> BrokerHeartbeatResponse {
         BrokerHeartbeatResponse { error_code: error.code(), ..Default::default() }
     }
 }

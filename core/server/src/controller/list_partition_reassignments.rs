@@ -31,7 +31,7 @@ impl Command for ListPartitionReassignmentsRequest {
         ListPartitionReassignmentsResponse { error_message: None, topics, ..Default::default() }.into()
     }
 
-    fn refuse(&self, error: ErrorCode) -> ListPartitionReassignmentsResponse {
+    fn reject(&self, error: ErrorCode) -> ListPartitionReassignmentsResponse {
         // Kafka's error response repeats the requested partitions (`getErrorResponse`).
         let partition = |&partition_index: &i32| OngoingPartitionReassignment { partition_index, ..Default::default() };
         let topics = self.topics.iter().flatten().map(|topic| OngoingTopicReassignment {

@@ -121,9 +121,9 @@ pub fn error_response(
 ) -> Option<Vec<Part>> {
     fn of<R: Command>(version: i16, correlation_id: i32, body: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
         let request: R = decode_body(version, body).ok()?;
-        Some(response_parts::<R>(version, correlation_id, &request.refuse(error)))
+        Some(response_parts::<R>(version, correlation_id, &request.reject(error)))
     }
-    let refuse = match key {
+    let reject = match key {
         ApiKey::CreateAcls => of::<CreateAclsRequest>,
         ApiKey::DeleteAcls => of::<DeleteAclsRequest>,
         ApiKey::CreateTopics => of::<CreateTopicsRequest>,
@@ -142,7 +142,7 @@ pub fn error_response(
         ApiKey::RemoveRaftVoter => raft_voters::remove_voter_error_response,
         _ => return None,
     };
-    refuse(version, correlation_id, body, error)
+    reject(version, correlation_id, body, error)
 }
 
 /// A controller node, or the controller role of a combined node.

@@ -33,20 +33,20 @@ pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
 /// Checks a replica list that a client supplied for one partition. `brokers` must not be empty, and must list only
 /// registered brokers, each once (Kafka: `ReplicationControlManager.validateManualPartitionAssignment`).
 pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(), ApiError> {
-    let refuse = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
+    let reject = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
     if brokers.is_empty() {
-        return refuse("The manual partition assignment includes an empty replica list.".into());
+        return reject("The manual partition assignment includes an empty replica list.".into());
     }
     let mut sorted = brokers.to_vec();
     sorted.sort_unstable();
     for (i, &broker) in sorted.iter().enumerate() {
         if state.image.broker(NodeId(broker)).is_none() {
-            return refuse(format!(
+            return reject(format!(
                 "The manual partition assignment includes broker {broker}, but no such broker is registered."
             ));
         }
         if i > 0 && sorted[i - 1] == broker {
-            return refuse(format!("The manual partition assignment includes the broker {broker} more than once."));
+            return reject(format!("The manual partition assignment includes the broker {broker} more than once."));
         }
     }
     Ok(())
@@ -61,10 +61,10 @@ pub(super) fn assigned_partition(
     factor: Option<usize>,
     state: &State<'_>,
 ) -> Result<PartitionRegistration, ApiError> {
-    let refuse = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
+    let reject = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
     check_assignment(brokers, state)?;
     if let Some(factor) = factor.filter(|&f| f != brokers.len()) {
-        return refuse(format!(
+        return reject(format!(
             "The manual partition assignment includes a partition with {} replica(s), but this is not consistent with \
              previous partitions, which have {factor} replica(s).",
             brokers.len()
@@ -72,7 +72,7 @@ pub(super) fn assigned_partition(
     }
     new_partition(nodes(brokers), state).map_or_else(
         || {
-            refuse(format!(
+            reject(format!(
                 "All brokers specified in the manual partition assignment for partition {id} are fenced or in \
                  controlled shutdown."
             ))

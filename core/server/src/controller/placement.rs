@@ -24,15 +24,15 @@ pub(super) fn place(
     state: &mut State<'_>,
 ) -> Result<Vec<Vec<NodeId>>, ApiError> {
     let mut racks = Racks::new(state);
-    let refuse = |why: String| {
+    let reject = |why: String| {
         let what = format!("Unable to replicate the partition {replication_factor} time(s): {why}");
         error(ErrorCode::InvalidReplicationFactor, what)
     };
     if racks.unfenced == 0 {
-        return refuse("All brokers are currently fenced, or have all their log directories cordoned.".into());
+        return reject("All brokers are currently fenced, or have all their log directories cordoned.".into());
     }
     if replication_factor > racks.total {
-        return refuse(format!(
+        return reject(format!(
             "The target replication factor of {replication_factor} cannot be reached because only {} broker(s) are \
              registered or some brokers have all their log directories cordoned.",
             racks.total

@@ -21,13 +21,13 @@ impl Command for AllocateProducerIdsRequest {
 
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         if let Err(error) = state.check_broker_epoch(NodeId(self.broker_id), self.broker_epoch) {
-            return self.refuse(error).into();
+            return self.reject(error).into();
         }
         let first = state.image.next_producer_id();
         let next_block = first.checked_add(BLOCK);
         bug!(ProducerIdsTwice => next_block = Some(first));
         let Some(next_producer_id) = next_block else {
-            return self.refuse(ErrorCode::UnknownServerError).into();
+            return self.reject(ErrorCode::UnknownServerError).into();
         };
         let mut batch = Batch::default();
         batch.push(ProducerIdsRecord { broker_id: self.broker_id, broker_epoch: self.broker_epoch, next_producer_id });
@@ -39,7 +39,7 @@ impl Command for AllocateProducerIdsRequest {
         Decision { batch, response }
     }
 
-    fn refuse(&self, error: ErrorCode) -> AllocateProducerIdsResponse {
+    fn reject(&self, error: ErrorCode) -> AllocateProducerIdsResponse {
         AllocateProducerIdsResponse { error_code: error.code(), ..Default::default() }
     }
 }

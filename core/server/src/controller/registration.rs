@@ -32,7 +32,7 @@ impl Command for BrokerRegistrationRequest {
         let id = NodeId(self.broker_id);
         let existing = state.image.broker(id).cloned();
         if let Err(error) = check(self, existing.as_ref(), state) {
-            return self.refuse(error).into();
+            return self.reject(error).into();
         }
         let mut record = record_of(self);
         let mut batch = Batch::default();
@@ -52,7 +52,7 @@ impl Command for BrokerRegistrationRequest {
         Decision { batch, response: BrokerRegistrationResponse { broker_epoch, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> BrokerRegistrationResponse {
+    fn reject(&self, error: ErrorCode) -> BrokerRegistrationResponse {
         BrokerRegistrationResponse { error_code: error.code(), ..Default::default() }
     }
 }

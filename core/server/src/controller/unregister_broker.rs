@@ -31,7 +31,7 @@ impl Command for UnregisterBrokerRequest {
         Decision { batch, response: UnregisterBrokerResponse::default() }
     }
 
-    fn refuse(&self, error: ErrorCode) -> UnregisterBrokerResponse {
+    fn reject(&self, error: ErrorCode) -> UnregisterBrokerResponse {
         UnregisterBrokerResponse {
             error_code: error.code(),
             error_message: top_level_message(error),

@@ -49,7 +49,7 @@ impl Command for UpdateFeaturesRequest {
                     format!("The update failed for all features since the following feature had an error: {why}");
                 let message = Some(message);
                 return if is_message_too_long(message.as_ref()) {
-                    self.refuse(ErrorCode::UnknownServerError).into()
+                    self.reject(ErrorCode::UnknownServerError).into()
                 } else {
                     let error_code = ErrorCode::InvalidUpdateVersion.code();
                     UpdateFeaturesResponse { error_code, error_message: message, ..Default::default() }.into()
@@ -79,7 +79,7 @@ impl Command for UpdateFeaturesRequest {
         Decision { batch, response: UpdateFeaturesResponse { error_message: None, results, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> UpdateFeaturesResponse {
+    fn reject(&self, error: ErrorCode) -> UpdateFeaturesResponse {
         UpdateFeaturesResponse {
             error_code: error.code(),
             error_message: top_level_message(error),
@@ -142,7 +142,7 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
 /// Checks whether every controller and broker supports `level` of the feature `name`. Returns `None` if all do, or else
 /// an error message that names one node that does not (Kafka: `FeatureControlManager.reasonNotSupported`).
 fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
-    let refused = |who: String, range: RangeInclusive<i16>| {
+    let rejected = |who: String, range: RangeInclusive<i16>| {
         if range.contains(&level) {
             None
         } else if range == DISABLED {
@@ -154,10 +154,10 @@ fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
     let of =
         |features: &[SupportedFeature]| features.iter().find(|f| f.name == name).map_or(DISABLED, |f| f.min..=f.max);
     let local = supported_by(state.config).find(|(n, ..)| *n == name).map_or(DISABLED, |(_, min, max)| min..=max);
-    refused(format!("Local controller {}", state.config.node_id), local)
-        .or_else(|| state.image.brokers().find_map(|b| refused(format!("Broker {}", b.id), of(&b.features))))
+    rejected(format!("Local controller {}", state.config.node_id), local)
+        .or_else(|| state.image.brokers().find_map(|b| rejected(format!("Broker {}", b.id), of(&b.features))))
         .or_else(|| {
             let others = state.image.controllers().filter(|c| c.id != state.config.node_id);
-            others.into_iter().find_map(|c| refused(format!("Controller {}", c.id), of(&c.features)))
+            others.into_iter().find_map(|c| rejected(format!("Controller {}", c.id), of(&c.features)))
         })
 }

@@ -46,18 +46,18 @@ impl Command for AlterUserScramCredentialsRequest {
             changes.insert(name, result);
         }
         let mut batch = Batch::default();
-        let (mut done, mut refused) = (Vec::new(), Vec::new());
+        let (mut done, mut rejected) = (Vec::new(), Vec::new());
         for (name, change) in changes {
             match change.and_then(|change| write(name, change, &mut batch)) {
                 Ok(()) => done.push(result(name, ErrorCode::None, None)),
-                Err((error, why)) => refused.push(result(name, error, why)),
+                Err((error, why)) => rejected.push(result(name, error, why)),
             }
         }
-        done.append(&mut refused);
+        done.append(&mut rejected);
         Decision { batch, response: AlterUserScramCredentialsResponse { results: done, ..Default::default() } }
     }
 
-    fn refuse(&self, error: ErrorCode) -> AlterUserScramCredentialsResponse {
+    fn reject(&self, error: ErrorCode) -> AlterUserScramCredentialsResponse {
         let names = self.deletions.iter().map(|d| &d.name).chain(self.upsertions.iter().map(|u| &u.name));
         let mut names: Vec<&String> = names.collect();
         names.sort_unstable();

@@ -116,8 +116,8 @@ impl GroupCoordinator {
                 self.runtime.serve(ctx, image, partition, |shard, env| shard.delete_groups(env, groups, gather));
             if let Err(error) = served {
                 let error_code = error.code();
-                let refused = requested.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
-                self.runtime.emit(Effect::Gathered(gather, Part::Deleted(refused.collect())));
+                let rejected = requested.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
+                self.runtime.emit(Effect::Gathered(gather, Part::Deleted(rejected.collect())));
             }
         }
     }

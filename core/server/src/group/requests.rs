@@ -26,7 +26,7 @@ impl GroupCoordinator {
     pub fn join(&mut self, ctx: &mut Ctx, image: &MetadataImage, caller: Caller, request: &JoinGroupRequest) {
         let config = Arc::clone(&self.config);
         let timeouts = config.group_min_session_timeout_ms..=config.group_max_session_timeout_ms;
-        let refused = if request.group_id.is_empty() {
+        let rejected = if request.group_id.is_empty() {
             Some(ErrorCode::InvalidGroupId)
         } else if !timeouts.contains(&i64::from(request.session_timeout_ms)) {
             Some(ErrorCode::InvalidSessionTimeout)
@@ -34,23 +34,23 @@ impl GroupCoordinator {
             None
         };
         let partition = self.runtime.partition_for(image, &request.group_id);
-        if let Some(error) = refused {
-            let refusal = join_error(&request.member_id, error);
-            return self.respond(ctx, caller.reply, refusal);
+        if let Some(error) = rejected {
+            let rejection = join_error(&request.member_id, error);
+            return self.respond(ctx, caller.reply, rejection);
         }
         let reply = caller.reply.clone();
         let served = self.runtime.serve(ctx, image, partition, |shard, env| shard.join(env, caller, request));
         if let Err(error) = served {
-            let refusal = JoinGroupResponse { error_code: error.code(), ..Default::default() };
-            self.respond(ctx, reply, refusal);
+            let rejection = JoinGroupResponse { error_code: error.code(), ..Default::default() };
+            self.respond(ctx, reply, rejection);
         }
     }
 
     pub fn sync(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: SyncGroupRequest) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let refusal = |error: ErrorCode| SyncGroupResponse { error_code: error.code(), ..Default::default() };
+        let rejection = |error: ErrorCode| SyncGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, rejection(ErrorCode::InvalidGroupId));
         }
         let again = reply.clone();
         let served =
@@ -58,12 +58,12 @@ impl GroupCoordinator {
                 Some(group) => group.sync(env, reply, request),
                 None => match shard.modern.get(&request.group_id).map(|group| group.classic_sync(env, &request)) {
                     Some(Ok(response)) => env.append(Vec::new(), Continuation::Answer(reply, response.into())),
-                    Some(Err(error)) => env.respond(reply, refusal(error)),
-                    None => env.respond(reply, refusal(ErrorCode::UnknownMemberId)),
+                    Some(Err(error)) => env.respond(reply, rejection(error)),
+                    None => env.respond(reply, rejection(ErrorCode::UnknownMemberId)),
                 },
             });
         if let Err(error) = served {
-            self.respond(ctx, again, refusal(error));
+            self.respond(ctx, again, rejection(error));
         }
     }
 
@@ -99,9 +99,9 @@ impl GroupCoordinator {
 
     pub fn leave(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, request: LeaveGroupRequest) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let refusal = |error: ErrorCode| LeaveGroupResponse { error_code: error.code(), ..Default::default() };
+        let rejection = |error: ErrorCode| LeaveGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, rejection(ErrorCode::InvalidGroupId));
         }
         let (again, version) = (reply.clone(), reply.version);
         let members = if version < 3 {
@@ -125,7 +125,7 @@ impl GroupCoordinator {
             }
         });
         if let Err(error) = served {
-            self.respond(ctx, again, refusal(error));
+            self.respond(ctx, again, rejection(error));
         }
     }
 
@@ -142,11 +142,11 @@ impl GroupCoordinator {
         response: OffsetCommitResponse,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, refused) = (reply.clone(), GroupResponse::from(response.clone()));
+        let (again, rejected) = (reply.clone(), GroupResponse::from(response.clone()));
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.offset_commit(env, reply, request, response));
         if let Err(error) = served {
-            self.respond(ctx, again, refused.with_error(error));
+            self.respond(ctx, again, rejected.with_error(error));
         }
     }
 
@@ -160,14 +160,14 @@ impl GroupCoordinator {
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let again = reply.clone();
-        let refusal = |error: ErrorCode| OffsetDeleteResponse { error_code: error.code(), ..Default::default() };
+        let rejection = |error: ErrorCode| OffsetDeleteResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, rejection(ErrorCode::InvalidGroupId));
         }
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.offset_delete(env, reply, request, response));
         if let Err(error) = served {
-            self.respond(ctx, again, refusal(error));
+            self.respond(ctx, again, rejection(error));
         }
     }
 }

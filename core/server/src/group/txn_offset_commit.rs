@@ -44,10 +44,10 @@ impl GroupCoordinator {
         guard: Option<u64>,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, refused) = (reply.clone(), GroupResponse::from(response.clone()));
+        let (again, rejected) = (reply.clone(), GroupResponse::from(response.clone()));
         let step = |shard: &mut Shard, env: &mut Env| shard.txn_offset_commit(env, reply, request, response, guard);
         if let Err(error) = self.runtime.serve(ctx, image, partition, step) {
-            self.respond(ctx, again, refused.with_error(error));
+            self.respond(ctx, again, rejected.with_error(error));
         }
     }
 

@@ -146,15 +146,15 @@ pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
 ///
 /// A key is duplicated, or has no value although its operation is not DELETE.
 pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
-    let refuse = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
+    let reject = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let mut seen = BTreeSet::new();
     if !change.keys.iter().all(|key| seen.insert(key.name.as_str())) {
-        return refuse("Error due to duplicate config keys".into());
+        return reject("Error due to duplicate config keys".into());
     }
     let nulls = change.keys.iter().filter(|key| key.operation != DELETE && key.value.is_none());
     let nulls: Vec<&str> = nulls.map(|key| key.name.as_str()).collect();
     if !nulls.is_empty() {
-        return refuse(format!("Null value not supported for : {}", nulls.join(", ")));
+        return reject(format!("Null value not supported for : {}", nulls.join(", ")));
     }
     Ok(())
 }

@@ -98,10 +98,10 @@ fn entries(
     resource: &DescribeConfigsResource,
 ) -> Result<Vec<DescribeConfigsResourceResult>, Rejection> {
     let name = resource.resource_name.as_str();
-    let refuse = |why: &str| Err((ErrorCode::InvalidRequest, why.to_owned()));
+    let reject = |why: &str| Err((ErrorCode::InvalidRequest, why.to_owned()));
     let view = ResourceQuery { context, request, resource };
     match ResourceType::from_code(resource.resource_type) {
-        None if name.is_empty() => refuse("Broker id must not be empty"),
+        None if name.is_empty() => reject("Broker id must not be empty"),
         None => {
             check_id(name, context.node, "")?;
             Ok(view.loggers())
@@ -121,12 +121,12 @@ fn entries(
             Ok(view.broker())
         }
         Some(ResourceType::ClientMetrics) if name.is_empty() => {
-            refuse("Client metrics subscription name must not be empty")
+            reject("Client metrics subscription name must not be empty")
         }
         Some(ResourceType::ClientMetrics) => {
             Ok(view.of_table(Scope::ClientMetrics, |key| configs::describe_client_metrics(context.image, name, key)))
         }
-        Some(ResourceType::Group) if name.is_empty() => refuse("Group name must not be empty"),
+        Some(ResourceType::Group) if name.is_empty() => reject("Group name must not be empty"),
         Some(ResourceType::Group) => {
             Ok(view.of_table(Scope::Group, |key| configs::describe_group(context.image, name, key, context.node)))
         }

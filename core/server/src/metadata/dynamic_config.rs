@@ -259,15 +259,15 @@ fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
 /// (Kafka: `DynamicThreadPool.validateReconfiguration`). `what` is the prefix of the error message.
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
-    let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
+    let reject = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
     if new == old {
         Ok(())
     } else if new <= 0 {
-        refuse("value should be at least 1".into())
+        reject("value should be at least 1".into())
     } else if new < old / 2 {
-        refuse(format!("value should be at least half the current value {old}"))
+        reject(format!("value should be at least half the current value {old}"))
     } else if new > old * 2 {
-        refuse(format!("value should not be greater than double the current value {old}"))
+        reject(format!("value should not be greater than double the current value {old}"))
     } else {
         Ok(())
     }
@@ -324,10 +324,10 @@ pub fn list_before<'a>(
     name: &str,
     what: &str,
 ) -> Result<Option<&'a str>, Rejection> {
-    let refuse = |why: String| Err((ErrorCode::InvalidConfig, Some(why)));
-    let Some(key) = table::key(Scope::Broker, name) else { return refuse(format!("Unknown config name: {name}")) };
+    let reject = |why: String| Err((ErrorCode::InvalidConfig, Some(why)));
+    let Some(key) = table::key(Scope::Broker, name) else { return reject(format!("Unknown config name: {name}")) };
     if key.kind != table::Kind::List {
-        return refuse(format!("Config value {what} is not allowed for config key: {name}"));
+        return reject(format!("Config value {what} is not allowed for config key: {name}"));
     }
     match set.get(name) {
         None if key.required => Err((ErrorCode::UnknownServerError, None)),

@@ -31,7 +31,7 @@ impl Raft {
             Role::Candidate { ballots, .. } => (ballots, false),
             _ => return,
         };
-        let has_answered = |id: &NodeId| ballots.granted.contains(id) || ballots.refused.contains(id);
+        let has_answered = |id: &NodeId| ballots.granted.contains(id) || ballots.rejected.contains(id);
         let local = self.local_key();
         let keys = self.voters().iter().map(|voter| voter.key);
         let mut silent: Vec<ReplicaKey> = keys.filter(|key| key.id != local.id && !has_answered(&key.id)).collect();
@@ -189,7 +189,7 @@ impl Raft {
         if partition.vote_granted {
             ballots.granted.insert(from);
         } else {
-            ballots.refused.insert(from);
+            ballots.rejected.insert(from);
         }
         self.count_ballots(ctx);
     }
@@ -201,7 +201,7 @@ impl Raft {
         let voters = self.voters().len();
         match &self.role {
             Role::Prospective { ballots, .. } if ballots.granted.len() >= majority => self.become_candidate(ctx),
-            Role::Prospective { ballots, .. } if voters.saturating_sub(ballots.refused.len()) < majority => {
+            Role::Prospective { ballots, .. } if voters.saturating_sub(ballots.rejected.len()) < majority => {
                 let deadline = self.election_deadline();
                 self.pre_vote_lost(ctx, deadline);
             }

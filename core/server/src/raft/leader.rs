@@ -185,9 +185,9 @@ impl Raft {
         records: &[Bytes],
     ) -> Result<i64, NotLeader> {
         self.now = ctx.now.mono;
-        let refused = NotLeader { leader: self.election.leader, epoch: self.election.epoch };
+        let rejected = NotLeader { leader: self.election.leader, epoch: self.election.epoch };
         if !self.is_leader() || epoch != self.election.epoch {
-            return Err(refused);
+            return Err(rejected);
         }
         assert!(!records.is_empty(), "an append has at least one record");
         let base_offset = self.log.end_offset();
@@ -198,7 +198,7 @@ impl Raft {
         if self.log.append(ctx.disk, &batch.build()).is_err() {
             // A leader that cannot write resigns in favour of a voter with disk space.
             self.resign(ctx);
-            return Err(refused);
+            return Err(rejected);
         }
         let last_offset = self.log.end_offset() - 1;
         ctx.out.trace(|| {

@@ -63,7 +63,7 @@ pub(super) enum Role {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ballots {
     pub(super) granted: BTreeSet<NodeId>,
-    pub(super) refused: BTreeSet<NodeId>,
+    pub(super) rejected: BTreeSet<NodeId>,
 }
 
 impl Role {
@@ -251,7 +251,7 @@ impl Raft {
     fn own_ballot(&self) -> Ballots {
         Ballots {
             granted: self.counts_itself().then_some(self.config.node_id).into_iter().collect(),
-            refused: BTreeSet::new(),
+            rejected: BTreeSet::new(),
         }
     }
 

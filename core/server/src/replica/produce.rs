@@ -137,9 +137,9 @@ impl ReplicaManager {
                             ..Default::default()
                         }
                     }
-                    Err(refusal) => {
+                    Err(rejection) => {
                         failed = true;
-                        self.reject(image, version, planned.index, planned.key, refusal)
+                        self.reject(image, version, planned.index, planned.key, rejection)
                     }
                 };
                 result.partition_responses.push(part);
@@ -174,7 +174,7 @@ impl ReplicaManager {
         batch: PlannedBatch,
     ) -> Result<i64, ErrorCode> {
         let stored = self.append_counted(ctx, image, key, ACKS_ALL, batch);
-        stored.map(|s| s.required_offset).map_err(|refusal| ErrorCode::from_code(refusal.error))
+        stored.map(|s| s.required_offset).map_err(|rejection| ErrorCode::from_code(rejection.error))
     }
 
     /// Appends like [`Self::append`], and counts the attempt in the topic's metrics.
@@ -188,7 +188,7 @@ impl ReplicaManager {
     ) -> Result<Stored, Rejection> {
         let bytes = batch.bytes.len() as u64;
         let stored = self.append(ctx, image, key, acks, batch);
-        self.stats.produced(image, key.topic_id, stored.as_ref().err().map(|refusal| refusal.error));
+        self.stats.produced(image, key.topic_id, stored.as_ref().err().map(|rejection| rejection.error));
         if let Ok(stored) = &stored {
             let topic = self.stats.topic(image, key.topic_id);
             topic.bytes_in += bytes;
@@ -214,8 +214,8 @@ impl ReplicaManager {
         let checked = check_in_sync(partition, acks)
             .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Rejection::from)))
             .and_then(|valid| if verifies(&valid) { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
-        let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|refusal| {
-            let (partition, error, why) = (name.clone(), refusal.error, refusal.message.clone());
+        let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|rejection| {
+            let (partition, error, why) = (name.clone(), rejection.error, rejection.message.clone());
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });
         })?;
         // A small batch may still fit on a full disk, but it could be acknowledged and then lost in the handover.
@@ -259,12 +259,12 @@ impl ReplicaManager {
                 Ok(Stored { base_offset, required_offset, log_append_time_ms: timestamp })
             }
             Err(error) => {
-                let refusal = report_rejection(ctx, name, &error);
+                let rejection = report_rejection(ctx, name, &error);
                 if let AppendError::Disk(error) = &error {
                     self.write_failed(ctx, error, batch.header().total_len());
                     self.handle_disk_error(ctx, key, error);
                 }
-                Err(refusal)
+                Err(rejection)
             }
         }
     }
@@ -300,9 +300,9 @@ impl ReplicaManager {
     /// Returns the local replica of partition `key` if this broker is its leader, and otherwise the error for the
     /// client, such as `NOT_LEADER_OR_FOLLOWER`.
     pub fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Rejection> {
-        let refuse = |error: ErrorCode| Rejection::new(error, error.message());
-        let partition = self.find(image, key).map_err(refuse)?;
-        partition.check_leader(-1).map_err(refuse)?;
+        let reject = |error: ErrorCode| Rejection::new(error, error.message());
+        let partition = self.find(image, key).map_err(reject)?;
+        partition.check_leader(-1).map_err(reject)?;
         Ok(partition)
     }
 
@@ -315,10 +315,10 @@ impl ReplicaManager {
         version: i16,
         index: i32,
         key: Option<PartitionKey>,
-        refusal: Rejection,
+        rejection: Rejection,
     ) -> PartitionProduceResponse {
-        let by_log = refusal.by_log;
-        let mut part = partition_error_response(index, refusal);
+        let by_log = rejection.by_log;
+        let mut part = partition_error_response(index, rejection);
         if by_log && let Some(partition) = key.and_then(|key| self.partitions.get(&key)) {
             part.log_start_offset = partition.log.log_start_offset();
         }
@@ -348,7 +348,7 @@ impl ReplicaManager {
                     if enough { ErrorCode::None } else { ErrorCode::NotEnoughReplicasAfterAppend },
                 )
             }
-            Err(refusal) => (i64::MAX, ErrorCode::from_code(refusal.error)),
+            Err(rejection) => (i64::MAX, ErrorCode::from_code(rejection.error)),
         };
         self.complete_produces(ctx, image, key, outcome, |manager| &mut manager.purgatory);
     }
@@ -484,21 +484,22 @@ fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Rejection> {
     Err(Rejection::new(ErrorCode::NotEnoughReplicas, why).by_log())
 }
 
-/// Builds the Produce response entry for partition `index`, which was rejected with `refusal`. As in Kafka, the error
+/// Builds the Produce response entry for partition `index`, which was rejected with `rejection`. As in Kafka, the error
 /// message is included only for corrupt or invalid records and for `INVALID_TXN_STATE`
 /// (`ReplicaManager.LogAppendResult.hasCustomErrorMessage`).
-fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceResponse {
-    let unreadable = refusal.whole && refusal.error == ErrorCode::CorruptMessage.code();
+fn partition_error_response(index: i32, rejection: Rejection) -> PartitionProduceResponse {
+    let unreadable = rejection.whole && rejection.error == ErrorCode::CorruptMessage.code();
     // INVALID_TXN_STATE also keeps its message.
-    let has_details = unreadable || !refusal.records.is_empty() || refusal.error == ErrorCode::InvalidTxnState.code();
-    let error_message = Some(refusal.message).filter(|message| has_details && !message.is_empty());
+    let has_details =
+        unreadable || !rejection.records.is_empty() || rejection.error == ErrorCode::InvalidTxnState.code();
+    let error_message = Some(rejection.message).filter(|message| has_details && !message.is_empty());
     PartitionProduceResponse {
         index,
-        error_code: refusal.error,
+        error_code: rejection.error,
         base_offset: -1,
         log_append_time_ms: -1,
         log_start_offset: -1,
-        record_errors: refusal
+        record_errors: rejection
             .records
             .into_iter()
             .map(|(batch_index, why)| BatchIndexAndErrorMessage { batch_index, batch_index_error_message: Some(why) })

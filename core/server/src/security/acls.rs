@@ -45,7 +45,7 @@ pub(super) fn describe(r: &DescribeAclsRequest, error: ErrorCode) -> Option<Desc
 }
 
 pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<CreateAclsResponse> {
-    let refused = AclCreationResult { error_code: error.code(), error_message: error_message(error) };
+    let rejected = AclCreationResult { error_code: error.code(), error_message: error_message(error) };
     let meant = |c: &lab_protocol::wire::create_acls::AclCreation| {
         are_known([c.resource_type, c.resource_pattern_type, c.operation, c.permission_type])
     };
@@ -53,11 +53,11 @@ pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<Cr
         .creations
         .iter()
         .all(meant)
-        .then(|| CreateAclsResponse { results: vec![refused; request.creations.len()], ..Default::default() })
+        .then(|| CreateAclsResponse { results: vec![rejected; request.creations.len()], ..Default::default() })
 }
 
 pub(super) fn delete(request: &DeleteAclsRequest, error: ErrorCode) -> Option<DeleteAclsResponse> {
-    let refused =
+    let rejected =
         DeleteAclsFilterResult { error_code: error.code(), error_message: error_message(error), ..Default::default() };
     let meant = |f: &lab_protocol::wire::delete_acls::DeleteAclsFilter| {
         are_known([f.resource_type_filter, f.pattern_type_filter, f.operation, f.permission_type])
@@ -66,5 +66,5 @@ pub(super) fn delete(request: &DeleteAclsRequest, error: ErrorCode) -> Option<De
         .filters
         .iter()
         .all(meant)
-        .then(|| DeleteAclsResponse { filter_results: vec![refused; request.filters.len()], ..Default::default() })
+        .then(|| DeleteAclsResponse { filter_results: vec![rejected; request.filters.len()], ..Default::default() })
 }

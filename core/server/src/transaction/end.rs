@@ -70,13 +70,13 @@ impl Shard {
     /// (`prepareFenceProducerEpoch`). An exhausted epoch needs a new producer ID from `ids`; fails if none is
     /// available.
     ///
-    /// Responds to `asker` once the `PrepareAbort` record is replicated, with the error `refusal` if one is given.
+    /// Responds to `asker` once the `PrepareAbort` record is replicated, with the error `rejection` if one is given.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
         id: &str,
         asker: Requester,
-        refusal: Option<ErrorCode>,
+        rejection: Option<ErrorCode>,
         ids: ProducerIds,
     ) -> Result<(), ErrorCode> {
         let Some(entry) = self.entries.get_mut(id) else { return Ok(()) };
@@ -94,7 +94,7 @@ impl Shard {
         bug!(AbandonedCommitted => committed = true);
         let next = entry.transaction.ended(committed, version, next_id, env.ctx.now.wall_ms);
         let transactional_id = id.to_owned();
-        self.begin_transition(env, Transition { transactional_id, next, asker, refusal, is_epoch_fence });
+        self.begin_transition(env, Transition { transactional_id, next, asker, refusal: rejection, is_epoch_fence });
         Ok(())
     }
 }

@@ -14,19 +14,19 @@ use crate::metadata::image::MetadataImage;
 
 impl TransactionCoordinator {
     pub fn describe(&self, image: &MetadataImage, transactional_id: String) -> Described {
-        let refused = |transactional_id, error: ErrorCode| Described {
+        let rejected = |transactional_id, error: ErrorCode| Described {
             error_code: error.code(),
             transactional_id,
             ..Default::default()
         };
         if transactional_id.is_empty() {
-            return refused(transactional_id, ErrorCode::InvalidRequest);
+            return rejected(transactional_id, ErrorCode::InvalidRequest);
         }
         match self.runtime.active(self.runtime.partition_for(image, &transactional_id)) {
-            Err(error) => refused(transactional_id, error),
+            Err(error) => rejected(transactional_id, error),
             Ok(shard) => match shard.entries.get(&transactional_id) {
                 Some(entry) => describe_transaction(transactional_id, &entry.transaction),
-                None => refused(transactional_id, ErrorCode::TransactionalIdNotFound),
+                None => rejected(transactional_id, ErrorCode::TransactionalIdNotFound),
             },
         }
     }

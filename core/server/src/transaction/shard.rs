@@ -90,7 +90,7 @@ impl Shard {
     }
 
     fn complete_transition(&mut self, env: &mut Env, transition: Transition) {
-        let Transition { transactional_id, next, asker, refusal, .. } = transition;
+        let Transition { transactional_id, next, asker, refusal: rejection, .. } = transition;
         let Some(entry) = self.entries.get_mut(&transactional_id) else { return };
         let is_prepared = next.state.is_prepared();
         // After a prepare, respond with the producer ID and epoch that will apply once the transaction completes.
@@ -98,7 +98,7 @@ impl Shard {
         entry.transaction = next;
         entry.pending = None;
         entry.has_failed_epoch_fence &= !is_prepared;
-        env.emit(Effect::Answer(asker, refusal.map_or(Ok(producer), Err)));
+        env.emit(Effect::Answer(asker, rejection.map_or(Ok(producer), Err)));
         if is_prepared {
             self.send_markers(env, &transactional_id);
         }

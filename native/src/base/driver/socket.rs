@@ -62,18 +62,18 @@ pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     pub(super) async fn accept(self, listener: TcpListener, kind: Acceptor) {
         // Log the failure and the recovery once each.
-        let mut refuses = false;
+        let mut rejects = false;
         loop {
             match listener.accept().await {
                 Ok((stream, remote)) => {
-                    if std::mem::take(&mut refuses) {
+                    if std::mem::take(&mut rejects) {
                         info!("new connections are accepted again");
                     }
                     self.spawn(self.clone().accepted(stream, remote, kind.clone()));
                 }
                 Err(error) => {
                     // Usually too many open files. Existing connections keep working, and some will eventually close.
-                    if !std::mem::replace(&mut refuses, true) {
+                    if !std::mem::replace(&mut rejects, true) {
                         warn!("cannot accept new connections: {error}. Open ones keep working; raise `ulimit -n`");
                     }
                     sleep(Duration::from_millis(100)).await;

@@ -58,7 +58,7 @@ struct Shared {
     /// The number of events that the page no longer has or never received, because the page or the server dropped them.
     forgotten: usize,
     /// Error messages of rejected actions, not yet shown.
-    refused: Vec<String>,
+    rejected: Vec<String>,
     /// Callbacks that await the response to an action, by request id.
     waiting: BTreeMap<u64, ActionCallback>,
     /// The raw bytes of Kafka requests and responses, keyed by the ID of their `Sent` event. A value is `None` until
@@ -204,7 +204,7 @@ impl Live {
     }
 
     pub fn take_rejections(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.shared.borrow_mut().refused)
+        std::mem::take(&mut self.shared.borrow_mut().rejected)
     }
 }
 

@@ -180,11 +180,11 @@ impl Lab {
     }
 
     fn live_changed(&self) {
-        let refused = match &mut self.0.state.borrow_mut().backend {
+        let rejected = match &mut self.0.state.borrow_mut().backend {
             Backend::Live(live) => live.take_rejections(),
             Backend::Sim(_) => Vec::new(),
         };
-        for error in refused {
+        for error in rejected {
             self.notify_error(error);
         }
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {

@@ -11,7 +11,7 @@ const MAX_LINES: usize = 200;
 pub(crate) enum Line {
     Command(String),
     Output(String),
-    Refused(String),
+    Rejected(String),
     /// A console entry for a Kafka command-line tool: the command line, and the output printed so far. The output grows
     /// while the tool runs.
     Tool(Rc<TerminalCommand>),

@@ -45,28 +45,28 @@ pub fn Builder(props: &BuilderProps) -> Html {
     let lab = use_lab();
     let draft = use_state(|| Draft::new(&opening_text(&lab)));
     let (is_phone, textarea) = (use_is_phone(), use_node_ref());
-    let (trying, refused) = (use_state_eq(|| false), use_state_eq(|| None::<String>));
+    let (trying, rejected) = (use_state_eq(|| false), use_state_eq(|| None::<String>));
     let change = {
-        let (lab, draft, refused) = (lab.clone(), draft.clone(), refused.setter());
+        let (lab, draft, rejected) = (lab.clone(), draft.clone(), rejected.setter());
         Callback::from(move |change: Box<dyn Fn(&mut Draft)>| {
             let mut changed = (*draft).clone();
             change(&mut changed);
             lab.workspace().draft = Some(changed.text().to_owned());
-            refused.set(None);
+            rejected.set(None);
             draft.set(changed);
         })
     };
     // Validates the scenario, then shows it alone or next to the current cluster.
     let try_out = |show: Callback<(String, String), Result<(), String>>| {
         let (text, seed) = (draft.text().to_owned(), props.seed);
-        let (trying, refused) = (trying.setter(), refused.setter());
+        let (trying, rejected) = (trying.setter(), rejected.setter());
         Callback::from(move |_: MouseEvent| {
             trying.set(true);
-            let (text, trying, refused, show) = (text.clone(), trying.clone(), refused.clone(), show.clone());
+            let (text, trying, rejected, show) = (text.clone(), trying.clone(), rejected.clone(), show.clone());
             // Let the status message render first, because the trial run briefly blocks the browser.
             Timeout::new(30, move || {
                 if let Err(why) = begin(&text, seed).and_then(|address| show.emit((text, address))) {
-                    refused.set(Some(why));
+                    rejected.set(Some(why));
                 }
                 trying.set(false);
             })
@@ -84,7 +84,7 @@ pub fn Builder(props: &BuilderProps) -> Html {
             Ok(())
         }))
     };
-    let wrong = draft.wrong().map(str::to_owned).or_else(|| (*refused).clone());
+    let wrong = draft.wrong().map(str::to_owned).or_else(|| (*rejected).clone());
     html! {
         <div class="build">
             <Starts text={draft.text().to_owned()} onpick={change.clone()} />

@@ -36,11 +36,11 @@ fn execute(lab: &Lab, command: &str) -> Line {
         }
         line if is_wait(line) => match lab.run_on(line) {
             Ok(()) => Line::Output("running until the condition holds".into()),
-            Err(error) => Line::Refused(error),
+            Err(error) => Line::Rejected(error),
         },
         line => match words::parse(line, &lab.view()).and_then(|action| lab.act(&action).map(|()| action)) {
             Ok(action) => Line::Output(confirmation(lab, &action)),
-            Err(error) => Line::Refused(error),
+            Err(error) => Line::Rejected(error),
         },
     }
 }
@@ -162,7 +162,7 @@ fn print(key: usize, line: &Line) -> Html {
     match line {
         Line::Command(text) => html! { <div {key} class="cmd">{ format!("> {text}") }</div> },
         Line::Output(text) => html! { <div {key}>{ text }</div> },
-        Line::Refused(text) => html! { <div {key} class="bad">{ text }</div> },
+        Line::Rejected(text) => html! { <div {key} class="bad">{ text }</div> },
         Line::Tool(typed) => html! {
             <div {key}><div class="cmd">{ format!("> {}", typed.line) }</div><pre>{ typed.said.trim_end() }</pre></div>
         },
@@ -177,7 +177,7 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
         let tool = if runs { None } else { words::as_tool(&text) };
         let line = tool.as_deref().unwrap_or(text.trim());
         if !runs && (!is_tool(line) || wants_shell(line)) {
-            let output = if is_tool(line) { Line::Refused(NO_SHELL.into()) } else { execute(&lab, line) };
+            let output = if is_tool(line) { Line::Rejected(NO_SHELL.into()) } else { execute(&lab, line) };
             return screen.dispatch(Change::Add(vec![Line::Command(line.into()), output]));
         }
         screen.dispatch(Change::Add(vec![if runs {
@@ -186,7 +186,7 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
             Line::Tool(Rc::new(TerminalCommand { line: line.into(), runs: true, ..TerminalCommand::default() }))
         }]));
         if let Err(why) = lab.type_line(if runs { &text } else { line }) {
-            screen.dispatch(Change::Add(vec![Line::Refused(why)]));
+            screen.dispatch(Change::Add(vec![Line::Rejected(why)]));
         }
     })
 }

@@ -178,7 +178,7 @@ impl Membership {
     ) {
         self.committing = false;
         let Ok((_, response)) = frame::parse_response::<OffsetCommitRequest>(version, bytes) else { return };
-        let mut refused = None;
+        let mut rejected = None;
         for topic in &response.topics {
             for part in &topic.partitions {
                 let partition = TopicPartition::new(topic.name.as_str(), part.partition_index);
@@ -187,19 +187,19 @@ impl Membership {
                         self.committed.insert(partition, reached);
                     }
                     (ErrorCode::None, _) => {}
-                    (error, _) => refused = Some(error),
+                    (error, _) => rejected = Some(error),
                 }
             }
         }
-        if refused.is_none() {
+        if rejected.is_none() {
             self.commits.accepted = self.commits.sent;
         }
         // A commit that cannot succeed must not delay a revocation.
-        self.reconciliation.has_commit_failed |= refused.is_some_and(|error| !is_retriable(error));
-        if self.by_hand.as_ref().is_some_and(|by_hand| by_hand.sent) && !refused.is_some_and(is_retriable) {
+        self.reconciliation.has_commit_failed |= rejected.is_some_and(|error| !is_retriable(error));
+        if self.by_hand.as_ref().is_some_and(|by_hand| by_hand.sent) && !rejected.is_some_and(is_retriable) {
             self.by_hand = None;
         }
-        if let Some(error) = refused
+        if let Some(error) = rejected
             && self.stage == Stage::Stable
         {
             self.handle_error(ctx, error);

@@ -87,10 +87,10 @@ impl Producer {
     pub(super) fn handle_txn_offset_commit_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         let response = frame::parse_response::<TxnOffsetCommitRequest>(version, bytes);
         let partitions = response.iter().flat_map(|(_, response)| &response.topics).flat_map(|topic| &topic.partitions);
-        let refused = partitions.map(|p| ErrorCode::from_code(p.error_code)).find(|error| *error != ErrorCode::None);
+        let rejected = partitions.map(|p| ErrorCode::from_code(p.error_code)).find(|error| *error != ErrorCode::None);
         let is_late = ctx.ms() >= self.offsets_since_ms + MAX_BLOCK_MS;
         let is_deleted = |error| error == ErrorCode::UnknownTopicOrPartition && is_late;
-        match refused.or(response.is_err().then_some(ErrorCode::UnknownServerError)) {
+        match rejected.or(response.is_err().then_some(ErrorCode::UnknownServerError)) {
             None => {
                 self.group_coordinator.succeeded();
                 self.offsets = None;

@@ -46,7 +46,7 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         return Ok(());
     }
     let topics = match details(&names, limit, cluster) {
-        Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::UnsupportedVersion => from_metadata(&names, cluster)?,
+        Err(Stop::Failed(error)) if error.code == ErrorCode::UnsupportedVersion => from_metadata(&names, cluster)?,
         topics => topics?,
     };
     let resource = |name: &String| DescribeConfigsResource {

@@ -123,7 +123,7 @@ fn pending_markers(
                 expected.insert(listed.producer_id, partitions(&state).collect());
             }
             // The transactional ID expired after it was listed.
-            Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::TransactionalIdNotFound => {}
+            Err(Stop::Failed(error)) if error.code == ErrorCode::TransactionalIdNotFound => {}
             Err(why) => return Err(why),
         }
     }

@@ -44,7 +44,7 @@ pub(super) struct FetchPlan {
 
 impl Api for ShareFetchRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let refuse = |broker: &mut Broker, ctx: &mut Ctx, reply: &Reply, error: ErrorCode| {
+        let reject = |broker: &mut Broker, ctx: &mut Ctx, reply: &Reply, error: ErrorCode| {
             broker.conns.respond::<Self>(
                 ctx,
                 reply,
@@ -53,7 +53,7 @@ impl Api for ShareFetchRequest {
         };
         let session = match broker.share_session_key(&reply, self.group_id.clone(), self.member_id.clone()) {
             Ok(session) => session,
-            Err(error) => return refuse(broker, ctx, &reply, error),
+            Err(error) => return reject(broker, ctx, &reply, error),
         };
         let max_bytes = broker.config.fetch_max_bytes.min(broker.replicas.fetch_quota.max_in_window(&reply));
         let mut request = PendingShare::new(reply, session, self.share_session_epoch);
@@ -76,7 +76,7 @@ impl Api for ShareFetchRequest {
             Ok(partitions) => plan.partitions = partitions,
             // The response is delayed, so that the client does not retry in a tight loop.
             Err(error @ ErrorCode::ShareSessionLimitReached) => request.error = Some(error),
-            Err(error) => return refuse(broker, ctx, &request.reply, error),
+            Err(error) => return reject(broker, ctx, &request.reply, error),
         }
         if has_acknowledgements {
             let mut batches = BTreeMap::new();

@@ -37,7 +37,7 @@ fn text_files() {
             now_ms: 0,
             log: Vec::new(),
             high_watermark: 0,
-            refusal: None,
+            rejection: None,
             lines: 0,
             output: String::new(),
         };
@@ -52,7 +52,7 @@ struct World {
     now_ms: u64,
     log: Vec<Batch>,
     high_watermark: i64,
-    refusal: Option<ErrorCode>,
+    rejection: Option<ErrorCode>,
     lines: u64,
     output: String,
 }
@@ -85,7 +85,7 @@ impl World {
             ("keep", [name]) => self.request(name, |_, env| env.cancel_timer(&(*name).into())),
             ("replicate", []) => self.high_watermark = self.end(),
             ("lose", []) => self.log.retain(|batch| batch.header.next_offset() <= self.high_watermark),
-            ("refuse", [error]) => self.refusal = ErrorCode::ALL.iter().copied().find(|e| e.name() == *error),
+            ("refuse", [error]) => self.rejection = ErrorCode::ALL.iter().copied().find(|e| e.name() == *error),
             ("wait", [ms]) => self.wait(ms.parse().unwrap()),
             _ => panic!("no command {command}"),
         }
@@ -147,7 +147,7 @@ impl World {
 
     fn append(&mut self, append: &Append<Counters>) -> Result<Option<i64>, ErrorCode> {
         let Some(batch) = append.batch(self.now_ms as i64) else { return Ok(None) };
-        if let Some(error) = self.refusal.take() {
+        if let Some(error) = self.rejection.take() {
             return Err(error);
         }
         self.log.push(Batch::parse(&batch.at(self.end(), 0).build()).unwrap());

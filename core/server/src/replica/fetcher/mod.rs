@@ -283,11 +283,11 @@ impl ReplicaManager {
                 NetworkEvent::Answer { tag, version, frame, .. } => {
                     self.handle_leader_response(ctx, leader, tag, version, &frame);
                 }
-                NetworkEvent::Disconnected { refused, .. } => {
+                NetworkEvent::Disconnected { refused: rejected, .. } => {
                     let Some(fetcher) = self.fetchers.get_mut(&leader) else { return };
                     // The leader's session ends with the connection.
                     fetcher.session = Session::default();
-                    if refused {
+                    if rejected {
                         fetcher.back_off(ctx.now.mono, self.config.replica_fetch_backoff_ms);
                     }
                 }

@@ -202,15 +202,15 @@ fn whoever_cannot_be_served_hears_what_to_change() {
     assert_eq!(why, format!("No record from P1 is acknowledged. {cure}"));
     assert!(begin("one-broker,topics=off").unwrap_err().contains("no such topic"));
     // The cluster's own error message is passed through.
-    let refused = |topic: &str| begin(&format!("one-broker\ntopic {topic}")).unwrap_err();
+    let rejected = |topic: &str| begin(&format!("one-broker\ntopic {topic}")).unwrap_err();
     assert_eq!(
-        refused("shop min.compaction.lag.ms=10 max.compaction.lag.ms=5"),
+        rejected("shop min.compaction.lag.ms=10 max.compaction.lag.ms=5"),
         "Topic shop: conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)"
     );
-    assert!(refused("or/ders").contains("'or/ders' contains one or more characters other than ASCII alphanumerics"));
-    assert!(refused("a.b\ntopic a_b").contains("collides with existing topic"));
+    assert!(rejected("or/ders").contains("'or/ders' contains one or more characters other than ASCII alphanumerics"));
+    assert!(rejected("a.b\ntopic a_b").contains("collides with existing topic"));
     assert_eq!(
-        refused("__cluster_metadata"),
+        rejected("__cluster_metadata"),
         "Topic __cluster_metadata: Creation of internal topic __cluster_metadata is prohibited."
     );
 }

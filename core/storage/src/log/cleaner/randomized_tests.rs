@@ -19,12 +19,12 @@ const PRODUCERS: usize = 3;
 
 #[test]
 fn cleaning_changes_nothing_of_what_counts() {
-    let mut refused = 0;
+    let mut rejected = 0;
     for seed in 0..30 {
         let mut drawn = RandomLog::new(seed);
         for _ in 0..4 {
             (0..20).for_each(|_| drawn.write());
-            refused += usize::from(drawn.clean());
+            rejected += usize::from(drawn.clean());
             let stable = drawn.stable();
             for from in 0..stable {
                 let (read, to) = drawn.fetch(from);
@@ -34,7 +34,7 @@ fn cleaning_changes_nothing_of_what_counts() {
             }
         }
     }
-    assert!(refused > 5, "the disk was full only {refused} times");
+    assert!(rejected > 5, "the disk was full only {rejected} times");
 }
 
 struct RandomLog {

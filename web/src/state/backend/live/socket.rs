@@ -124,7 +124,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
         ServerMessage::Done { id, error } => match shared.waiting.remove(&id) {
             // If a callback is waiting, only the callback receives the error.
             Some(done) => done(error.map_or(Ok(()), Err)),
-            None => shared.refused.extend(error),
+            None => shared.rejected.extend(error),
         },
         ServerMessage::Typed(typed) => shared.typed = Some(typed),
         ServerMessage::Frame { frame, hex, .. } => {
