@@ -39,7 +39,7 @@ pub fn missing(address: &str) -> Vec<&'static str> {
     let mut names = BTreeSet::from([name.to_owned()]);
     if address == "interview" {
         // A stored interview resumes, so it needs the lessons of its questions.
-        let rounds = Memory::load().sitting.unwrap_or_default().rounds;
+        let rounds = Memory::load().attempt.unwrap_or_default().rounds;
         names.extend(rounds.into_iter().flat_map(|round| round.into_lessons()));
     }
     LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_loaded(known)).collect()

@@ -12,22 +12,22 @@ use crate::{
 
 #[component]
 pub(super) fn Bar(ViewProps { interview }: &ViewProps) -> Html {
-    let (lab, sitting) = (use_lab(), &interview.sitting);
+    let (lab, attempt) = (use_lab(), &interview.attempt);
     let place = match interview.is_kept {
-        true => format!("Question {} of {}", sitting.at + 1, sitting.rounds.len()),
+        true => format!("Question {} of {}", attempt.at + 1, attempt.rounds.len()),
         false => "Practice question".into(),
     };
-    let level = LEVELS.iter().find(|(letter, _)| *letter == sitting.level);
-    let step = |index: usize| html! { <i class={classes!((index < sitting.at).then_some("is-done"), (index == sitting.at).then_some("is-current"))}></i> };
+    let level = LEVELS.iter().find(|(letter, _)| *letter == attempt.level);
+    let step = |index: usize| html! { <i class={classes!((index < attempt.at).then_some("is-done"), (index == attempt.at).then_some("is-current"))}></i> };
     html! {
         <div class="iv-bar">
             <p>
-                <b class="iv-place" role="status">{ place }if sitting.second { { ", follow-up" } }</b>
+                <b class="iv-place" role="status">{ place }if attempt.second { { ", follow-up" } }</b>
                 if let Some((_, name)) = level { <small>{ format!(" · {name}") }</small> }
             </p>
             if interview.is_kept {
-                <div class="ui-steps" aria-hidden="true">{ for (0..sitting.rounds.len()).map(step) }</div>
-                if let Some(clock) = sitting.clock { <Countdown {clock} /> }
+                <div class="ui-steps" aria-hidden="true">{ for (0..attempt.rounds.len()).map(step) }</div>
+                if let Some(clock) = attempt.clock { <Countdown {clock} /> }
                 <button class="ui-button" onclick={move |_| lab.end_interview()}>{ "End interview" }</button>
             }
         </div>

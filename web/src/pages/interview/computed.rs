@@ -32,7 +32,7 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
             // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
             if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
             <QuestionForm active={(**active).clone()} sure={Some(*sure)} />
-            <Footer sitting={interview.sitting.clone()} />
+            <Footer attempt={interview.attempt.clone()} />
         </article>
     }
 }

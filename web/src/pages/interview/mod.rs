@@ -16,7 +16,7 @@ use crate::{
     state::{
         context::use_lab,
         lab::{InterviewView, Place, Snapshot},
-        memory::Sitting,
+        memory::InterviewAttempt,
         ui::Ui,
     },
     views::widgets::text::filled,
@@ -37,7 +37,7 @@ struct ViewProps {
 pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
     let Some(interview) = snapshot.interview.clone() else { return Html::default() };
     // Each question starts with fresh form state.
-    let key = format!("{}-{}", interview.sitting.at, interview.sitting.second);
+    let key = format!("{}-{}", interview.attempt.at, interview.attempt.second);
     let (question, has_scene) = match &interview.place {
         Place::Choosing => return page(html! { <><setup::Setup {interview} />{ system_design() }</> }, false),
         Place::Done => return page(html! { <><results::Results {interview} />{ system_design() }</> }, false),
@@ -91,14 +91,14 @@ fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
             <h1 ref={heading} tabindex="-1">{ "This question could not be loaded" }</h1>
             <p>{ "Check your connection and reload the page, or skip the question." }</p>
             if let Some(trouble) = &interview.trouble { <p class="iv-note">{ format!("Details: {trouble}.") }</p> }
-            <Footer sitting={interview.sitting.clone()} />
+            <Footer attempt={interview.attempt.clone()} />
         </article>
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct FooterProps {
-    sitting: Sitting,
+    attempt: InterviewAttempt,
     /// The text of the follow-up question, if it is known in advance. It is previewed once the current question is
     /// answered.
     #[prop_or_default]
@@ -110,19 +110,19 @@ struct FooterProps {
 
 /// Renders the buttons below an interview question: skip it, go to its follow-up, or go to the next question.
 #[component]
-fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
+fn Footer(FooterProps { attempt, follow_up, children }: &FooterProps) -> Html {
     let lab = use_lab();
     let next = |wants_follow_up: bool| {
         let lab = lab.clone();
         move |_: MouseEvent| lab.next_question(wants_follow_up)
     };
-    let label = if sitting.at + 1 == sitting.rounds.len() { "See the results" } else { "Next question" };
+    let label = if attempt.at + 1 == attempt.rounds.len() { "See the results" } else { "Next question" };
     html! {
         <footer class="iv-footer">
-            if sitting.outcome().is_none() {
+            if attempt.outcome().is_none() {
                 <button type="button" class="ui-quiet" onclick={next(false)}>{ "Skip question" }</button>
                 { children.clone() }
-            } else if sitting.has_follow_up() {
+            } else if attempt.has_follow_up() {
                 if let Some(question) = follow_up { <div><span class="ui-label">{ "Follow-up" }</span><h2>{ filled(question) }</h2></div> }
                 <button type="button" class="ui-quiet" aria-label="Skip the follow-up" onclick={next(false)}>{ "Skip" }</button>
                 <button type="button" class="ui-button is-primary" onclick={next(true)}>{ "Answer the follow-up" }<Glyph name="arrow" /></button>

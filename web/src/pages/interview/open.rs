@@ -37,7 +37,7 @@ struct CardProps {
 
 #[component]
 fn Card(CardProps { model, interview }: &CardProps) -> Html {
-    let (lab, heading, field, sitting) = (use_lab(), use_heading(), use_node_ref(), &interview.sitting);
+    let (lab, heading, field, attempt) = (use_lab(), use_heading(), use_node_ref(), &interview.attempt);
     let reveal = {
         let field = field.clone();
         move |_: MouseEvent| {
@@ -45,16 +45,16 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
             lab.reveal_model_answer(given.unwrap_or_default().trim().to_owned());
         }
     };
-    let (kind, question) = match sitting.second {
+    let (kind, question) = match attempt.second {
         true => ("Follow-up", &model.follow_up.question),
         false => (model.kind.label(), &model.question),
     };
     html! {
         <article class="ui-card iv-card" aria-label="Open question">
             <span class="ui-label">{ format!("{kind} · {}", model.module) }</span>
-            if sitting.second { <p class="iv-note">{ "You were asked: " }{ filled(&model.question) }</p> }
+            if attempt.second { <p class="iv-note">{ "You were asked: " }{ filled(&model.question) }</p> }
             <h1 ref={heading} tabindex="-1" class={classes!((question.len() > 60).then_some("is-long"))}>{ filled(question) }</h1>
-            if let Some(outcome) = sitting.outcome() {
+            if let Some(outcome) = attempt.outcome() {
                 <Comparison model={*model} outcome={outcome.clone()} />
             } else {
                 <label class="iv-field">
@@ -63,7 +63,7 @@ fn Card(CardProps { model, interview }: &CardProps) -> Html {
                 </label>
                 <p class="iv-note" id="iv-advice">{ "Say your answer aloud, as you would in an interview, or type it. Then compare it with the model answer." }</p>
             }
-            <Footer sitting={sitting.clone()} follow_up={model.follow_up.question.clone()}>
+            <Footer attempt={attempt.clone()} follow_up={model.follow_up.question.clone()}>
                 <button type="button" class="ui-button is-primary" onclick={reveal}>{ "Show the model answer" }</button>
             </Footer>
         </article>

@@ -8,7 +8,7 @@ use crate::{
     base::{hooks::use_heading, icon::Glyph},
     state::{
         context::use_lab,
-        memory::{Memory, Outcome, Sitting},
+        memory::{InterviewAttempt, Memory, Outcome},
     },
     views::widgets::text::filled,
 };
@@ -18,12 +18,12 @@ const RECENT: usize = 4;
 
 #[component]
 pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
-    let sitting = &interview.sitting;
-    let recent = &sitting.outcomes[sitting.outcomes.len().saturating_sub(RECENT)..];
+    let attempt = &interview.attempt;
+    let recent = &attempt.outcomes[attempt.outcomes.len().saturating_sub(RECENT)..];
     // Exclude the current question from the review list, because its key points are still being ticked.
-    let finished = &sitting.outcomes[..sitting.outcomes.len() - usize::from(sitting.outcome().is_some())];
+    let finished = &attempt.outcomes[..attempt.outcomes.len() - usize::from(attempt.outcome().is_some())];
     let row = |outcome: &Outcome| {
-        let is_current = sitting.outcome() == Some(outcome);
+        let is_current = attempt.outcome() == Some(outcome);
         html! {
             <li>
                 if is_current { <Glyph name="dot" class="is-current" /> } else { { mark(outcome) } }
@@ -36,7 +36,7 @@ pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
         <div class="iv-side">
             <section class="ui-card" aria-label="Results so far">
                 <h2>{ "Results so far" }</h2>
-                if recent.is_empty() { <p class="iv-note">{ "You score a point for each key point and each correct answer." }</p> } else { { score(sitting) } }
+                if recent.is_empty() { <p class="iv-note">{ "You score a point for each key point and each correct answer." }</p> } else { { score(attempt) } }
                 <ol class="iv-outcomes">{ for recent.iter().map(row) }</ol>
             </section>
             { review(finished, RECENT, true) }
@@ -46,18 +46,18 @@ pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
 
 #[component]
 pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
-    let (lab, heading, sitting) = (use_lab(), use_heading(), &interview.sitting);
+    let (lab, heading, attempt) = (use_lab(), use_heading(), &interview.attempt);
     let (complete, mut missed): (Vec<&Outcome>, Vec<&Outcome>) =
-        sitting.outcomes.iter().partition(|it| it.is_complete());
+        attempt.outcomes.iter().partition(|it| it.is_complete());
     // A confident mistake is the most urgent to correct.
     missed.sort_by_key(|outcome| !outcome.was_sure);
-    let answered = sitting.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
+    let answered = attempt.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
     let list = |title: &'static str, outcomes: &[&Outcome]| {
         html! {
             if !outcomes.is_empty() {
                 <section class="iv-answers" aria-label={title}>
                     <h2>{ title }</h2>
-                    { for outcomes.iter().map(|outcome| details(sitting, outcome)) }
+                    { for outcomes.iter().map(|outcome| details(attempt, outcome)) }
                 </section>
             }
         }
@@ -68,8 +68,8 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
                 <header class="iv-total">
                     <div>
                         <h1 ref={heading} tabindex="-1">{ "Your results" }</h1>
-                        if !sitting.outcomes.is_empty() { { score(sitting) } }
-                        if interview.is_kept { <p class="iv-note">{ format!("You answered {answered} of {} questions.", sitting.rounds.len()) }</p> }
+                        if !attempt.outcomes.is_empty() { { score(attempt) } }
+                        if interview.is_kept { <p class="iv-note">{ format!("You answered {answered} of {} questions.", attempt.rounds.len()) }</p> }
                     </div>
                     if interview.is_kept {
                         <button class="ui-button is-primary" onclick={move |_| lab.show_interview_setup(true)}>{ "Start a new interview" }</button>
@@ -80,17 +80,17 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
                 { list("Questions to revise", &missed) }
                 { list("Answered in full", &complete) }
             </article>
-            <div class="iv-side">{ review(&sitting.outcomes, usize::MAX, interview.is_kept) }</div>
+            <div class="iv-side">{ review(&attempt.outcomes, usize::MAX, interview.is_kept) }</div>
         </div>
     }
 }
 
 /// Renders one question of the results page as a collapsible entry, with the learner's answer and the expected one. It
 /// starts expanded if points were missed.
-fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
+fn details(attempt: &InterviewAttempt, outcome: &Outcome) -> Html {
     let missed: Vec<&str> =
         outcome.points.iter().filter(|(text, is_covered)| !is_covered && !text.is_empty()).map(|it| &*it.0).collect();
-    let id = match sitting.rounds.get(outcome.round) {
+    let id = match attempt.rounds.get(outcome.round) {
         Some(Turn::Open { open }) => Some(open),
         _ => None,
     };
@@ -141,8 +141,8 @@ fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     }
 }
 
-fn score(sitting: &Sitting) -> Html {
-    let (scored, of) = sitting.score();
+fn score(attempt: &InterviewAttempt) -> Html {
+    let (scored, of) = attempt.score();
     html! { <p class="iv-score"><b>{ scored }</b>{ format!(" of {of} {}", if of == 1 { "point" } else { "points" }) }</p> }
 }
 

@@ -21,7 +21,7 @@ use crate::{
 pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let (lab, heading, memory) = (use_lab(), use_heading(), use_memory());
     let wish = use_state(|| {
-        let level = LEVELS.iter().find(|(letter, _)| *letter == interview.sitting.level).unwrap_or(&LEVELS[0]).0;
+        let level = LEVELS.iter().find(|(letter, _)| *letter == interview.attempt.level).unwrap_or(&LEVELS[0]).0;
         InterviewOptions {
             level: level.into(),
             modules: all_modules(),
@@ -82,7 +82,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
                         None => "",
                     } }</p>
                 </div>
-                if !interview.sitting.rounds.is_empty() {
+                if !interview.attempt.rounds.is_empty() {
                     <button type="button" class="ui-quiet" onclick={move |_| lab.show_interview_setup(false)}>{ "Back to your last results" }</button>
                 }
                 <button class="ui-button is-primary" disabled={wish.modules.is_empty() || is_busy}>{ "Begin" }</button>

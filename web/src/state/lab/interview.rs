@@ -16,13 +16,13 @@ use crate::{
     state::{
         backend::{Backend, Sim},
         library,
-        memory::{Answer, Clock, Memory, Outcome, Sitting},
+        memory::{Answer, Clock, InterviewAttempt, Memory, Outcome},
     },
 };
 
 #[derive(Default)]
 pub struct Interview {
-    sitting: Sitting,
+    attempt: InterviewAttempt,
     /// Whether this practice job interview is saved in the browser's storage. False if the learner opened just one
     /// question by its URL.
     is_kept: bool,
@@ -37,7 +37,7 @@ pub struct Interview {
 #[derive(Clone, PartialEq)]
 pub struct InterviewView {
     pub place: Place,
-    pub sitting: Sitting,
+    pub attempt: InterviewAttempt,
     pub is_kept: bool,
     pub trouble: Option<String>,
 }
@@ -83,20 +83,20 @@ impl Interview {
         if rounds.is_empty() {
             return None;
         }
-        let sitting = Sitting { rounds, level: wish.level, clock, ..Sitting::default() };
-        Some(Self { sitting, is_kept: true, ..Self::default() })
+        let attempt = InterviewAttempt { rounds, level: wish.level, clock, ..InterviewAttempt::default() };
+        Some(Self { attempt, is_kept: true, ..Self::default() })
     }
 
     /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
     /// stored, returns the initial state, which shows the form for setting one up.
     pub fn load() -> Self {
-        let Some(mut sitting) = Memory::load().sitting else { return Self::default() };
-        sitting.upgrade();
+        let Some(mut attempt) = Memory::load().attempt else { return Self::default() };
+        attempt.upgrade();
         // A computed question cannot be answered twice.
-        if sitting.item().is_some() && sitting.outcome().is_some() {
-            sitting.advance(true);
+        if attempt.item().is_some() && attempt.outcome().is_some() {
+            attempt.advance(true);
         }
-        Self { sitting, is_kept: true, ..Self::default() }
+        Self { attempt, is_kept: true, ..Self::default() }
     }
 
     /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
@@ -108,8 +108,8 @@ impl Interview {
         let template =
             lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
         let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
-        let sitting = Sitting { rounds, level: template.level.clone(), ..Sitting::default() };
-        Ok(Self { sitting, ..Self::default() })
+        let attempt = InterviewAttempt { rounds, level: template.level.clone(), ..InterviewAttempt::default() };
+        Ok(Self { attempt, ..Self::default() })
     }
 
     /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
@@ -118,7 +118,7 @@ impl Interview {
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
-        let item = self.sitting.item()?;
+        let item = self.attempt.item()?;
         let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
             let (session, progress) = interview::prepare(&lesson, item)?;
             let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
@@ -134,24 +134,24 @@ impl Interview {
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
-        if self.sitting.outcome().is_none() && !self.sitting.second {
-            let computed = || computed_outcome(&self.sitting, course?);
+        if self.attempt.outcome().is_none() && !self.attempt.second {
+            let computed = || computed_outcome(&self.attempt, course?);
             if let Some(outcome) = self.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
-                self.sitting.record(Outcome { is_skipped: true, ..outcome });
+                self.attempt.record(Outcome { is_skipped: true, ..outcome });
             }
         }
         self.schedule_review();
-        self.sitting.advance(wants_follow_up);
+        self.attempt.advance(wants_follow_up);
     }
 
     /// Ends the interview early and goes to its result page. The remaining questions are not counted.
     pub fn end(&mut self) {
         self.schedule_review();
-        (self.sitting.at, self.sitting.second) = (self.sitting.rounds.len(), false);
+        (self.attempt.at, self.attempt.second) = (self.attempt.rounds.len(), false);
     }
 
     pub fn set_confidence(&mut self, sure: bool) {
-        if self.sitting.outcome().is_none() {
+        if self.attempt.outcome().is_none() {
             self.sure = Some(sure);
         }
     }
@@ -159,20 +159,20 @@ impl Interview {
     /// Records `given` as the learner's answer to the current open-ended question, which reveals the model answer.
     pub fn reveal_model_answer(&mut self, given: String) {
         if let Some(model) = self.model_answer() {
-            self.sitting.record(Outcome { given, ..open_outcome(model, self.sitting.second) });
+            self.attempt.record(Outcome { given, ..open_outcome(model, self.attempt.second) });
         }
     }
 
     pub fn toggle_key_point(&mut self, index: usize) {
-        let Some(mut outcome) = self.sitting.outcome().cloned() else { return };
+        let Some(mut outcome) = self.attempt.outcome().cloned() else { return };
         if let Some((_, is_covered)) = outcome.points.get_mut(index) {
             *is_covered = !*is_covered;
         }
-        self.sitting.record(outcome);
+        self.attempt.record(outcome);
     }
 
     pub fn toggle_clock(&mut self) {
-        self.sitting.clock = self.sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
+        self.attempt.clock = self.attempt.clock.map(|clock| clock.toggled(js_sys::Date::now()));
     }
 
     /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
@@ -188,22 +188,22 @@ impl Interview {
 
     pub fn save(&self) {
         if self.is_kept {
-            Memory::save_sitting(Some(self.sitting.clone()));
+            Memory::save_attempt(Some(self.attempt.clone()));
         }
     }
 
     pub fn view(&self, course: Option<&Course>) -> InterviewView {
-        let place = match self.sitting.turn() {
-            _ if self.is_choosing || self.sitting.rounds.is_empty() => Place::Choosing,
+        let place = match self.attempt.turn() {
+            _ if self.is_choosing || self.attempt.rounds.is_empty() => Place::Choosing,
             Some(Turn::Open { open }) => Place::Open(open.clone()),
             Some(Turn::Computed(_)) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
             None => Place::Done,
         };
-        InterviewView { place, sitting: self.sitting.clone(), is_kept: self.is_kept, trouble: self.trouble.clone() }
+        InterviewView { place, attempt: self.attempt.clone(), is_kept: self.is_kept, trouble: self.trouble.clone() }
     }
 
     fn asking(&self, course: &Course) -> Option<Place> {
-        let (item, active, lesson) = (self.sitting.item()?, course.active.as_ref()?, &course.lesson);
+        let (item, active, lesson) = (self.attempt.item()?, course.active.as_ref()?, &course.lesson);
         let (template, showing) = (lesson.quiz(&item.quiz)?, course.back_to.is_some());
         let own = interview::own_topic(template).map(|topic| TopicPartition::new(topic, 0));
         let partition = || own.or_else(|| active.about.clone()).or_else(|| course.progress.about(lesson));
@@ -227,21 +227,21 @@ impl Interview {
     /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
     /// is whether it is correct.
     pub fn answered(&mut self, course: &Course, given: String, right: bool) {
-        let (Some(item), Some(outcome)) = (self.sitting.item(), computed_outcome(&self.sitting, course)) else {
+        let (Some(item), Some(outcome)) = (self.attempt.item(), computed_outcome(&self.attempt, course)) else {
             return;
         };
         let Item { lesson, quiz, concept, level, says, .. } = item.clone();
         let (at_ms, follow, sure) = (js_sys::Date::now(), says.is_some(), self.sure.unwrap_or_default());
         let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure };
         Memory::answered(answer.clone());
-        self.sitting.answers.push(answer);
-        self.sitting.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
+        self.attempt.answers.push(answer);
+        self.attempt.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
         self.save();
     }
 
     /// Returns the model answer of the current question, or `None` unless it is an open-ended (self-scored) question.
     fn model_answer(&self) -> Option<&'static ModelAnswer> {
-        let Turn::Open { open } = self.sitting.turn()? else { return None };
+        let Turn::Open { open } = self.attempt.turn()? else { return None };
         answers::get(open)
     }
 
@@ -249,7 +249,7 @@ impl Interview {
     /// reviews are scheduled. Call it only when the learner leaves the question, because they can change their
     /// self-assessment until then.
     fn schedule_review(&self) {
-        let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
+        let outcome = self.attempt.outcome().filter(|outcome| !outcome.is_follow_up);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
         Memory::answered(Answer {
             at_ms: js_sys::Date::now(),
@@ -283,13 +283,13 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
 
 /// Returns the practice interview's result for the quiz question on screen, or `None` if there is no such question. The
 /// result holds the question and its explained correct options, but no score yet.
-fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
+fn computed_outcome(attempt: &InterviewAttempt, course: &Course) -> Option<Outcome> {
     let question = course.active.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
     if question.kind == lab_lessons::Kind::Order {
         right.sort_by_key(|option| option.number);
     }
-    let says = sitting.item()?.says.as_ref().map(|says| format!("{says} ")).unwrap_or_default();
+    let says = attempt.item()?.says.as_ref().map(|says| format!("{says} ")).unwrap_or_default();
     let step = course.lesson.steps.iter().find(|step| step.kind == StepKind::Predict(question.name.clone()));
     let explained =
         |option: &lab_lessons::quiz::AnswerOption| format!("{}. {}", option.text.trim_end_matches('.'), option.why);

@@ -1,11 +1,11 @@
 //! The learner's progress between visits: one value in local storage, read and written only here. `file` exports and
 //! imports it, `read` parses it, `recall` schedules reviews, and `status` derives each lesson's state.
 
+mod attempt;
 mod file;
 mod read;
 mod recall;
 pub mod run;
-mod sitting;
 mod status;
 
 use std::{cell::Cell, collections::BTreeMap};
@@ -14,7 +14,7 @@ use gloo::events::EventListener;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
-pub(crate) use sitting::{Clock, Outcome, Sitting};
+pub(crate) use attempt::{Clock, InterviewAttempt, Outcome};
 pub(crate) use status::Status;
 
 use crate::base::{
@@ -41,7 +41,8 @@ pub struct Memory {
     /// The saved position of each lesson, by lesson name.
     pub places: BTreeMap<String, SavedPosition>,
     /// The practice interview in progress, or else the last finished one with its results.
-    pub sitting: Option<Sitting>,
+    #[serde(rename = "sitting")]
+    pub attempt: Option<InterviewAttempt>,
     /// Entries of the stored progress that could not be parsed or were invalid. They stay in storage and in exported
     /// progress files, so that they can be repaired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -166,11 +167,11 @@ impl Memory {
         (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 
-    /// Saves `sitting` to local storage as the current practice interview. `None` removes the stored interview.
-    pub fn save_sitting(sitting: Option<Sitting>) {
+    /// Saves `attempt` to local storage as the current practice interview. `None` removes the stored interview.
+    pub fn save_attempt(attempt: Option<InterviewAttempt>) {
         let memory = Self::load();
-        if memory.sitting != sitting {
-            Self { sitting, ..memory }.store();
+        if memory.attempt != attempt {
+            Self { attempt, ..memory }.store();
         }
     }
 
@@ -193,7 +194,7 @@ impl Memory {
                 self.places.insert(lesson, left);
             }
         }
-        self.sitting = self.sitting.take().or(other.sitting);
+        self.attempt = self.attempt.take().or(other.attempt);
         self.evict_oldest();
     }
 
@@ -249,7 +250,7 @@ pub fn has_moved(changed: &Event, address: &str) -> bool {
     let place = |field| {
         let (mut memory, _) = text(field).map(|text| Memory::read(&text)).unwrap_or_default();
         let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
-        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
+        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), memory.attempt.filter(|_| address == "#interview"))
     };
     text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }

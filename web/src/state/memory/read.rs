@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-use super::{Answer, LessonProgress, Memory, SavedPosition, Sitting, Unreadable};
+use super::{Answer, InterviewAttempt, LessonProgress, Memory, SavedPosition, Unreadable};
 use crate::base::lenient::{Object, Raw, parse, salvage};
 
 /// The latest timestamp accepted in stored progress: the start of the year 2200, in Unix milliseconds. Scheduling a
@@ -30,7 +30,7 @@ impl Memory {
                 ("lessons", text) => memory.lessons = reader.entries(&name, text, is_valid_taken),
                 ("places", text) => memory.places = reader.entries(&name, text, is_valid_place),
                 ("answers", text) => memory.answers = reader.answers(text),
-                ("sitting", text) => memory.sitting = reader.whole(&name, text, is_valid_sitting),
+                ("sitting", text) => memory.attempt = reader.whole(&name, text, is_valid_attempt),
                 // Earlier releases stored a single saved position under this key.
                 ("left", text) => left = reader.fields(&name, text, is_valid_place),
                 ("unreadable", text) => memory.unreadable = reader.whole(&name, text, |_| true).unwrap_or_default(),
@@ -117,8 +117,8 @@ fn is_valid_place(left: &SavedPosition) -> bool {
     is_valid_time(left.at_ms) && left.step <= MAX_COUNT && (0..=MAX_STEPPED).contains(&left.stepped)
 }
 
-fn is_valid_sitting(sitting: &Sitting) -> bool {
-    let Sitting { rounds, at, answers, outcomes, .. } = sitting;
+fn is_valid_attempt(attempt: &InterviewAttempt) -> bool {
+    let InterviewAttempt { rounds, at, answers, outcomes, .. } = attempt;
     *at <= rounds.len()
         && rounds.len().max(answers.len()).max(outcomes.len()) <= MAX_COUNT
         && answers.iter().all(is_valid_answer)

@@ -9,7 +9,7 @@ use super::Answer;
 /// that its result page can be opened again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Sitting {
+pub struct InterviewAttempt {
     pub rounds: Vec<Turn>,
     /// The index of the current question in `rounds`, the list of this practice interview's questions. It equals
     /// `rounds.len()` once the interview has ended.
@@ -85,7 +85,7 @@ impl Clock {
     }
 }
 
-impl Sitting {
+impl InterviewAttempt {
     pub(crate) fn turn(&self) -> Option<&Turn> {
         self.rounds.get(self.at)
     }
