@@ -3,6 +3,6 @@
 use lab_testkit::files;
 
 #[test]
-fn stories_end_as_they_are_written() {
+fn scripts_print_their_expected_output() {
     files::compare("sim", |text| lab_core::sim::script::run(text).map_err(|why| why.to_string()));
 }

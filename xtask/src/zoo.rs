@@ -32,7 +32,7 @@ const WORKERS: usize = 2;
 const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "VoteForLongerLog",
-        "raft::tests::script::stories",
+        "raft::tests::script::scripts",
         "a leader has to append much while it is isolated, and its successor to die before the log is truncated",
     ),
     (
@@ -58,12 +58,12 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     (
         "RenumberedInFlight",
-        "stories_end_as_they_are_written",
+        "scripts_print_their_expected_output",
         "a leader that was elected uncleanly has to reject several new batches at once",
     ),
-    ("CommitOfOldEpochs", "raft::tests::script::stories", "three leaders have to follow each other within seconds"),
-    ("NoCheckQuorum", "raft::tests::script::stories", "no invariant covers an unreachable leader"),
-    ("PreVoteDespiteLeader", "raft::tests::script::stories", "nothing breaks: there is only an unnecessary election"),
+    ("CommitOfOldEpochs", "raft::tests::script::scripts", "three leaders have to follow each other within seconds"),
+    ("NoCheckQuorum", "raft::tests::script::scripts", "no invariant covers an unreachable leader"),
+    ("PreVoteDespiteLeader", "raft::tests::script::scripts", "nothing breaks: there is only an unnecessary election"),
     (
         "OldPartitionEpoch",
         "controller::tests::script::text_files",
@@ -304,7 +304,7 @@ fn recorded_seed(bug: &str) -> Result<Option<u64>> {
 fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     let sh = shell()?;
     let script = filter.strip_prefix("sim/").and_then(|file| file.strip_suffix(".txt"));
-    let filter = if script.is_some() { "stories_end_as_they_are_written" } else { filter };
+    let filter = if script.is_some() { "scripts_print_their_expected_output" } else { filter };
     sh.set_var("ONLY", script.unwrap_or_default());
     let targets = ["answers", "datadriven", "fuzz", "sasl", "acls"].map(|name| format!("--test={name}"));
     let test = cargo::test_checked(&sh).arg("--lib").args(targets).arg(filter);

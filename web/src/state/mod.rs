@@ -2,11 +2,11 @@
 
 pub(crate) mod backend;
 pub(crate) mod context;
+pub(crate) mod history;
 pub(crate) mod lab;
 pub(crate) mod library;
 pub(crate) mod memory;
 pub(crate) mod model;
 pub(crate) mod settings;
-pub(crate) mod story;
 pub(crate) mod ui;
 pub(crate) mod words;

@@ -51,8 +51,8 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
             </button></li>
         })
     };
-    let messages: Vec<Html> = lab.story(|story| {
-        let sent = story.until(snapshot.now).iter().rev().filter(|event| matches!(event.kind, EventKind::Sent(_)));
+    let messages: Vec<Html> = lab.history(|history| {
+        let sent = history.until(snapshot.now).iter().rev().filter(|event| matches!(event.kind, EventKind::Sent(_)));
         sent.take(MESSAGES).enumerate().filter_map(message).collect()
     });
     html! {

@@ -72,8 +72,8 @@ fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
     let start = lab.lesson().map_or(snapshot.from, |lesson| lesson.begins_at).min(snapshot.now);
     let length = snapshot.head.ms_since(start).max(1);
     let percent = |at: Time| format!("{:.1}%", 100.0 * at.ms_since(start) as f64 / length as f64);
-    let marks: Html = lab.story(|story| {
-        let actions = story
+    let marks: Html = lab.history(|history| {
+        let actions = history
             .all()
             .iter()
             .rev()

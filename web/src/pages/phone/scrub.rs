@@ -25,10 +25,10 @@ pub fn ScrubStrip(props: &ScrubStripProps) -> Html {
     if let Some(why) = &s.no_rewind {
         return html! { <p class="small dim" style="padding:6px 14px">{ why }</p> };
     }
-    let scale = lab.story(|story| Scale::new(story.all(), s.from, Scale::end(s.now, s.head), 14.0, width - 14.0));
-    let ticks = lab.story(|story| {
+    let scale = lab.history(|history| Scale::new(history.all(), s.from, Scale::end(s.now, s.head), 14.0, width - 14.0));
+    let ticks = lab.history(|history| {
         let (mut plain, mut tall, mut last) = (String::new(), String::new(), -9.0);
-        for event in scale.within(story.all()) {
+        for event in scale.within(history.all()) {
             let x = scale.x(event.at);
             if event.kind.is_action() && event.at > Time::ZERO {
                 tall.push_str(&format!("M{x:.1} 10v20"));

@@ -40,8 +40,8 @@ pub fn Announcer(props: &AnnouncerProps) -> Html {
                 return;
             }
             let names = s.view.as_ref();
-            let text = lab.story(|story| {
-                let events = story.until(s.now);
+            let text = lab.history(|history| {
+                let events = history.until(s.now);
                 if stepped && !s.playing {
                     return events.last().map(|event| event.text(names));
                 }

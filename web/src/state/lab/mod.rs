@@ -59,9 +59,9 @@ pub use self::{
 pub(crate) use self::{course::AlertTest, monitor::DASHBOARD_SECONDS, steps::StepPhase};
 use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
+    history::EventHistory,
     memory::Memory,
     model,
-    story::EventHistory,
 };
 
 /// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
@@ -87,8 +87,8 @@ pub struct Snapshot {
     pub watching: Option<usize>,
     pub background: bool,
     /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
-    /// that components know when to recompute. [`Lab::story`] gives access to the list.
-    pub story: u64,
+    /// that components know when to recompute. [`Lab::history`] gives access to the list.
+    pub history: u64,
     /// The playback position as (number of events up to the displayed time, total number of events). Hidden events are
     /// not counted.
     pub position: (usize, usize),
@@ -208,7 +208,7 @@ impl State {
             waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
             watching: self.what_if.as_ref().map(WhatIf::run),
             background: self.timeline.shows_background(),
-            story: history.version,
+            history: history.version,
             position: (history.until(now).len(), history.all().len()),
             branches: Rc::new(branches),
             ghost: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
@@ -424,7 +424,7 @@ impl Lab {
 
     // Queries.
 
-    pub fn story<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
+    pub fn history<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
         read(self.0.state.borrow().timeline.history())
     }
 

@@ -7,8 +7,8 @@ use lab_core::{seam::Time, trace::Event};
 use super::monitor::Monitor;
 use crate::state::{
     backend::{Backend, Step},
+    history::EventHistory,
     model,
-    story::EventHistory,
 };
 
 /// The timeline begins this many microseconds of simulated time before the cluster finishes starting up. The margin

@@ -23,15 +23,15 @@ pub struct LifecycleStage {
 const MAX_CAUSE_DEPTH: usize = 4;
 
 /// Returns the stages that record `id` has passed, such as `sent`, `appended` and `read`, oldest first. They are
-/// derived from the events in `story`, and `event` looks up any others by ID. The result is empty unless `story`
+/// derived from the events in `history`, and `event` looks up any others by ID. The result is empty unless `history`
 /// includes the leader's append of the record.
-pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
-    let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
-    let origin = &story[appended];
-    let mut stations = sent(id, story, appended, event);
+pub fn lifecycle(id: &RecordId, history: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
+    let Some(appended) = history.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
+    let origin = &history[appended];
+    let mut stations = sent(id, history, appended, event);
     stations.push(LifecycleStage { what: "appended", event: origin.clone() });
     let mut fate = RecordTracker { id, holders: BTreeSet::from([origin.node]), replaced: false, seen: BTreeSet::new() };
-    let later = story[appended + 1..].iter().filter(|event| event.kind.partition() == Some(&id.partition));
+    let later = history[appended + 1..].iter().filter(|event| event.kind.partition() == Some(&id.partition));
     stations.extend(later.filter_map(|event| Some(LifecycleStage { what: fate.of(event)?, event: event.clone() })));
     stations
 }
@@ -45,21 +45,23 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
 /// Returns the producer's two stages for the record `id`: `buffered` and `sent`. A stage is omitted if its event is not
 /// found.
 ///
-/// `story` holds the events to search, and `appended` is the index of the leader's append among them. `event` looks up
-/// events that are not in `story`.
+/// `history` holds the events to search, and `appended` is the index of the leader's append among them. `event` looks up
+/// events that are not in `history`.
 fn sent(
     id: &RecordId,
-    story: &[Event],
+    history: &[Event],
     appended: usize,
     event: impl Fn(EventId) -> Option<Event>,
 ) -> Vec<LifecycleStage> {
-    let EventKind::Appended { last_offset, .. } = story[appended].kind else { return Vec::new() };
-    let Some((producer, request)) = producer(&story[appended], &story[..appended], event) else { return Vec::new() };
+    let EventKind::Appended { last_offset, .. } = history[appended].kind else { return Vec::new() };
+    let Some((producer, request)) = producer(&history[appended], &history[..appended], event) else {
+        return Vec::new();
+    };
     // Several batches may be in flight. The record's batch is the last one sent before the request that caused the
     // append.
-    let sent = story[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
+    let sent = history[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
     let here = |event: &&Event| event.node == producer && event.kind.partition() == Some(&id.partition);
-    let mut before = story[..sent].iter().rev().filter(here);
+    let mut before = history[..sent].iter().rev().filter(here);
     let is_batch = |event: &&Event| matches!(event.kind, EventKind::BatchSent { .. });
     let Some(batch) = before.find(is_batch) else { return Vec::new() };
     // A retried batch's cause is its first attempt, whose cause is the last record added to the batch.
@@ -175,10 +177,10 @@ mod tests {
     }
 
     /// Returns the lifecycle stages of the record with this `offset` and leader `epoch` in `orders-0`, as found in the
-    /// event history `story`. Each stage is (node id, stage name, time).
-    fn stages(story: &[Event], offset: i64, epoch: i32) -> Vec<(i32, &'static str, u64)> {
+    /// event history `history`. Each stage is (node id, stage name, time).
+    fn stages(history: &[Event], offset: i64, epoch: i32) -> Vec<(i32, &'static str, u64)> {
         let id = RecordId { partition: TopicPartition::new("orders", 0), offset, epoch };
-        let stations = lifecycle(&id, story, |id| story.iter().find(|event| event.id == id).cloned());
+        let stations = lifecycle(&id, history, |id| history.iter().find(|event| event.id == id).cloned());
         stations.iter().map(|station| (station.event.node.0, station.what, station.event.at.0)).collect()
     }
 
@@ -199,7 +201,7 @@ mod tests {
             leader_epoch: 0,
             as_leader: true,
         };
-        let story = [
+        let history = [
             event(1, 1001, None, buffered(0)),
             event(2, 1001, None, buffered(0)),
             event(3, 1001, None, buffered(1)),
@@ -209,8 +211,8 @@ mod tests {
             event(6, 1001, Some(3), sent(1, 1, 1)),
             event(7, 1, Some(6), appended),
         ];
-        assert_eq!(stages(&story, 5, 0), [(1001, "buffered", 1), (1001, "sent", 5), (1, "appended", 7)]);
-        assert_eq!(stages(&story, 6, 0), [(1001, "buffered", 2), (1001, "sent", 5), (1, "appended", 7)]);
+        assert_eq!(stages(&history, 5, 0), [(1001, "buffered", 1), (1001, "sent", 5), (1, "appended", 7)]);
+        assert_eq!(stages(&history, 6, 0), [(1001, "buffered", 2), (1001, "sent", 5), (1, "appended", 7)]);
     }
 
     #[test]
@@ -229,10 +231,10 @@ mod tests {
             (2, committed),
             (1101, read),
         ];
-        let story: Vec<Event> =
+        let history: Vec<Event> =
             kinds.into_iter().zip(1..).map(|((node, kind), i)| event(i, node, (i == 2).then_some(1), kind)).collect();
         let reported =
-            |epoch| stages(&story, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
+            |epoch| stages(&history, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
         assert_eq!(reported(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
         assert_eq!(reported(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
         assert!(reported(2).is_empty());

@@ -47,7 +47,7 @@ pub fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;
     let lab = use_lab();
     let partition = props.partition.clone();
-    let drawn = use_memo((instant(s), s.story, partition, props.theme), move |(now, _, partition, _)| {
+    let drawn = use_memo((instant(s), s.history, partition, props.theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::log);
         let svg = charts.first().map(|chart| plot::draw(chart, ChartFormat::SPARK)).unwrap_or_default();
         (charts.into_iter().next(), svg)
@@ -65,7 +65,7 @@ pub fn Spark(props: &MetricsProps) -> Html {
 #[hook]
 fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<Vec<(Chart, AttrValue)>> {
     let lab = use_lab();
-    use_memo((instant(s), s.story, partition.clone(), theme), move |(now, _, partition, _)| {
+    use_memo((instant(s), s.history, partition.clone(), theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::charts);
         let draw = |chart: Chart| {
             let svg = plot::draw(&chart, ChartFormat::FULL);
@@ -82,9 +82,9 @@ type Source = fn(&[Event], &TopicPartition, &ChartWindow<'_>) -> Vec<Chart>;
 /// with a baseline run (the same seed before a setting was changed), that run's lines are added to each chart.
 fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
     let past = ChartWindow { from: s.from, now, view: &s.view, after: &[], until_view: &[] };
-    let charts = lab.story(|story| {
-        let events = story.until(now);
-        let until_view = story.until(s.now).get(events.len()..).unwrap_or_default();
+    let charts = lab.history(|history| {
+        let events = history.until(now);
+        let until_view = history.until(s.now).get(events.len()..).unwrap_or_default();
         source(events, partition, &ChartWindow { until_view, ..past })
     });
     let Some(ghost) = &s.ghost else { return charts };

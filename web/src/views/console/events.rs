@@ -35,8 +35,8 @@ pub fn EventList(props: &EventListProps) -> Html {
     };
     let view = props.snapshot.view.as_ref();
     let is_selected = |event: &&Event| query.is_empty() || event.text(view).to_lowercase().contains(&**query);
-    let (events, all) = lab.story(|story| {
-        let until = story.until(props.snapshot.now);
+    let (events, all) = lab.history(|history| {
+        let until = history.until(props.snapshot.now);
         (until.iter().rev().filter(is_selected).take(LISTED).cloned().collect::<Vec<_>>(), until.len())
     });
     let more = match (events.len() == LISTED, query.is_empty()) {

@@ -52,8 +52,8 @@ pub fn DockBar(props: &DockProps) -> Html {
         let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dock(if open { None } else { Some(dock) })));
         html! { <button {onclick} aria-expanded={if open { "true" } else { "false" }}>{ label }</button> }
     };
-    let last = lab.story(|story| {
-        let last = story.until(props.snapshot.now).iter().rev().find(|e| e.kind.is_action());
+    let last = lab.history(|history| {
+        let last = history.until(props.snapshot.now).iter().rev().find(|e| e.kind.is_action());
         last.filter(|e| e.at >= props.snapshot.acts_from).map(|e| (e.at, e.text(props.snapshot.view.as_ref())))
     });
     html! {

@@ -22,7 +22,7 @@ pub struct JourneyProps {
 pub fn Journey(props: &JourneyProps) -> Html {
     let lab = use_lab();
     let (snapshot, id) = (&props.snapshot, &props.record);
-    let stations = lab.story(|story| model::lifecycle(id, story.all(), |event| lab.event(event)));
+    let stations = lab.history(|history| model::lifecycle(id, history.all(), |event| lab.event(event)));
     html! {
         <>
             { holders(snapshot, id) }

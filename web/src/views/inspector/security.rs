@@ -12,8 +12,8 @@ pub(super) fn sections(lab: &Lab, snapshot: &Snapshot, settings: &SecurityView) 
     let view = &snapshot.view;
     let client = |client: &ClientView| {
         let (who, access) = (client.who(), security::access(client));
-        let (rate, error) = lab.story(|story| {
-            let events = story.until(snapshot.now);
+        let (rate, error) = lab.history(|history| {
+            let events = history.until(snapshot.now);
             (security::byte_rate(view, events, who.id), security::error(events, client))
         });
         let encryption = if access.protocol.uses_tls() { "TLS (model)" } else { "not encrypted" };

@@ -56,5 +56,5 @@ fn newest(lab: &Lab, before: &Event, name: &str, of: Option<&str>) -> Option<Eve
         }
         _ => false,
     };
-    lab.story(|story| story.until(before.at).iter().rev().find(is_change).cloned())
+    lab.history(|history| history.until(before.at).iter().rev().find(is_change).cloned())
 }

@@ -127,13 +127,13 @@ pub fn Clause(props: &ClauseProps) -> Html {
 fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
     let now = props.snapshot.now;
     let newest = |is_selected: &dyn Fn(&Event) -> bool| {
-        lab.story(|story| story.until(now).iter().rev().find(|event| is_selected(event)).cloned())
+        lab.history(|history| history.until(now).iter().rev().find(|event| is_selected(event)).cloned())
     };
     match &props.selection {
         Selection::Event(id) => lab.event(*id).map(|event| ("Why did this happen?".into(), event)),
         Selection::Partition(partition) => of_partition(partition, &newest),
         Selection::Record(id) => {
-            let stations = lab.story(|story| model::lifecycle(id, story.until(now), |event| lab.event(event)));
+            let stations = lab.history(|history| model::lifecycle(id, history.until(now), |event| lab.event(event)));
             let appended =
                 stations.into_iter().find(|station| matches!(station.event.kind, EventKind::Appended { .. }))?;
             Some((format!("Why is there a record {}?", id.offset), appended.event))
@@ -192,7 +192,9 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
 /// are attributed to a leader election. Returns `None` for other events, or if no cause is found.
 fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |is_selected: &dyn Fn(&Event) -> bool| {
-        lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && is_selected(e)).cloned())
+        lab.history(|history| {
+            history.until(event.at).iter().rev().find(|e| e.id != event.id && is_selected(e)).cloned()
+        })
     };
     match &event.kind {
         EventKind::MetadataHighWatermark { offset } => {
@@ -204,7 +206,7 @@ fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) 
             })
         }
         EventKind::BrokerFenced { broker, .. } => {
-            let befell = lab.story(|story| story.outage_cause(*broker, event.at).cloned());
+            let befell = lab.history(|history| history.outage_cause(*broker, event.at).cloned());
             befell.or_else(|| {
                 before(&|e| matches!(&e.kind, EventKind::LinkCut { a, b, .. } if a == broker || b == broker))
             })

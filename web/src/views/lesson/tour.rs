@@ -92,7 +92,7 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
 /// Whether tour step number `step` is complete, judging by the cluster's events and state. `tab` is the inspector's
 /// open tab, which decides the "Ask why" step.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
-    let any = |matches: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(matches));
+    let any = |matches: &dyn Fn(&Event) -> bool| lab.history(|history| history.all().iter().any(matches));
     match step {
         // Time has advanced, by any means.
         0 => match &snapshot.live {
@@ -137,7 +137,7 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
         }
         4 if !live => {
             let view = lab.view();
-            let kill = lab.story(|story| story.all().iter().rev().find(|e| killed(e, &view)).map(|e| e.at));
+            let kill = lab.history(|history| history.all().iter().rev().find(|e| killed(e, &view)).map(|e| e.at));
             match kill {
                 Some(at) => {
                     lab.play(false);

@@ -98,8 +98,8 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
     let (is_live, mut is_flying, mut note, mut event) = (snapshot.live.is_some(), false, None, None);
-    let picture = lab.story(|story| {
-        let (view, events) = (&*snapshot.view, story.until(snapshot.now));
+    let picture = lab.history(|event_history| {
+        let (view, events) = (&*snapshot.view, event_history.until(snapshot.now));
         let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
         // A paused simulation shows the exact current state, so omit frames that have already arrived.
         flights.retain(|flight| !flight.is_past || is_live || snapshot.playing);

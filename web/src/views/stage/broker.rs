@@ -143,10 +143,10 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
 /// at 20.904 s. Events after `now` are ignored.
 pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| view.state_of(node) != NodeState::Alive);
-    lab.story(|story| {
+    lab.history(|history| {
         let words = |id: NodeId| {
-            let befell = story.outage_cause(id, now);
-            let fenced = story.until(now).iter().rev().find(|event| {
+            let befell = history.outage_cause(id, now);
+            let fenced = history.until(now).iter().rev().find(|event| {
                 matches!(event.kind, EventKind::BrokerFenced { broker, .. } if broker == id)
                     && befell.is_none_or(|befell| befell.at <= event.at)
             });

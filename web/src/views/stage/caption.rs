@@ -33,8 +33,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let view = &props.snapshot.view;
     let tells = |event: &Event| event.at >= props.snapshot.acts_from || !event.kind.is_action();
-    let event = lab.story(|story| story.caption(props.snapshot.now, tells).cloned());
-    let forgotten = lab.story(|story| story.is_pruned_until(props.snapshot.now));
+    let event = lab.history(|history| history.caption(props.snapshot.now, tells).cloned());
+    let forgotten = lab.history(|history| history.is_pruned_until(props.snapshot.now));
     let words = event.map(|event| {
         let why = {
             let id = event.id;

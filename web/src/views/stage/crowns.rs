@@ -49,8 +49,8 @@ pub fn Crowns(props: &CrownsProps) -> Html {
             if !moved || less_motion() {
                 return;
             }
-            let new: Vec<Flight> = lab.story(|story| {
-                let events = story.until(s.now);
+            let new: Vec<Flight> = lab.history(|history| {
+                let events = history.until(s.now);
                 let begins = events.iter().enumerate().skip(from);
                 begins.filter_map(|(i, event)| flight(&world, &events[..i], event)).collect()
             });

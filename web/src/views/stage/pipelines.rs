@@ -51,8 +51,8 @@ pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
 /// Returns the exception from the last time that application `node` failed to process a record, up to the time of
 /// `view`. Returns `None` if the event history has no such failure.
 fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String> {
-    lab.story(|story| {
-        story.until(view.at).iter().rev().filter(|event| event.node == node).find_map(|event| match &event.kind {
+    lab.history(|history| {
+        history.until(view.at).iter().rev().filter(|event| event.node == node).find_map(|event| match &event.kind {
             EventKind::Pipeline(PipelineEvent::Failed { exception, .. }) => Some(exception.clone()),
             _ => None,
         })

@@ -20,7 +20,7 @@ use crate::state::{context::use_lab, lab::Baseline, model};
 pub struct MarksProps {
     /// A counter that changes whenever the event history does (`EventHistory::version`). Its only purpose is to make
     /// the timeline render again.
-    pub story: u64,
+    pub history: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
     /// The ISR of `partition` at the current playback position. If the event history has no ISR change, the timeline
@@ -76,8 +76,8 @@ pub fn Marks(props: &MarksProps) -> Html {
     if let Some((group, ..)) = &props.group {
         names.insert(3, (group.as_str(), rows.group));
     }
-    lab.story(|story| {
-        let events = story.all();
+    lab.history(|history| {
+        let events = history.all();
         let leading = leader(events, &props.partition, props.leader);
         let since = created_at(events, &props.partition, &leading);
         let folds = scale.folds.iter().map(|(from, to)| {

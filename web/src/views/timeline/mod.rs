@@ -42,8 +42,8 @@ pub fn Timeline(props: &TimelineProps) -> Html {
         let lab = lab.clone();
         let head = snapshot.branches.iter().map(|branch| branch.head).max().unwrap_or(snapshot.head).max(snapshot.head);
         let end = Scale::end(snapshot.now, head);
-        use_memo((snapshot.story, end, width as i64, snapshot.from), move |(_, end, width, from)| {
-            lab.story(|story| Scale::new(story.all(), *from, *end, LEFT, *width as f64 - RIGHT))
+        use_memo((snapshot.history, end, width as i64, snapshot.from), move |(_, end, width, from)| {
+            lab.history(|history| Scale::new(history.all(), *from, *end, LEFT, *width as f64 - RIGHT))
         })
     };
     let headline = model::headlines(&snapshot.view).into_iter().find(|h| h.partition.name == props.partition);
@@ -59,7 +59,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
             <div class="lanes">
                 <Slider snapshot={snapshot.clone()} />
                 <svg width={width.to_string()} height="100" aria-hidden="true">
-                    <Marks story={snapshot.story} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} ghost={snapshot.ghost.clone()} />
+                    <Marks history={snapshot.history} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} ghost={snapshot.ghost.clone()} />
                     <Playhead now={snapshot.now} head={snapshot.head} scale={scale.clone()} />
                 </svg>
                 if snapshot.no_rewind.is_none() { <Scrub scale={scale.clone()} /> }

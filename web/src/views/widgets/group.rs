@@ -61,7 +61,7 @@ pub fn count(lag: Option<i64>) -> String {
 #[hook]
 pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     let lab = use_lab();
-    let mut groups = lab.story(|story| groups(&snapshot.view, story.until(snapshot.now)));
+    let mut groups = lab.history(|history| groups(&snapshot.view, history.until(snapshot.now)));
     lab.judge_lag(&mut groups, snapshot.view.at);
     groups
 }

@@ -52,8 +52,8 @@ use crate::node;
 #[test]
 fn text_files() {
     lab_testkit::run_scripts("controller", || {
-        let mut story = Script::new(Bench::new(config()));
-        move |command| story.run(command).join("\n")
+        let mut history = Script::new(Bench::new(config()));
+        move |command| history.run(command).join("\n")
     });
 }
 

@@ -107,7 +107,7 @@ fn one_voter_survives_random_faults() {
 
 #[test]
 fn the_same_seed_is_the_same_story() {
-    let story = || {
+    let history = || {
         let mut world = World::new(&[101, 102, 103], &[1], 42);
         world.start_all();
         world.run_ms(5000);
@@ -115,5 +115,5 @@ fn the_same_seed_is_the_same_story() {
         world.run_ms(5000);
         world.log
     };
-    assert_eq!(story(), story());
+    assert_eq!(history(), history());
 }

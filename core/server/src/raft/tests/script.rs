@@ -25,12 +25,12 @@ use lab_storage::disk::MemDisk;
 use super::world::World;
 
 #[test]
-fn stories() {
+fn scripts() {
     lab_testkit::run_scripts("raft", || {
-        let mut story = Script { world: World::new(&[101], &[], 0), reported: 0, quiet: false };
+        let mut history = Script { world: World::new(&[101], &[], 0), reported: 0, quiet: false };
         move |command| {
             let mut output = String::new();
-            story.perform(command, &mut output);
+            history.perform(command, &mut output);
             output
         }
     });

@@ -122,8 +122,8 @@ pub fn title(facts: &FrameFacts) -> String {
 }
 
 pub fn listed(lab: &Lab, snapshot: &Snapshot) -> Vec<(EventId, FrameFacts)> {
-    lab.story(|story| {
-        let sent = story.until(snapshot.now).iter().rev().filter_map(|event| match &event.kind {
+    lab.history(|history| {
+        let sent = history.until(snapshot.now).iter().rev().filter_map(|event| match &event.kind {
             EventKind::Sent(facts) => Some((event.id, (**facts).clone())),
             _ => None,
         });

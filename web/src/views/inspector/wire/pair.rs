@@ -40,8 +40,8 @@ pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -
             && other.api_key == facts.api_key
             && (other.from, other.to) == (facts.to, facts.from)
     };
-    let other = lab.story(|story| {
-        story.until(snapshot.now).iter().rev().find_map(|event| match &event.kind {
+    let other = lab.history(|history| {
+        history.until(snapshot.now).iter().rev().find_map(|event| match &event.kind {
             EventKind::Sent(facts) if fits(facts) => {
                 Some(Half { id: event.id, sent_at: event.at, facts: (**facts).clone() })
             }

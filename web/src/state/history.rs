@@ -141,9 +141,9 @@ mod tests {
                 if ms == 5 { EventKind::Killed } else { EventKind::GroupStable { group: "g".into(), generation: 1 } };
             Event { id: lab_core::id::EventId::new(node, ms), at: Time::from_ms(ms), node, cause: None, kind }
         };
-        let mut story = EventHistory::default();
-        story.extend((0..count as u64).map(event).collect(), count, false);
-        assert_eq!((story.all().len(), story.all()[0].at), (MAX_EVENTS + 1, Time::from_ms(5)));
-        assert!(story.is_pruned_until(Time::from_ms(1)) && !story.is_pruned_until(Time::from_ms(count as u64)));
+        let mut history = EventHistory::default();
+        history.extend((0..count as u64).map(event).collect(), count, false);
+        assert_eq!((history.all().len(), history.all()[0].at), (MAX_EVENTS + 1, Time::from_ms(5)));
+        assert!(history.is_pruned_until(Time::from_ms(1)) && !history.is_pruned_until(Time::from_ms(count as u64)));
     }
 }
