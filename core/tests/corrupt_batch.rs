@@ -25,13 +25,13 @@ fn poisoned() -> Bytes {
     let mut records = BytesMut::from(&plain.records_bytes()[..]);
     let second = records.len() / 3;
     records[second] = 100;
-    let packed = Codec::Gzip.compress(&records);
-    let batch_length = (HEADER_LEN - LOG_OVERHEAD + packed.len()) as i32;
+    let compressed = Codec::Gzip.compress(&records);
+    let batch_length = (HEADER_LEN - LOG_OVERHEAD + compressed.len()) as i32;
     let mut header = BatchHeader { batch_length, attributes: Codec::Gzip as i16, ..plain.header };
     // Computes the checksum, too.
-    header.set_max_timestamp(true, 2, &packed);
-    header.set_max_timestamp(false, 2, &packed);
-    [&header.encode()[..], &packed].concat().into()
+    header.set_max_timestamp(true, 2, &compressed);
+    header.set_max_timestamp(false, 2, &compressed);
+    [&header.encode()[..], &compressed].concat().into()
 }
 
 fn produce(world: &mut World, batch: Bytes) {

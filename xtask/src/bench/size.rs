@@ -11,11 +11,11 @@ pub fn size() -> Result<()> {
         if path.extension().is_some_and(|e| e == "wasm") {
             let plain = std::fs::metadata(&path)?.len();
             let sh = Shell::new()?;
-            let packed = cmd!(sh, "gzip -9 -c {path}").quiet().output()?.stdout.len();
+            let compressed = cmd!(sh, "gzip -9 -c {path}").quiet().output()?.stdout.len();
             let sent = std::fs::metadata(path.with_extension("wasm.br"))?.len();
-            let [plain, packed, sent] = [plain as f64, packed as f64, sent as f64].map(|bytes| bytes / 1e6);
+            let [plain, compressed, sent] = [plain as f64, compressed as f64, sent as f64].map(|bytes| bytes / 1e6);
             println!(
-                "page: WASM {plain:.2} MB; as it is sent, with brotli, {sent:.2} MB (target 1.5); gzip {packed:.2} MB"
+                "page: WASM {plain:.2} MB; as it is sent, with brotli, {sent:.2} MB (target 1.5); gzip {compressed:.2} MB"
             );
         }
     }

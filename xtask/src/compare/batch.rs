@@ -29,10 +29,10 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// The corruptions to apply to the encoded records before compression. The field `packed` holds those applied after
+    /// The corruptions to apply to the encoded records before compression. The field `compressed` holds those applied after
     /// compression.
     pub plain: Vec<Damage>,
-    pub packed: Vec<Damage>,
+    pub compressed: Vec<Damage>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -93,7 +93,7 @@ impl Default for Batch {
             count: None,
             records: vec![Record::default()],
             plain: Vec::new(),
-            packed: Vec::new(),
+            compressed: Vec::new(),
         }
     }
 }
@@ -124,8 +124,8 @@ impl Batch {
     pub fn bytes(&self, names: &Names) -> Vec<u8> {
         let mut plain: Vec<u8> = self.records.iter().flat_map(Record::bytes).collect();
         damage(&mut plain, &self.plain);
-        let mut packed = codec::compress(self.codec, &plain);
-        damage(&mut packed, &self.packed);
+        let mut compressed = codec::compress(self.codec, &plain);
+        damage(&mut compressed, &self.compressed);
         let last = self.records.iter().map(|record| record.offset_delta).max().unwrap_or(0) as i32;
         let latest = self.records.iter().map(|record| record.timestamp_delta).max().unwrap_or(0);
         let max_timestamp = self.max_timestamp.unwrap_or(self.base_timestamp.saturating_add(latest));
@@ -138,7 +138,7 @@ impl Batch {
         body.extend(self.producer_epoch.to_be_bytes());
         body.extend(self.base_sequence.to_be_bytes());
         body.extend(self.count.unwrap_or(self.records.len() as i32).to_be_bytes());
-        body.extend(packed);
+        body.extend(compressed);
         let mut out = Vec::new();
         out.extend(self.base_offset.to_be_bytes());
         out.extend((body.len() as i32 + 9).wrapping_add(self.length_off_by).to_be_bytes());
@@ -163,7 +163,7 @@ impl Batch {
         let plain = Self::default();
         (0..self.records.len()).for_each(|at| offer(&|batch| drop(batch.records.remove(at))));
         (0..self.plain.len()).for_each(|at| offer(&|batch| drop(batch.plain.remove(at))));
-        (0..self.packed.len()).for_each(|at| offer(&|batch| drop(batch.packed.remove(at))));
+        (0..self.compressed.len()).for_each(|at| offer(&|batch| drop(batch.compressed.remove(at))));
         offer(&|batch| batch.codec = Codec::None);
         offer(&|batch| batch.base_offset = 0);
         offer(&|batch| batch.length_off_by = 0);
@@ -223,7 +223,7 @@ impl Batch {
         say("baseSequence", self.base_sequence.to_string(), self.base_sequence != plain.base_sequence);
         say("recordsCount", format!("{:?}", self.count), self.count.is_some());
         say("plain", format!("{:?}", self.plain), !self.plain.is_empty());
-        say("packed", format!("{:?}", self.packed), !self.packed.is_empty());
+        say("packed", format!("{:?}", self.compressed), !self.compressed.is_empty());
         for (at, record) in self.records.iter().enumerate() {
             let usual = Record { offset_delta: at as i64, ..Record::default() };
             let timed = Record { timestamp_delta: at as i64, ..usual.clone() };

@@ -49,9 +49,9 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
         Codec::Snappy => {
             let mut out = XERIAL.to_vec();
             for block in plain.chunks(32 * 1024) {
-                let packed = bare(block);
-                out.extend((packed.len() as u32).to_be_bytes());
-                out.extend(packed);
+                let compressed = bare(block);
+                out.extend((compressed.len() as u32).to_be_bytes());
+                out.extend(compressed);
             }
             out
         }
@@ -64,18 +64,18 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Decompresses `packed` with `codec`. If a gzip, LZ4 or zstd stream breaks off, returns the bytes decoded so far.
+/// Decompresses `compressed` with `codec`. If a gzip, LZ4 or zstd stream breaks off, returns the bytes decoded so far.
 /// Returns `None` for an unknown codec, invalid Snappy data or an invalid zstd header.
-pub fn decompress(codec: Codec, packed: &[u8]) -> Option<Vec<u8>> {
+pub fn decompress(codec: Codec, compressed: &[u8]) -> Option<Vec<u8>> {
     let mut plain = Vec::new();
     match codec {
-        Codec::None => plain = packed.to_vec(),
+        Codec::None => plain = compressed.to_vec(),
         Codec::Gzip => {
-            let _ = flate2::read::GzDecoder::new(packed).read_to_end(&mut plain);
+            let _ = flate2::read::GzDecoder::new(compressed).read_to_end(&mut plain);
         }
         Codec::Snappy | Codec::BareSnappy => {
-            let Some(mut blocks) = packed.strip_prefix(&XERIAL[..8]).and_then(|rest| rest.get(8..)) else {
-                return snap::raw::Decoder::new().decompress_vec(packed).ok();
+            let Some(mut blocks) = compressed.strip_prefix(&XERIAL[..8]).and_then(|rest| rest.get(8..)) else {
+                return snap::raw::Decoder::new().decompress_vec(compressed).ok();
             };
             while let Some((len, rest)) = blocks.split_at_checked(4) {
                 let len = u32::from_be_bytes(len.try_into().ok()?) as usize;
@@ -85,10 +85,10 @@ pub fn decompress(codec: Codec, packed: &[u8]) -> Option<Vec<u8>> {
             }
         }
         Codec::Lz4 => {
-            let _ = lz4_flex::frame::FrameDecoder::new(packed).read_to_end(&mut plain);
+            let _ = lz4_flex::frame::FrameDecoder::new(compressed).read_to_end(&mut plain);
         }
         Codec::Zstd => {
-            let mut decoder = ruzstd::decoding::StreamingDecoder::new(packed).ok()?;
+            let mut decoder = ruzstd::decoding::StreamingDecoder::new(compressed).ok()?;
             let _ = decoder.read_to_end(&mut plain);
         }
         Codec::Unknown(_) => return None,

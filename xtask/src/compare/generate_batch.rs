@@ -124,7 +124,7 @@ fn mutate_frame(rng: &mut Rng, batch: &mut Batch) {
     }
     // A skippable frame, which zstd and LZ4 share.
     let skippable = vec![0x50, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7];
-    batch.packed.push(match rng.u8(..10) {
+    batch.compressed.push(match rng.u8(..10) {
         0 | 1 => Damage::Cut(rng.usize(1..10)),
         2 => Damage::Append(vec![pick(rng, &[0, 1, 0xff]); rng.usize(1..10)]),
         3 => Damage::Append(skippable),

@@ -51,11 +51,11 @@ fn tables() -> Vec<Table> {
             step("large", StepKind::Write(Records::Large, write)),
         ];
         for codec in ["gzip", "snappy", "lz4", "zstd"] {
-            steps.push(step(codec, StepKind::Write(Records::Packed, Write { codec: Some(codec), ..write })));
+            steps.push(step(codec, StepKind::Write(Records::Compressed, Write { codec: Some(codec), ..write })));
         }
         if idempotence {
-            let packed = Write { codec: Some("gzip"), ..write };
-            steps.push(step("large gzip", StepKind::Write(Records::Large, packed)));
+            let compressed = Write { codec: Some("gzip"), ..write };
+            steps.push(step("large gzip", StepKind::Write(Records::Large, compressed)));
         } else {
             for (name, acks) in [("acks=0", "0"), ("acks=1", "1")] {
                 steps.push(step(name, StepKind::Write(Records::Keyed, Write { acks: Some(acks), ..write })));

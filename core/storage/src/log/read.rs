@@ -298,8 +298,8 @@ fn find_in(
         return Ok(None);
     }
     let append_time = header.is_log_append_time().then_some(header.max_timestamp);
-    let packed = batch.records_bytes();
-    let mut stream = RecordStream::new(codec, &packed, DEFAULT_DECOMPRESSED_LIMIT)?;
+    let compressed = batch.records_bytes();
+    let mut stream = RecordStream::new(codec, &compressed, DEFAULT_DECOMPRESSED_LIMIT)?;
     let (mut body, mut found) = (Vec::new(), None);
     for left in (0..header.record_count).rev() {
         let record = stream.next_whole(&mut body)?;

@@ -48,8 +48,8 @@ impl RecordRules {
 
     /// Whether validating `batch` is expensive, because its records must be decompressed or compressed.
     pub fn is_long_work(&self, batch: &[u8]) -> bool {
-        let packed = BatchHeader::decode(batch).is_ok_and(|header| header.is_compressed());
-        packed || self.compression.is_some_and(|compression| compression.codec != Codec::None)
+        let compressed = BatchHeader::decode(batch).is_ok_and(|header| header.is_compressed());
+        compressed || self.compression.is_some_and(|compression| compression.codec != Codec::None)
     }
 }
 

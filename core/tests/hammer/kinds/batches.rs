@@ -75,17 +75,17 @@ fn hostile(rng: &mut Rng) -> Bytes {
     if rng.u8(..3) == 0 {
         mutate(rng, &mut records);
     }
-    let mut packed = codec.compress(&records);
+    let mut compressed = codec.compress(&records);
     if rng.u8(..2) == 0 {
-        mutate(rng, &mut packed);
+        mutate(rng, &mut compressed);
     }
     header[22] = codec as u8;
     if rng.u8(..3) == 0 {
         let at = rng.usize(21..HEADER_LEN);
         header[at] = rng.u8(..);
     }
-    header[8..12].copy_from_slice(&((HEADER_LEN - 12 + packed.len()) as i32).to_be_bytes());
-    let mut all = [header, packed].concat();
+    header[8..12].copy_from_slice(&((HEADER_LEN - 12 + compressed.len()) as i32).to_be_bytes());
+    let mut all = [header, compressed].concat();
     if rng.u8(..4) > 0 {
         let crc = crc32c::crc32c(&all[21..]);
         all[17..21].copy_from_slice(&crc.to_be_bytes());

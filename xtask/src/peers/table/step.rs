@@ -49,7 +49,7 @@ pub enum Records {
     /// with an empty name.
     Empty,
     Text,
-    Packed,
+    Compressed,
     Large,
 }
 
@@ -295,7 +295,7 @@ impl Records {
             ],
             Self::Empty => vec![one(json!(""), json!(""), json!([["empty", ""], ["", "unnamed"]]))],
             Self::Text => vec![one(json!("ключ"), json!("☕ значение\n\0"), json!([["鍵", "値"]]))],
-            Self::Packed => many(50, &|i| format!("{i} ").repeat(100 + i)),
+            Self::Compressed => many(50, &|i| format!("{i} ").repeat(100 + i)),
             Self::Large => {
                 let mut records = many(500, &|i| format!("{i:04} ").repeat(200));
                 records.push(one(json!("k0"), json!("large ".repeat(100_000)), json!([])));

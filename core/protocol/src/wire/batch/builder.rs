@@ -138,8 +138,8 @@ impl BatchBuilder {
     pub fn build(self) -> Bytes {
         let codec = self.codec;
         if codec != Codec::None {
-            let (header, packed) = self.compress_with(|records| codec.compress(records));
-            return [&header.encode()[..], &packed].concat().into();
+            let (header, compressed) = self.compress_with(|records| codec.compress(records));
+            return [&header.encode()[..], &compressed].concat().into();
         }
         let mut header = self.header(Codec::None, self.buffer.len() - HEADER_LEN);
         header.set_crc(&self.buffer[HEADER_LEN..]);
@@ -151,10 +151,10 @@ impl BatchBuilder {
     /// Finishes the batch with a caller-supplied compressor, and returns its header and its compressed records
     /// separately. `compress` must produce the format of the builder's codec.
     pub fn compress_with(self, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
-        let packed = compress(&self.buffer[HEADER_LEN..]);
-        let mut header = self.header(self.codec, packed.len());
-        header.set_crc(&packed);
-        (header, packed.into())
+        let compressed = compress(&self.buffer[HEADER_LEN..]);
+        let mut header = self.header(self.codec, compressed.len());
+        header.set_crc(&compressed);
+        (header, compressed.into())
     }
 
     fn header(&self, codec: Codec, records_len: usize) -> BatchHeader {

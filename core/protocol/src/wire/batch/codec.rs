@@ -59,9 +59,9 @@ impl Codec {
                 out.extend_from_slice(&1_i32.to_be_bytes());
                 let mut encoder = snap::raw::Encoder::new();
                 for block in records.chunks(XERIAL_BLOCK) {
-                    let packed = encoder.compress_vec(block).expect("a block is far below the format's limit");
-                    out.extend_from_slice(&(packed.len() as u32).to_be_bytes());
-                    out.extend_from_slice(&packed);
+                    let compressed = encoder.compress_vec(block).expect("a block is far below the format's limit");
+                    out.extend_from_slice(&(compressed.len() as u32).to_be_bytes());
+                    out.extend_from_slice(&compressed);
                 }
                 out
             }
@@ -80,12 +80,12 @@ impl Codec {
     }
 
     /// Decompresses the records of one batch. Fails rather than produce more than `limit` bytes.
-    pub fn decompress(self, packed: &Bytes, limit: usize) -> Result<Bytes, BatchError> {
+    pub fn decompress(self, compressed: &Bytes, limit: usize) -> Result<Bytes, BatchError> {
         let mut out = Vec::new();
         if self == Self::None {
-            return if packed.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(packed.clone()) };
+            return if compressed.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(compressed.clone()) };
         }
-        let decoder = Decoder::new(self, packed)?;
+        let decoder = Decoder::new(self, compressed)?;
         decoder.take(limit as u64 + 1).read_to_end(&mut out).map_err(|error| failed(self, &error))?;
         if out.len() > limit { Err(BatchError::TooLarge { limit }) } else { Ok(out.into()) }
     }
@@ -125,24 +125,24 @@ mod tests {
         for len in [0, 1, 100, 70_000, 300_000] {
             let records: Vec<u8> = (0..len).map(|i| if i % 3 == 0 { rng.u8(..) } else { 7 }).collect();
             for codec in Codec::ALL {
-                let packed = Bytes::from(codec.compress(&records));
-                assert_eq!(codec.decompress(&packed, 300_000).unwrap(), records, "{codec:?} {len}");
+                let compressed = Bytes::from(codec.compress(&records));
+                assert_eq!(codec.decompress(&compressed, 300_000).unwrap(), records, "{codec:?} {len}");
             }
         }
     }
 
     #[test]
     fn snappy_without_framing_is_read_too() {
-        let packed = Bytes::from(snap::raw::Encoder::new().compress_vec(b"aaaaaaaaaaaaaaaaaaaaaaaaaaaa").unwrap());
-        assert_eq!(Codec::Snappy.decompress(&packed, 100).unwrap(), &b"aaaaaaaaaaaaaaaaaaaaaaaaaaaa"[..]);
+        let compressed = Bytes::from(snap::raw::Encoder::new().compress_vec(b"aaaaaaaaaaaaaaaaaaaaaaaaaaaa").unwrap());
+        assert_eq!(Codec::Snappy.decompress(&compressed, 100).unwrap(), &b"aaaaaaaaaaaaaaaaaaaaaaaaaaaa"[..]);
     }
 
     #[test]
     fn nothing_unfolds_beyond_the_limit() {
         for codec in Codec::ALL {
-            let packed = Bytes::from(codec.compress(&[0; 100_000]));
-            assert!(codec.decompress(&packed, 100_000).is_ok(), "{codec:?}");
-            assert_eq!(codec.decompress(&packed, 99_999), Err(BatchError::TooLarge { limit: 99_999 }), "{codec:?}");
+            let compressed = Bytes::from(codec.compress(&[0; 100_000]));
+            assert!(codec.decompress(&compressed, 100_000).is_ok(), "{codec:?}");
+            assert_eq!(codec.decompress(&compressed, 99_999), Err(BatchError::TooLarge { limit: 99_999 }), "{codec:?}");
         }
     }
 
@@ -157,15 +157,15 @@ mod tests {
         let mut rng = fastrand::Rng::with_seed(2);
         for round in 0..3000 {
             for codec in Codec::ALL {
-                let mut packed = if round % 2 == 0 { codec.compress(&[9; 500]) } else { Vec::new() };
-                packed.resize(packed.len().max(rng.usize(..64)), 0);
+                let mut compressed = if round % 2 == 0 { codec.compress(&[9; 500]) } else { Vec::new() };
+                compressed.resize(compressed.len().max(rng.usize(..64)), 0);
                 for _ in 0..rng.usize(1..5) {
-                    if !packed.is_empty() {
-                        let at = rng.usize(..packed.len());
-                        packed[at] = rng.u8(..);
+                    if !compressed.is_empty() {
+                        let at = rng.usize(..compressed.len());
+                        compressed[at] = rng.u8(..);
                     }
                 }
-                let _ = codec.decompress(&Bytes::from(packed), 10_000);
+                let _ = codec.decompress(&Bytes::from(compressed), 10_000);
             }
         }
     }

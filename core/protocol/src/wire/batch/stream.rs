@@ -49,11 +49,11 @@ impl From<io::Error> for Fault {
 const CUT: Fault = Fault::Record("the records end too early");
 
 impl<'a> RecordStream<'a> {
-    /// Opens a reader over `packed`, a batch's records compressed with `codec`. Reading fails once more than `limit`
+    /// Opens a reader over `compressed`, a batch's records compressed with `codec`. Reading fails once more than `limit`
     /// bytes have been decompressed.
-    pub fn new(codec: Codec, packed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
+    pub fn new(codec: Codec, compressed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
         let chunk = vec![0; Decoder::chunk_bytes(codec)];
-        Ok(Self { codec, source: Decoder::new(codec, packed)?, chunk, position: 0, filled: 0, left: limit, limit })
+        Ok(Self { codec, source: Decoder::new(codec, compressed)?, chunk, position: 0, filled: 0, left: limit, limit })
     }
 
     /// Reads the next record, skipping its key, value and headers. Returns its timestamp delta, its offset delta and

@@ -30,10 +30,10 @@ pub(in super::super) struct GzipDecoder<'a> {
 }
 
 impl<'a> GzipDecoder<'a> {
-    pub(super) fn new(packed: &'a [u8]) -> io::Result<Self> {
-        let header = header_len(packed)?;
+    pub(super) fn new(compressed: &'a [u8]) -> io::Result<Self> {
+        let header = header_len(compressed)?;
         Ok(Self {
-            rest: &packed[header..],
+            rest: &compressed[header..],
             inflate: Inflate::new(false, WINDOW_BITS),
             crc: Crc::new(),
             done: false,

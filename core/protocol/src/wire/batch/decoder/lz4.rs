@@ -24,15 +24,15 @@ pub(in super::super) struct Lz4Decoder<'a> {
 }
 
 impl<'a> Lz4Decoder<'a> {
-    pub(super) fn new(packed: &'a [u8]) -> io::Result<Self> {
+    pub(super) fn new(compressed: &'a [u8]) -> io::Result<Self> {
         let cut = || invalid("the frame's header is cut short");
-        if packed.len() < 6 {
+        if compressed.len() < 6 {
             return Err(cut());
         }
-        if packed[..4] != MAGIC.to_le_bytes() {
+        if compressed[..4] != MAGIC.to_le_bytes() {
             return Err(invalid("not an LZ4 frame"));
         }
-        let (flags, sizes) = (packed[4], packed[5]);
+        let (flags, sizes) = (compressed[4], compressed[5]);
         if flags & 0x03 != 0 || sizes & 0x8f != 0 {
             return Err(invalid("reserved bits are set"));
         }
@@ -47,13 +47,13 @@ impl<'a> Lz4Decoder<'a> {
             return Err(invalid(format!("block size {size_code} is not supported")));
         }
         let descriptor_end = if flags & 0x08 == 0 { 6 } else { 14 };
-        let descriptor = packed.get(4..descriptor_end).ok_or_else(cut)?;
-        let checksum = packed.get(descriptor_end).ok_or_else(cut)?;
+        let descriptor = compressed.get(4..descriptor_end).ok_or_else(cut)?;
+        let checksum = compressed.get(descriptor_end).ok_or_else(cut)?;
         if *checksum != (XxHash32::oneshot(0, descriptor) >> 8) as u8 {
             return Err(invalid("the header's checksum is wrong"));
         }
         Ok(Self {
-            rest: &packed[descriptor_end + 1..],
+            rest: &compressed[descriptor_end + 1..],
             block_checksums: flags & 0x10 != 0,
             content_checksum: flags & 0x04 != 0,
             max_block_bytes: 1 << (2 * size_code + 8),
@@ -78,19 +78,19 @@ impl<'a> Lz4Decoder<'a> {
         if len > self.max_block_bytes {
             return Err(invalid(format!("a block of {len} bytes, of which {} are allowed", self.max_block_bytes)));
         }
-        let packed = after.get(..len).ok_or_else(|| invalid("a block is cut short"))?;
+        let compressed = after.get(..len).ok_or_else(|| invalid("a block is cut short"))?;
         self.rest = &after[len..];
         let block = if size & NOT_COMPRESSED == 0 {
             let room = self.max_block_bytes.min(len * MAX_EXPANSION);
-            lz4_flex::block::decompress(packed, room)
-                .or_else(|why| with_zeros(packed, room).ok_or(why))
+            lz4_flex::block::decompress(compressed, room)
+                .or_else(|why| with_zeros(compressed, room).ok_or(why))
                 .map_err(invalid)?
         } else {
-            packed.to_vec()
+            compressed.to_vec()
         };
         if self.block_checksums {
             let stored = self.rest.split_first_chunk::<4>().ok_or_else(|| io::Error::from(ErrorKind::UnexpectedEof))?;
-            if *stored.0 != XxHash32::oneshot(0, packed).to_le_bytes() {
+            if *stored.0 != XxHash32::oneshot(0, compressed).to_le_bytes() {
                 return Err(invalid("a block's checksum is wrong"));
             }
             self.rest = stored.1;
@@ -130,17 +130,17 @@ impl Read for Lz4Decoder<'_> {
 /// Decompresses an LZ4 block, treating a match with distance 0 as a run of zeros. Kafka's liblz4 does this
 /// (`LZ4_decompress_safe`), but `lz4_flex` rejects such a block. Returns `None` if the block is invalid or its output
 /// exceeds `room` bytes.
-fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
+fn with_zeros(mut compressed: &[u8], room: usize) -> Option<Vec<u8>> {
     let mut block = Vec::new();
     loop {
-        let token = take(&mut packed, 1)?[0];
-        let literals = length(token >> 4, &mut packed)?;
-        block.extend_from_slice(take(&mut packed, literals)?);
-        if packed.is_empty() {
+        let token = take(&mut compressed, 1)?[0];
+        let literals = length(token >> 4, &mut compressed)?;
+        block.extend_from_slice(take(&mut compressed, literals)?);
+        if compressed.is_empty() {
             return (block.len() <= room).then_some(block);
         }
-        let distance = usize::from(u16::from_le_bytes(*take(&mut packed, 2)?.first_chunk()?));
-        let len = length(token & 0x0f, &mut packed)? + 4;
+        let distance = usize::from(u16::from_le_bytes(*take(&mut compressed, 2)?.first_chunk()?));
+        let len = length(token & 0x0f, &mut compressed)? + 4;
         if block.len() + len > room {
             return None;
         }
@@ -152,13 +152,13 @@ fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
 }
 
 /// Decodes the length of an LZ4 literal run or match. `short` is the four-bit length field from the LZ4 token byte. If
-/// it is 15, the length continues in further bytes, which are consumed from `packed`. Returns `None` if `packed` ends
+/// it is 15, the length continues in further bytes, which are consumed from `compressed`. Returns `None` if `compressed` ends
 /// before the length does.
-fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
+fn length(short: u8, compressed: &mut &[u8]) -> Option<usize> {
     let mut len = usize::from(short);
     if short == 15 {
         loop {
-            let more = take(packed, 1)?[0];
+            let more = take(compressed, 1)?[0];
             len += usize::from(more);
             if more != u8::MAX {
                 break;
@@ -168,8 +168,8 @@ fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
     Some(len)
 }
 
-fn take<'a>(packed: &mut &'a [u8], len: usize) -> Option<&'a [u8]> {
-    let (head, rest) = packed.split_at_checked(len)?;
-    *packed = rest;
+fn take<'a>(compressed: &mut &'a [u8], len: usize) -> Option<&'a [u8]> {
+    let (head, rest) = compressed.split_at_checked(len)?;
+    *compressed = rest;
     Some(head)
 }

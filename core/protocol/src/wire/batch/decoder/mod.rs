@@ -27,16 +27,16 @@ pub(super) enum Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// Creates a decompressor for `packed`, a batch's records compressed with `codec`. Fails if the start of the data,
+    /// Creates a decompressor for `compressed`, a batch's records compressed with `codec`. Fails if the start of the data,
     /// such as the gzip header, is invalid. Other errors appear only on reading, as with Kafka's
     /// `Compression.wrapForInput`.
-    pub(super) fn new(codec: Codec, packed: &'a [u8]) -> Result<Self, BatchError> {
+    pub(super) fn new(codec: Codec, compressed: &'a [u8]) -> Result<Self, BatchError> {
         let decoder = match codec {
-            Codec::None => Ok(Self::None(packed)),
-            Codec::Gzip => gzip::GzipDecoder::new(packed).map(|d| Self::Gzip(Box::new(d))),
-            Codec::Snappy => snappy::SnappyDecoder::new(packed).map(Self::Snappy),
-            Codec::Lz4 => lz4::Lz4Decoder::new(packed).map(Self::Lz4),
-            Codec::Zstd => Ok(Self::Zstd(zstd::ZstdDecoder::new(packed))),
+            Codec::None => Ok(Self::None(compressed)),
+            Codec::Gzip => gzip::GzipDecoder::new(compressed).map(|d| Self::Gzip(Box::new(d))),
+            Codec::Snappy => snappy::SnappyDecoder::new(compressed).map(Self::Snappy),
+            Codec::Lz4 => lz4::Lz4Decoder::new(compressed).map(Self::Lz4),
+            Codec::Zstd => Ok(Self::Zstd(zstd::ZstdDecoder::new(compressed))),
         };
         decoder.map_err(|error| failed(codec, &error))
     }
@@ -73,9 +73,9 @@ fn invalid(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Error {
 mod tests {
     use super::*;
 
-    fn read_all(codec: Codec, packed: &[u8]) -> Result<Vec<u8>, BatchError> {
+    fn read_all(codec: Codec, compressed: &[u8]) -> Result<Vec<u8>, BatchError> {
         let mut out = Vec::new();
-        Decoder::new(codec, packed)?.read_to_end(&mut out).map_err(|error| failed(codec, &error))?;
+        Decoder::new(codec, compressed)?.read_to_end(&mut out).map_err(|error| failed(codec, &error))?;
         Ok(out)
     }
 
@@ -86,10 +86,10 @@ mod tests {
         let twice = TEXT.repeat(2);
         for (codec, continues) in [(Codec::Gzip, true), (Codec::Snappy, true), (Codec::Zstd, true), (Codec::Lz4, false)]
         {
-            let packed = codec.compress(TEXT);
+            let compressed = codec.compress(TEXT);
             let expected = if continues { &twice[..] } else { TEXT };
-            assert_eq!(read_all(codec, &packed.repeat(2)).unwrap(), expected, "{codec:?}");
-            let rubbish = [&packed[..], b"rubbish behind, which is no header of anything"].concat();
+            assert_eq!(read_all(codec, &compressed.repeat(2)).unwrap(), expected, "{codec:?}");
+            let rubbish = [&compressed[..], b"rubbish behind, which is no header of anything"].concat();
             let tolerated = matches!(codec, Codec::Gzip | Codec::Lz4);
             assert_eq!(read_all(codec, &rubbish).is_ok(), tolerated, "{codec:?} with rubbish behind");
         }
@@ -98,10 +98,12 @@ mod tests {
     #[test]
     fn skippable_zstd_frames_are_skipped() {
         let skip = [&0x184D_2A5C_u32.to_le_bytes()[..], &4_u32.to_le_bytes(), b"skip"].concat();
-        let packed = Codec::Zstd.compress(TEXT);
-        for frames in
-            [[&skip[..], &packed].concat(), [&packed[..], &skip].concat(), [&skip[..], &skip, &packed].concat()]
-        {
+        let compressed = Codec::Zstd.compress(TEXT);
+        for frames in [
+            [&skip[..], &compressed].concat(),
+            [&compressed[..], &skip].concat(),
+            [&skip[..], &skip, &compressed].concat(),
+        ] {
             assert_eq!(read_all(Codec::Zstd, &frames).unwrap(), TEXT);
         }
     }
@@ -109,9 +111,9 @@ mod tests {
     #[test]
     fn a_first_stream_cut_short_is_an_error_wherever_it_is_cut() {
         for codec in [Codec::Gzip, Codec::Lz4, Codec::Zstd] {
-            let packed = codec.compress(TEXT);
-            for end in 1..packed.len() {
-                assert!(read_all(codec, &packed[..end]).is_err(), "{codec:?} cut at {end} of {}", packed.len());
+            let compressed = codec.compress(TEXT);
+            for end in 1..compressed.len() {
+                assert!(read_all(codec, &compressed[..end]).is_err(), "{codec:?} cut at {end} of {}", compressed.len());
             }
         }
     }

@@ -20,15 +20,15 @@ pub(in super::super) struct SnappyDecoder<'a> {
 }
 
 impl<'a> SnappyDecoder<'a> {
-    pub(super) fn new(packed: &'a [u8]) -> io::Result<Self> {
-        if packed.is_empty() {
+    pub(super) fn new(compressed: &'a [u8]) -> io::Result<Self> {
+        if compressed.is_empty() {
             return Err(invalid("there is nothing to decompress"));
         }
         let mut decoder = Self { rest: &[], block: Vec::new(), position: 0, done: false };
-        if packed.len() >= HEADER_LEN && packed.starts_with(XERIAL_MAGIC) {
-            decoder.rest = &packed[HEADER_LEN..];
+        if compressed.len() >= HEADER_LEN && compressed.starts_with(XERIAL_MAGIC) {
+            decoder.rest = &compressed[HEADER_LEN..];
         } else {
-            decoder.decompress_block(packed)?;
+            decoder.decompress_block(compressed)?;
             decoder.done = true;
         }
         Ok(decoder)

@@ -59,8 +59,8 @@ struct Frame<'a> {
 }
 
 impl<'a> ZstdDecoder<'a> {
-    pub(super) fn new(packed: &'a [u8]) -> Self {
-        Self { rest: packed, frame: None, some_finished: false, fault: None, chunk: Vec::new(), given: 0 }
+    pub(super) fn new(compressed: &'a [u8]) -> Self {
+        Self { rest: compressed, frame: None, some_finished: false, fault: None, chunk: Vec::new(), given: 0 }
     }
 
     /// Advances to the next non-skippable frame. Returns `Ok(false)` if there is none.
