@@ -93,12 +93,12 @@ pub fn modules() -> Vec<&'static str> {
 
 /// Selects a practice interview's questions like [`select`], but only from the lessons' quizzes. The open-ended
 /// questions of `original.md` are left out.
-pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
+pub fn select_computed(lessons: &[Lesson], options: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
         Turn::Computed(round) => Some(*round),
     };
-    select(lessons, &[], wish).into_iter().filter_map(round).collect()
+    select(lessons, &[], options).into_iter().filter_map(round).collect()
 }
 
 /// Whether the web page should show the cluster diagram with the quiz question `template`.
@@ -214,7 +214,7 @@ mod tests {
     use super::*;
     use crate::lessons;
 
-    fn wish(level: &str, seed: u64) -> InterviewOptions {
+    fn options(level: &str, seed: u64) -> InterviewOptions {
         InterviewOptions {
             level: level.into(),
             modules: modules().into_iter().map(String::from).collect(),
@@ -229,7 +229,7 @@ mod tests {
         let lessons = lessons();
         for (level, _) in LEVELS {
             for seed in 1..20 {
-                let drawn = select_computed(&lessons, &wish(level, seed));
+                let drawn = select_computed(&lessons, &options(level, seed));
                 assert!(drawn.len() >= 4, "{level}: {}", drawn.len());
                 // A follow-up has a different scenario, so it counts as a distinct question.
                 let original: Vec<&Item> =
@@ -240,8 +240,8 @@ mod tests {
                 assert_eq!(distinct.len(), original.len(), "{drawn:?}");
             }
         }
-        assert_ne!(select_computed(&lessons, &wish("I", 1)), select_computed(&lessons, &wish("I", 2)));
-        assert_eq!(select_computed(&lessons, &wish("I", 1)), select_computed(&lessons, &wish("I", 1)));
+        assert_ne!(select_computed(&lessons, &options("I", 1)), select_computed(&lessons, &options("I", 2)));
+        assert_eq!(select_computed(&lessons, &options("I", 1)), select_computed(&lessons, &options("I", 1)));
     }
 
     #[test]
@@ -251,7 +251,7 @@ mod tests {
         let concept = advanced.expect("some are of level A").concept.clone();
         let due = BTreeMap::from([(concept.clone(), 2)]);
         for seed in 1..20 {
-            let drawn = select_computed(&lessons, &InterviewOptions { due: due.clone(), ..wish("A", seed) });
+            let drawn = select_computed(&lessons, &InterviewOptions { due: due.clone(), ..options("A", seed) });
             assert_eq!(drawn[0].first.concept, concept, "seed {seed}");
         }
     }

@@ -290,7 +290,7 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
     fails(1, &["up", "--port", &port_text, "--dir", &path("c"), "--http", "127.0.0.1:0"], &["in use", "another port"]);
     drop(blocker);
     assert!(!dir.path().join("c").exists());
-    let wish = ClusterSpec {
+    let spec = ClusterSpec {
         brokers: 3,
         controllers: 3,
         combined: false,
@@ -300,7 +300,7 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
         bind: None,
         secure: false,
     };
-    drop(Layout::open(&dir.path().join("c"), &wish).unwrap());
+    drop(Layout::open(&dir.path().join("c"), &spec).unwrap());
     fails(2, &["up", "--fresh", "--port", &port_text, "--dir", &path("c")], &["--yes"]);
     fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["different topology", "--fresh"]);
 }

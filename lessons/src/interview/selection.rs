@@ -82,19 +82,19 @@ pub fn question_count(minutes: usize) -> usize {
     minutes * 2 / 3
 }
 
-/// Selects and orders the questions of a practice interview according to `wish`, without repeats. Open-ended questions
+/// Selects and orders the questions of a practice interview according to `options`, without repeats. Open-ended questions
 /// from `answers` alternate with quiz questions from `lessons` where possible. In the first half, subjects due for
 /// review get priority.
-pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -> Vec<Turn> {
-    let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
-    let mut pool = pool(lessons, answers, wish, &mut rng);
+pub fn select(lessons: &[Lesson], answers: &[Answer], options: &InterviewOptions) -> Vec<Turn> {
+    let (mut rng, count) = (Rng::with_seed(options.seed), question_count(options.minutes));
+    let mut pool = pool(lessons, answers, options, &mut rng);
     let mut quotas = quotas(&pool, answers, count, &mut rng);
     let mut selected: Vec<Candidate<'_>> = Vec::new();
     while selected.len() < count {
         let (wants_open, may_review) = (selected.last().is_none_or(|last| !last.is_open()), 2 * selected.len() < count);
         let rank = |candidate: Candidate<'_>| {
             let is_new = !selected.iter().any(|other| candidate.overlaps(*other));
-            let urgency = wish.due.get(candidate.concept()).filter(|_| may_review);
+            let urgency = options.due.get(candidate.concept()).filter(|_| may_review);
             (is_new, urgency, quotas[candidate.module()], candidate.is_open() == wants_open)
         };
         let Some(best) = (0..pool.len()).min_by_key(|&index| Reverse(rank(pool[index]))) else { break };
@@ -106,18 +106,18 @@ pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -
 }
 
 /// Returns the questions from which a practice interview is drawn: those in `lessons` and `answers` that match the
-/// level and course modules in `wish`. The order is random, but questions on subjects that are common in job interviews
+/// level and course modules in `options`. The order is random, but questions on subjects that are common in job interviews
 /// tend to come first.
 fn pool<'a>(
     lessons: &'a [Lesson],
     answers: &'a [Answer],
-    wish: &InterviewOptions,
+    options: &InterviewOptions,
     rng: &mut Rng,
 ) -> Vec<Candidate<'a>> {
     let computed =
         lessons.iter().flat_map(|lesson| lesson.quizzes.iter().map(move |quiz| Candidate::Computed(lesson, quiz)));
     let mut pool: Vec<_> = answers.iter().map(Candidate::Open).chain(computed).collect();
-    pool.retain(|candidate| candidate.level() == wish.level && wish.modules.contains(candidate.module()));
+    pool.retain(|candidate| candidate.level() == options.level && options.modules.contains(candidate.module()));
     pool.sort_by_cached_key(|candidate| rng.u32(..1_000_000) / candidate.weight(answers));
     pool
 }
@@ -151,7 +151,7 @@ mod tests {
         }
     }
 
-    fn wish(seed: u64) -> InterviewOptions {
+    fn options(seed: u64) -> InterviewOptions {
         let modules = modules().into_iter().map(String::from).collect();
         InterviewOptions { level: "I".into(), modules, minutes: 12, seed, ..InterviewOptions::default() }
     }
@@ -161,7 +161,7 @@ mod tests {
         let (lessons, answers) = (lessons(), answers::all());
         let mut counts = BTreeMap::<&str, u32>::new();
         for seed in 0..100 {
-            let turns = select(&lessons, answers, &wish(seed));
+            let turns = select(&lessons, answers, &options(seed));
             let open = turns.iter().filter(|turn| matches!(turn, Turn::Open { .. })).count();
             assert!(turns.len() == 8 && (3..=5).contains(&open), "seed {seed}: {turns:?}");
             turns.iter().for_each(|turn| *counts.entry(module(turn)).or_default() += 1);
@@ -177,7 +177,7 @@ mod tests {
     #[test]
     fn a_missed_open_question_is_asked_first() {
         let due = BTreeMap::from([("Q047".to_owned(), 200)]);
-        let turns = select(&lessons(), answers::all(), &InterviewOptions { due, ..wish(1) });
+        let turns = select(&lessons(), answers::all(), &InterviewOptions { due, ..options(1) });
         assert_eq!(turns[0], Turn::Open { open: "Q047".into() });
     }
 }

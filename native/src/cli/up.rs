@@ -125,11 +125,11 @@ impl UpArgs {
     /// first, so that a failed check neither creates nor removes any data.
     fn open(&self) -> Outcome<Layout> {
         let dir = self.dir.path();
-        let (wish, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));
+        let (spec, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));
         if self.fresh || old.is_none() {
-            let configs = Layout::check_spec(&dir, &wish)?;
+            let configs = Layout::check_spec(&dir, &spec)?;
             if let Some(old) = &old {
-                if old.is_secured && !wish.secure {
+                if old.is_secured && !spec.secure {
                     tracing::warn!(
                         "the old cluster is secured, but the new one will accept any client: add --secure to keep \
                          TLS, SASL and ACLs"
@@ -142,7 +142,7 @@ impl UpArgs {
             configs.iter().try_for_each(|config| self.check_ports(config))?;
             old.map_or(Ok(()), OldCluster::remove)?;
         }
-        let layout = Layout::open(&dir, &wish)?;
+        let layout = Layout::open(&dir, &spec)?;
         layout.format_nodes()?;
         for entry in &layout.file.nodes {
             self.check_ports(&node::read_config(&entry.dir.join("server.properties"))?)?;

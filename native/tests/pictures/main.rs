@@ -59,7 +59,7 @@ const SCREENS: &[Screen] = &[
 
 #[tokio::test]
 async fn screens_match_their_pictures() {
-    let Ok(wish) = std::env::var("PICTURES") else { return println!("skipped: this is `cargo xtask pictures`") };
+    let Ok(mode) = std::env::var("PICTURES") else { return println!("skipped: this is `cargo xtask pictures`") };
     let server = Server::serve().expect("pictures are taken by Chromium");
     let mut others = Vec::new();
     for (name, (width, height), look, address, acts) in SCREENS.iter().copied() {
@@ -91,7 +91,7 @@ async fn screens_match_their_pictures() {
             before.iter().zip(&now).filter(|(a, b)| distance(**a, **b) > CHANNEL_TOLERANCE).count()
                 + before.len().abs_diff(now.len())
         };
-        if wish == "rewrite" && (!kept.exists() || differing() > 0) {
+        if mode == "rewrite" && (!kept.exists() || differing() > 0) {
             write(&kept, width, height, &now);
         }
         let pixels = differing();

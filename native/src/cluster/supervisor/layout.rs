@@ -246,44 +246,44 @@ pub(super) fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
 }
 
 impl Layout {
-    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates the one that `wish` specifies. An
-    /// existing cluster must match `wish` in nodes, roles and ports.
+    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates the one that `spec` specifies. An
+    /// existing cluster must match `spec` in nodes, roles and ports.
     ///
     /// Also writes each node's `server.properties`, but only if all of them are valid.
-    pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
+    pub fn open(dir: &Path, spec: &ClusterSpec) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
-            Self::check_spec(dir, wish)?;
+            Self::check_spec(dir, spec)?;
         }
         fs::create_dir_all(dir).doing(|| format!("cannot create the directory {}", dir.display()))?;
         let dir = dir.canonicalize().doing(|| format!("cannot use the directory {}", dir.display()))?;
         let lock = lock(&dir)?;
         let there = read(&dir)?;
         let existed = there.is_some();
-        let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
+        let file = there.map_or_else(|| plan(&dir, spec), Ok)?;
         let mut layout = Self { dir, file, existed, is_temporary: false, _lock: lock };
-        layout.check_topology(wish)?;
-        if wish.host.is_some() {
-            let ClusterFile { bootstrap, nodes, .. } = layout.plan_existing(wish)?;
+        layout.check_topology(spec)?;
+        if spec.host.is_some() {
+            let ClusterFile { bootstrap, nodes, .. } = layout.plan_existing(spec)?;
             (layout.file.bootstrap, layout.file.nodes) = (bootstrap, nodes);
         }
         let open_credentials =
             || if existed { Credentials::read(&layout.dir) } else { Ok(Credentials::generate(&layout.dir)) };
-        let credentials = wish.secure.then(open_credentials).transpose()?;
+        let credentials = spec.secure.then(open_credentials).transpose()?;
         let configs = layout.file.nodes.iter().map(|entry| {
             let config = if existed {
-                edited_config(entry, wish)?
+                edited_config(entry, spec)?
             } else {
-                layout.first_config(entry, wish, credentials.as_ref())?
+                layout.first_config(entry, spec, credentials.as_ref())?
             };
             confine::check_links(&entry.dir, &layout.file.cluster_id)?;
             Ok(config)
         });
         let mut configs = configs.collect::<Outcome<Vec<_>>>()?;
-        layout.add_share_presets(&mut configs, wish);
+        layout.add_share_presets(&mut configs, spec);
         if let Some(credentials) = &credentials {
-            credentials.write(&layout, wish.host.is_some())?;
+            credentials.write(&layout, spec.host.is_some())?;
         }
-        let replace = if wish.secure { replace_private_file } else { replace_file };
+        let replace = if spec.secure { replace_private_file } else { replace_file };
         for (entry, config) in layout.file.nodes.iter().zip(configs) {
             fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
             confine::claim_linked_data(&entry.dir)?;
@@ -299,12 +299,12 @@ impl Layout {
     }
 
     /// Validates the options for a new cluster in `dir` without writing anything. Returns each node's configuration.
-    pub(crate) fn check_spec(dir: &Path, wish: &ClusterSpec) -> Outcome<Vec<ServerConfig>> {
-        let file = plan(dir, wish)?;
+    pub(crate) fn check_spec(dir: &Path, spec: &ClusterSpec) -> Outcome<Vec<ServerConfig>> {
+        let file = plan(dir, spec)?;
         let credentials =
-            wish.secure.then(|| Credentials::check_vacant(dir).map(|()| Credentials::generate(dir))).transpose()?;
+            spec.secure.then(|| Credentials::check_vacant(dir).map(|()| Credentials::generate(dir))).transpose()?;
         let check = |entry: &NodeEntry| {
-            let text = server_properties(&file, entry, wish, credentials.as_ref());
+            let text = server_properties(&file, entry, spec, credentials.as_ref());
             let pairs = properties::load(text.as_bytes()).expect("every key and value is escaped");
             let mut config = properties::read(&pairs)
                 .map_err(|error| Failure::usage(format!("--config is not valid for node {}: {error}", entry.id)))?;
@@ -346,16 +346,16 @@ impl Layout {
         replace(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
-    /// Fails if `wish`, the requested cluster specification, has different node IDs, roles, ports or security from the
+    /// Fails if `spec`, the requested cluster specification, has different node IDs, roles, ports or security from the
     /// existing cluster. These cannot be changed after a cluster is created.
-    fn check_topology(&self, wish: &ClusterSpec) -> Outcome {
-        if wish.secure != self.file.secure {
+    fn check_topology(&self, spec: &ClusterSpec) -> Outcome {
+        if spec.secure != self.file.secure {
             let was = if self.file.secure { "with" } else { "without" };
             let cause = format!("{} holds a cluster that was created {was} --secure", self.dir.display());
             return Err(Failure::new(cause)
                 .next("Nothing was changed. Use another --dir, or start over with --fresh, which deletes its data."));
         }
-        let requested = self.plan_existing(wish)?;
+        let requested = self.plan_existing(spec)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
             file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
         };
@@ -378,18 +378,18 @@ impl Layout {
         Ok(())
     }
 
-    /// Returns the nodes that `wish` specifies for this cluster. After brokers were added or removed, both the initial
+    /// Returns the nodes that `spec` specifies for this cluster. After brokers were added or removed, both the initial
     /// and the current number of brokers specify the current ones, so the command that created the cluster still works.
-    fn plan_existing(&self, wish: &ClusterSpec) -> Outcome<ClusterFile> {
+    fn plan_existing(&self, spec: &ClusterSpec) -> Outcome<ClusterFile> {
         let current = self.file.brokers().count() as u16;
-        let Some(brokers) = self.file.initial_brokers.filter(|count| [*count, current].contains(&wish.brokers)) else {
-            return plan(&self.dir, wish);
+        let Some(brokers) = self.file.initial_brokers.filter(|count| [*count, current].contains(&spec.brokers)) else {
+            return plan(&self.dir, spec);
         };
-        let mut requested = plan(&self.dir, &ClusterSpec { brokers, ..wish.clone() })?;
+        let mut requested = plan(&self.dir, &ClusterSpec { brokers, ..spec.clone() })?;
         requested.nodes.retain(|node| node.kind != NodeKind::Broker);
         requested.nodes.extend(self.file.nodes.iter().filter(|node| node.kind == NodeKind::Broker).map(|node| {
             NodeEntry {
-                address: wish.advertised(wish.port.saturating_add(broker_index(node))).to_string(),
+                address: spec.advertised(spec.port.saturating_add(broker_index(node))).to_string(),
                 ..node.clone()
             }
         }));
@@ -402,7 +402,7 @@ impl Layout {
     fn first_config(
         &self,
         entry: &NodeEntry,
-        wish: &ClusterSpec,
+        spec: &ClusterSpec,
         credentials: Option<&Credentials>,
     ) -> Outcome<Vec<u8>> {
         if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
@@ -411,7 +411,7 @@ impl Layout {
                 "Restore the file or give another --dir. If `up` created the node, --fresh deletes it and its data.",
             ));
         }
-        Ok(server_properties(&self.file, entry, wish, credentials).into_bytes())
+        Ok(server_properties(&self.file, entry, spec, credentials).into_bytes())
     }
 
     /// Formats the data directories that are not formatted yet: all of a new cluster's, or those that a user has
@@ -453,22 +453,22 @@ impl Layout {
 }
 
 /// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options from
-/// `wish`, the requested cluster specification. The result is validated but not written to disk.
-fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
+/// `spec`, the requested cluster specification. The result is validated but not written to disk.
+fn edited_config(entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
     if let Some(recorded) = config::recorded_dir(&entry.dir) {
         bytes = config::with_relative_log_dirs(bytes, &recorded);
     }
-    if wish.secure {
+    if spec.secure {
         bytes = credentials::relocate_stores(bytes, entry);
     }
-    if wish.host.is_some() && entry.kind != NodeKind::Controller {
-        bytes = properties::set(&bytes, "listeners", &wish.listeners(entry));
+    if spec.host.is_some() && entry.kind != NodeKind::Controller {
+        bytes = properties::set(&bytes, "listeners", &spec.listeners(entry));
         bytes =
-            properties::set(&bytes, "advertised.listeners", &format!("{}://{}", wish.listener_name(), entry.address));
+            properties::set(&bytes, "advertised.listeners", &format!("{}://{}", spec.listener_name(), entry.address));
     }
-    let bytes = wish.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
+    let bytes = spec.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
     confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
     Ok(bytes)
 }
@@ -476,10 +476,10 @@ fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
 fn server_properties(
     file: &ClusterFile,
     entry: &NodeEntry,
-    wish: &ClusterSpec,
+    spec: &ClusterSpec,
     credentials: Option<&Credentials>,
 ) -> String {
-    let voters = voters(wish);
+    let voters = voters(spec);
     let mut text = format!(
         "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
          process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
@@ -487,10 +487,10 @@ fn server_properties(
         entry.id,
         process_roles::text(entry.kind),
         entry.id,
-        wish.listeners(entry)
+        spec.listeners(entry)
     );
     if entry.kind != NodeKind::Controller {
-        text.push_str(&format!("advertised.listeners={}://{}\n", wish.listener_name(), entry.address));
+        text.push_str(&format!("advertised.listeners={}://{}\n", spec.listener_name(), entry.address));
     }
     text.push_str(&format!(
         "# relative to this file, so that the cluster directory can be copied or moved\nlog.dirs={DATA}\n"
@@ -502,7 +502,7 @@ fn server_properties(
             preset.kafka_default, preset.key, preset.value
         ));
     }
-    for (key, value) in &wish.config {
+    for (key, value) in &spec.config {
         text.push_str(&format!("# given with --config\n{}\n", properties::line(key, value)));
     }
     text
@@ -520,8 +520,8 @@ pub(super) fn lock(dir: &Path) -> Outcome<File> {
     Ok(file)
 }
 
-fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
-    wish.port.saturating_add(100).saturating_add(index)
+fn controller_port(spec: &ClusterSpec, index: u16) -> u16 {
+    spec.port.saturating_add(100).saturating_add(index)
 }
 
 /// Returns the 0-based index of a broker, which selects its ports: its ID minus 1.
@@ -533,24 +533,24 @@ fn port_of(address: &str) -> u16 {
     properties::address_of(address).map_or(0, |endpoint| endpoint.port)
 }
 
-fn voters(wish: &ClusterSpec) -> String {
-    let count = if wish.combined { wish.controllers.min(wish.brokers) } else { wish.controllers };
-    let first = if wish.combined { 1 } else { 101 };
-    let voters = (0..count).map(|i| format!("{}@{HOST}:{}", first + i, controller_port(wish, i)));
+fn voters(spec: &ClusterSpec) -> String {
+    let count = if spec.combined { spec.controllers.min(spec.brokers) } else { spec.controllers };
+    let first = if spec.combined { 1 } else { 101 };
+    let voters = (0..count).map(|i| format!("{}@{HOST}:{}", first + i, controller_port(spec, i)));
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// Builds the `cluster.json` for a new cluster as specified by `wish`, with a random cluster ID. Nothing is written.
+/// Builds the `cluster.json` for a new cluster as specified by `spec`, with a random cluster ID. Nothing is written.
 /// Fails if the node counts or the port are out of range.
-fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
-    if wish.brokers == 0 || wish.controllers == 0 {
+fn plan(dir: &Path, spec: &ClusterSpec) -> Outcome<ClusterFile> {
+    if spec.brokers == 0 || spec.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));
     }
-    if wish.brokers > MAX_NODES || wish.controllers > MAX_NODES {
+    if spec.brokers > MAX_NODES || spec.controllers > MAX_NODES {
         return Err(Failure::usage("at most 99 brokers and 99 controllers: their ids and ports would overlap"));
     }
-    if u32::from(wish.port) + 100 + u32::from(wish.controllers.max(wish.brokers)) > 65_535 || wish.port == 0 {
-        return Err(Failure::usage(format!("--port {} is out of range: ports up to {0}+199 are used", wish.port))
+    if u32::from(spec.port) + 100 + u32::from(spec.controllers.max(spec.brokers)) > 65_535 || spec.port == 0 {
+        return Err(Failure::usage(format!("--port {} is out of range: ports up to {0}+199 are used", spec.port))
             .next("Choose a port from 1 to 65336. `kafka-lab dev --port 0` picks free ports."));
     }
     let entry = |id: u16, kind: NodeKind, port: u16| NodeEntry {
@@ -559,28 +559,28 @@ fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
         address: if kind == NodeKind::Controller {
             format!("{HOST}:{port}")
         } else {
-            wish.advertised(port).to_string()
+            spec.advertised(port).to_string()
         },
         dir: node_dir(dir, NodeId(i32::from(id))),
         pid: None,
     };
     let mut nodes = Vec::new();
-    if !wish.combined {
-        nodes.extend((0..wish.controllers).map(|i| entry(101 + i, NodeKind::Controller, controller_port(wish, i))));
+    if !spec.combined {
+        nodes.extend((0..spec.controllers).map(|i| entry(101 + i, NodeKind::Controller, controller_port(spec, i))));
     }
-    nodes.extend((0..wish.brokers).map(|i| {
-        let kind = if wish.combined && i < wish.controllers { NodeKind::Combined } else { NodeKind::Broker };
-        entry(1 + i, kind, wish.port + i)
+    nodes.extend((0..spec.brokers).map(|i| {
+        let kind = if spec.combined && i < spec.controllers { NodeKind::Combined } else { NodeKind::Broker };
+        entry(1 + i, kind, spec.port + i)
     }));
-    let bootstrap = (0..wish.brokers).map(|i| wish.advertised(wish.port + i).to_string()).collect::<Vec<_>>().join(",");
+    let bootstrap = (0..spec.brokers).map(|i| spec.advertised(spec.port + i).to_string()).collect::<Vec<_>>().join(",");
     Ok(ClusterFile {
         cluster_id: random_uuid().to_string(),
         bootstrap,
         http: None,
         supervisor_pid: None,
         nodes,
-        presets: presets(wish.brokers, &wish.config),
-        secure: wish.secure,
+        presets: presets(spec.brokers, &spec.config),
+        secure: spec.secure,
         initial_brokers: None,
         removed: Vec::new(),
     })

@@ -25,8 +25,8 @@ pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEn
 impl Layout {
     /// Adds the presets for `__share_group_state` to the nodes' `configs`, if the cluster was created before the lab had
     /// share groups. A key that any node already sets is left alone.
-    pub(super) fn add_share_presets(&mut self, configs: &mut [Vec<u8>], wish: &ClusterSpec) {
-        for preset in presets(wish.brokers, &wish.config).into_iter().filter(|preset| preset.key.starts_with("share."))
+    pub(super) fn add_share_presets(&mut self, configs: &mut [Vec<u8>], spec: &ClusterSpec) {
+        for preset in presets(spec.brokers, &spec.config).into_iter().filter(|preset| preset.key.starts_with("share."))
         {
             let is_set = |config: &Vec<u8>| {
                 properties::load(config).is_ok_and(|all| all.iter().any(|(key, _)| *key == preset.key))

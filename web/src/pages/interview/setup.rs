@@ -20,7 +20,7 @@ use crate::{
 #[component]
 pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let (lab, heading, memory) = (use_lab(), use_heading(), use_memory());
-    let wish = use_state(|| {
+    let options = use_state(|| {
         let level = LEVELS.iter().find(|(letter, _)| *letter == interview.attempt.level).unwrap_or(&LEVELS[0]).0;
         InterviewOptions {
             level: level.into(),
@@ -31,11 +31,11 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     });
     let (has_clock, is_starting) = (use_state(|| false), use_state(|| false));
     let onsubmit = {
-        let (lab, wish, has_clock, is_starting) = (lab.clone(), wish.clone(), *has_clock, is_starting.setter());
+        let (lab, options, has_clock, is_starting) = (lab.clone(), options.clone(), *has_clock, is_starting.setter());
         move |event: SubmitEvent| {
             event.prevent_default();
             is_starting.set(true);
-            lab.begin_interview((*wish).clone(), has_clock);
+            lab.begin_interview((*options).clone(), has_clock);
         }
     };
     let is_busy = *is_starting && interview.trouble.is_none();
@@ -45,8 +45,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             "level",
             name,
             None,
-            wish.level == letter,
-            set(&wish, InterviewOptions { level: letter.into(), ..(*wish).clone() }),
+            options.level == letter,
+            set(&options, InterviewOptions { level: letter.into(), ..(*options).clone() }),
         )
     };
     let length = |minutes: usize| {
@@ -56,8 +56,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             "minutes",
             &name,
             Some(detail),
-            wish.minutes == minutes,
-            set(&wish, InterviewOptions { minutes, ..(*wish).clone() }),
+            options.minutes == minutes,
+            set(&options, InterviewOptions { minutes, ..(*options).clone() }),
         )
     };
     let toggle_clock = set(&has_clock, !*has_clock);
@@ -70,14 +70,14 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
                 <fieldset><legend>{ "Level" }</legend><div class="iv-choices">{ for LEVELS.into_iter().map(level) }</div></fieldset>
                 <fieldset><legend>{ "Length" }</legend><div class="iv-choices">{ for MINUTES.into_iter().map(length) }</div></fieldset>
             </div>
-            { topics(&wish, &memory) }
+            { topics(&options, &memory) }
             <footer class="iv-footer">
                 <div>
                     <label class="iv-check"><input type="checkbox" checked={*has_clock} onchange={toggle_clock} />{ "Show a countdown clock" }</label>
                     <p class="iv-note" role="status">{ match &interview.trouble {
                         Some(trouble) => trouble.as_str(),
                         None if is_busy => "Preparing the questions…",
-                        None if wish.modules.is_empty() => "Select at least one topic.",
+                        None if options.modules.is_empty() => "Select at least one topic.",
                         None if has_due => "Questions that are due for review come first, if they match your selection.",
                         None => "",
                     } }</p>
@@ -85,31 +85,31 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
                 if !interview.attempt.rounds.is_empty() {
                     <button type="button" class="ui-quiet" onclick={move |_| lab.show_interview_setup(false)}>{ "Back to your last results" }</button>
                 }
-                <button class="ui-button is-primary" disabled={wish.modules.is_empty() || is_busy}>{ "Begin" }</button>
+                <button class="ui-button is-primary" disabled={options.modules.is_empty() || is_busy}>{ "Begin" }</button>
             </footer>
         </form>
     }
 }
 
-fn topics(wish: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
-    let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**wish).clone() };
+fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
+    let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
     let started = LIST.iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
     let started: BTreeSet<String> = started.map(|lesson| lesson.module.into()).collect();
     let topic = |module: &'static str| {
         let lessons = || LIST.iter().filter(move |lesson| lesson.module == module);
         let done = lessons().filter(|lesson| memory.has_passed(lesson.name)).count();
         let detail = format!("{done} of {} lessons done", lessons().count());
-        let toggled = &wish.modules ^ &BTreeSet::from([module.to_owned()]);
-        choice("checkbox", "topic", module, Some(detail), wish.modules.contains(module), set(wish, with(toggled)))
+        let toggled = &options.modules ^ &BTreeSet::from([module.to_owned()]);
+        choice("checkbox", "topic", module, Some(detail), options.modules.contains(module), set(options, with(toggled)))
     };
     html! {
         <fieldset>
             <legend>{ "Topics" }</legend>
             <div class="iv-shortcuts">
-                <p class="iv-note">{ format!("{} of {} selected. Topics that come up more often in interviews get more questions.", wish.modules.len(), modules().len()) }</p>
-                <button type="button" class="ui-quiet" onclick={set(wish, with(all_modules()))}>{ "Select all" }</button>
-                <button type="button" class="ui-quiet" onclick={set(wish, with(BTreeSet::new()))}>{ "Clear" }</button>
-                if !started.is_empty() { <button type="button" class="ui-quiet" onclick={set(wish, with(started))}>{ "Only topics I have started" }</button> }
+                <p class="iv-note">{ format!("{} of {} selected. Topics that come up more often in interviews get more questions.", options.modules.len(), modules().len()) }</p>
+                <button type="button" class="ui-quiet" onclick={set(options, with(all_modules()))}>{ "Select all" }</button>
+                <button type="button" class="ui-quiet" onclick={set(options, with(BTreeSet::new()))}>{ "Clear" }</button>
+                if !started.is_empty() { <button type="button" class="ui-quiet" onclick={set(options, with(started))}>{ "Only topics I have started" }</button> }
             </div>
             <div class="iv-choices is-topics">{ for modules().into_iter().map(topic) }</div>
         </fieldset>

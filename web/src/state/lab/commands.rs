@@ -365,13 +365,13 @@ impl Lab {
 
     // Interviews.
 
-    /// Downloads the questions for a practice interview in the background, and then starts the interview. `wish` holds
+    /// Downloads the questions for a practice interview in the background, and then starts the interview. `options` holds
     /// the learner's options, including which course modules to ask about. If `has_clock` is true, the interview has a
     /// countdown timer.
-    pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
+    pub(crate) fn begin_interview(&self, options: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {
-            match Interview::select(wish, has_clock).await {
+            match Interview::select(options, has_clock).await {
                 Some(interview) => lab.start_interview(interview),
                 None => lab.edit_interview(Interview::report_no_questions),
             }

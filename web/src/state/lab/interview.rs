@@ -71,19 +71,19 @@ pub enum Place {
 }
 
 impl Interview {
-    /// Creates a practice interview with questions from the course modules listed in `wish`, which are downloaded
+    /// Creates a practice interview with questions from the course modules listed in `options`, which are downloaded
     /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
-    pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
-        let selected = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
+    pub async fn select(options: InterviewOptions, has_clock: bool) -> Option<Self> {
+        let selected = LIST.iter().filter(|entry| options.modules.contains(entry.module));
         library::fetch(selected.map(|entry| entry.name)).await;
         library::fetch_answers().await;
-        let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
-        let rounds = interview::select(&lessons(), answers::all(), &wish);
-        let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
+        let options = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..options };
+        let rounds = interview::select(&lessons(), answers::all(), &options);
+        let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * options.minutes as f64));
         if rounds.is_empty() {
             return None;
         }
-        let attempt = InterviewAttempt { rounds, level: wish.level, clock, ..InterviewAttempt::default() };
+        let attempt = InterviewAttempt { rounds, level: options.level, clock, ..InterviewAttempt::default() };
         Some(Self { attempt, is_kept: true, ..Self::default() })
     }
 

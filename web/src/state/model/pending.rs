@@ -38,10 +38,10 @@ fn admin_operation(command: &AdminCommand) -> String {
     }
 }
 
-/// Joins `wishes`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
+/// Joins `specs`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
 /// gives only the first and a count, as in `a record for orders, and 2 more`.
-pub fn summarize(wishes: &[String]) -> String {
-    match wishes {
+pub fn summarize(specs: &[String]) -> String {
+    match specs {
         [one] => one.clone(),
         [one, other] => format!("{one} and {other}"),
         [one, more @ ..] => format!("{one}, and {} more", more.len()),
