@@ -108,7 +108,7 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
         Err(error) => check.report("start", "", error, "fix the scenario under [start]"),
     }
     report.asked = check.asked;
-    report.troubles = check.found.into_values().map(|trouble| trouble.to_string()).collect();
+    report.troubles = check.found.into_values().map(|problem| problem.to_string()).collect();
     report.troubles.sort();
     report
 }
@@ -145,8 +145,8 @@ impl<'a> Check<'a> {
     /// Adds the problems and statistics in `other`, the result of checking the same lesson on another seed. A problem
     /// that both found is kept once, as first reported.
     fn merge(&mut self, other: Self) {
-        for (kind, trouble) in other.found {
-            self.found.entry(kind).or_insert(trouble);
+        for (kind, problem) in other.found {
+            self.found.entry(kind).or_insert(problem);
         }
         self.pinned.iter_mut().zip(other.pinned).for_each(|(met, more)| *met += more);
         self.asked += other.asked;

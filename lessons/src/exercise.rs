@@ -98,7 +98,7 @@ pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Ve
         }
         return Ok(None);
     }
-    let exercise = Exercise::parse(&lesson.name, source.text).map_err(|trouble| vec![trouble])?;
+    let exercise = Exercise::parse(&lesson.name, source.text).map_err(|finding| vec![finding])?;
     let troubles: Vec<Diagnostic> =
         exercise.mistakes().into_iter().map(|(line, (problem, fix))| source.at_line(line, problem, fix)).collect();
     if troubles.is_empty() { Ok(Some(exercise)) } else { Err(troubles) }

@@ -182,8 +182,8 @@ impl Lesson {
         let source = |file, text| Source { folder: folder.name, file, text };
         let (lesson, quiz, english) =
             (source("lesson.toml", folder.lesson), source("quiz.toml", folder.quiz), source("en.md", folder.words));
-        let raw: RawLesson = toml_of(&lesson).map_err(|trouble| vec![trouble])?;
-        let raw_quizzes: RawQuizzes = toml_of(&quiz).map_err(|trouble| vec![trouble])?;
+        let raw: RawLesson = toml_of(&lesson).map_err(|problem| vec![problem])?;
+        let raw_quizzes: RawQuizzes = toml_of(&quiz).map_err(|problem| vec![problem])?;
         let (words, predates_expects) = (Words::read(folder.words), raw.number.is_some());
         let mut reader = Reader { lesson, quiz, english, words, predates_expects, troubles: Vec::new() };
         let read = reader.lesson(folder.name, raw, raw_quizzes);

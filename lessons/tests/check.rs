@@ -229,7 +229,7 @@ fn a_wrong_engine_is_noticed() {
     assert!(all.contains("a right script leaves goals unmet") || all.contains("timed out after"), "{all}");
     // With one replica, the partition goes offline when its leader dies.
     let alone = check::check_in(&with_two_questions(), once(1), |scenario| scenario.topics[0].replication_factor = 1);
-    assert!(alone.troubles.iter().any(|trouble| trouble.contains("script")), "{:?}", alone.troubles);
+    assert!(alone.troubles.iter().any(|problem| problem.contains("script")), "{:?}", alone.troubles);
 }
 
 /// Tests that `lesson check` detects a quiz question that is valid at the start of the lesson but invalid later. The

@@ -257,10 +257,10 @@ fn use_cluster(
         let (address, notification) = (address.clone(), notification.clone());
         use_memo((), move |()| {
             let unreadable = Memory::set_aside_unreadable();
-            let (lab, trouble) = Lab::open(&address);
-            let messages: Vec<String> = trouble.into_iter().chain(unreadable).collect();
+            let (lab, error) = Lab::open(&address);
+            let messages: Vec<String> = error.into_iter().chain(unreadable).collect();
             if !messages.is_empty() {
-                notification.set(Some(Notification { text: messages.join(" "), is_trouble: true, link: None }));
+                notification.set(Some(Notification { text: messages.join(" "), is_problem: true, link: None }));
             }
             lab
         })

@@ -168,7 +168,7 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     let print = |troubles: &[String], what: String| {
         if !args.json {
             println!("{:<24} {} {what}", lesson.name, if troubles.is_empty() { "ok" } else { "BROKEN" });
-            troubles.iter().for_each(|trouble| println!("  {trouble}"));
+            troubles.iter().for_each(|problem| println!("  {problem}"));
         }
     };
     let mut report = Report { lesson: lesson.name.clone(), scripts: 0, goals: 0, seconds: 0, troubles: Vec::new() };
@@ -181,8 +181,8 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     let (commands, troubles) = match exercise {
         Ok(None) => return Ok(Some(NativeReport { scripts: report, commands: 0 })),
         Ok(Some(exercise)) => {
-            let trouble = crate::cluster::lesson::exercise::run(&lesson.name, &exercise, args.transcript)?;
-            (exercise.steps.len(), Vec::from_iter(trouble))
+            let problem = crate::cluster::lesson::exercise::run(&lesson.name, &exercise, args.transcript)?;
+            (exercise.steps.len(), Vec::from_iter(problem))
         }
         Err(troubles) => (0, troubles),
     };
@@ -270,7 +270,7 @@ fn run_check(args: &CheckArgs) -> Outcome {
                 "{:<24} {verdict}: {} goals, {} scripts, {} questions on {} seeds, asked {} times",
                 report.lesson, report.goals, report.scripts, report.questions, report.seeds, report.asked
             );
-            report.troubles.iter().for_each(|trouble| println!("  {trouble}"));
+            report.troubles.iter().for_each(|problem| println!("  {problem}"));
         }
         reports.push(report);
     }

@@ -102,7 +102,7 @@ async fn poll_cluster(
     let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut news = EventInferrer::default();
-    let mut trouble = String::new();
+    let mut error = String::new();
     while watched.wait_for(|watchers| *watchers > 0).await.is_ok() {
         every.tick().await;
         // Polling blocks, and must not stall the HTTP server.
@@ -114,15 +114,15 @@ async fn poll_cluster(
         observer = back;
         match seen {
             Ok(seen) => {
-                trouble.clear();
+                error.clear();
                 let reported = news.of(&view.borrow(), &seen);
                 view.send_replace(Arc::new(seen));
                 if !reported.is_empty() {
                     let _ = events.send(Arc::new(reported));
                 }
             }
-            Err(failure) if failure.cause() != trouble => {
-                failure.cause().clone_into(&mut trouble);
+            Err(failure) if failure.cause() != error => {
+                failure.cause().clone_into(&mut error);
                 warn!("{}", failure.escaped());
                 view.send_modify(|view| Arc::make_mut(view).at = observer.now());
                 view.send_modify(|view| observer::mark_all_down(Arc::make_mut(view)));

@@ -90,7 +90,7 @@ fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
         <article class="ui-card iv-card">
             <h1 ref={heading} tabindex="-1">{ "This question could not be loaded" }</h1>
             <p>{ "Check your connection and reload the page, or skip the question." }</p>
-            if let Some(trouble) = &interview.trouble { <p class="iv-note">{ format!("Details: {trouble}.") }</p> }
+            if let Some(error) = &interview.error { <p class="iv-note">{ format!("Details: {error}.") }</p> }
             <Footer attempt={interview.attempt.clone()} />
         </article>
     }

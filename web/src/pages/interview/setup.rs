@@ -38,7 +38,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             lab.begin_interview((*options).clone(), has_clock);
         }
     };
-    let is_busy = *is_starting && interview.trouble.is_none();
+    let is_busy = *is_starting && interview.error.is_none();
     let level = |(letter, name): (&str, &'static str)| {
         choice(
             "radio",
@@ -74,8 +74,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             <footer class="iv-footer">
                 <div>
                     <label class="iv-check"><input type="checkbox" checked={*has_clock} onchange={toggle_clock} />{ "Show a countdown clock" }</label>
-                    <p class="iv-note" role="status">{ match &interview.trouble {
-                        Some(trouble) => trouble.as_str(),
+                    <p class="iv-note" role="status">{ match &interview.error {
+                        Some(error) => error.as_str(),
                         None if is_busy => "Preparing the questions…",
                         None if options.modules.is_empty() => "Select at least one topic.",
                         None if has_due => "Questions that are due for review come first, if they match your selection.",

@@ -56,7 +56,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
             </Partition>
         })
     };
-    let trouble = snapshot.live.as_ref().and_then(|live| live.trouble.clone());
+    let error = snapshot.live.as_ref().and_then(|live| live.error.clone());
     html! {
         <ContextProvider<Editing> context={Editing::of(snapshot)}>
         <div class="app sb-app">
@@ -67,7 +67,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     <Quorum view={view.clone()} />
                     <Nodes view={view.clone()} />
                     { links(view) }
-                    if let Some(trouble) = trouble { <p style="padding:12px 14px" role="status">{ trouble }</p> }
+                    if let Some(error) = error { <p style="padding:12px 14px" role="status">{ error }</p> }
                     <div class="sb-processes">{ application_cards(view, &lab) }{ external_cards(view) }</div>
                     { for partitions(false) }
                     { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }

@@ -13,7 +13,7 @@ pub struct MessageProps {
 
 #[component]
 pub fn Message(props: &MessageProps) -> Html {
-    let Notification { text, is_trouble, link } = &props.notification;
+    let Notification { text, is_problem, link } = &props.notification;
     let shown = use_node_ref();
     {
         let shown = shown.clone();
@@ -27,7 +27,7 @@ pub fn Message(props: &MessageProps) -> Html {
         });
     }
     html! {
-        <div class={classes!("say", (!is_trouble).then_some("plain"))} role="alert">
+        <div class={classes!("say", (!is_problem).then_some("plain"))} role="alert">
             <span>{ text }
                 if let Some(link) = link { <span class="shared-link mono small" tabindex="0" ref={shown}>{ link }</span> }
             </span>

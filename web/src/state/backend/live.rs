@@ -42,7 +42,7 @@ pub struct LiveState {
     pub connected: bool,
     pub bootstrap: String,
     /// The error that prevents the page from showing the real cluster, if any.
-    pub trouble: Option<String>,
+    pub error: Option<String>,
 }
 
 #[derive(Default)]
@@ -101,8 +101,8 @@ impl Live {
         };
         let live = Self { shared: Rc::clone(&shared), _redraw: redraw };
         spawn_local(async move {
-            if let Err(trouble) = open(Rc::clone(&shared), Rc::clone(&changed)).await {
-                shared.borrow_mut().state.trouble = Some(trouble);
+            if let Err(error) = open(Rc::clone(&shared), Rc::clone(&changed)).await {
+                shared.borrow_mut().state.error = Some(error);
                 changed();
             }
         });

@@ -30,7 +30,7 @@ pub struct Interview {
     /// interview's result.
     is_choosing: bool,
     sure: Option<bool>,
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 /// The state that the interview page renders.
@@ -39,7 +39,7 @@ pub struct InterviewView {
     pub place: Place,
     pub attempt: InterviewAttempt,
     pub is_kept: bool,
-    pub trouble: Option<String>,
+    pub error: Option<String>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -116,7 +116,7 @@ impl Interview {
     /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question, after the
     /// last question, or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
-        (self.sure, self.trouble) = (None, None);
+        (self.sure, self.error) = (None, None);
         self.save();
         let item = self.attempt.item()?;
         let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
@@ -126,7 +126,7 @@ impl Interview {
             course.play_premise(&mut backend)?;
             Ok((backend, course))
         });
-        opened.map_err(|why| self.trouble = Some(why)).ok()
+        opened.map_err(|why| self.error = Some(why)).ok()
     }
 
     /// Moves to the next question, or to the current one's follow-up if it has one and `wants_follow_up` is true.
@@ -178,12 +178,12 @@ impl Interview {
     /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
     /// the previous interview's result.
     pub fn show_setup(&mut self, is_shown: bool) {
-        (self.is_choosing, self.trouble) = (is_shown, None);
+        (self.is_choosing, self.error) = (is_shown, None);
     }
 
     pub fn report_no_questions(&mut self) {
-        let trouble = "No questions are available. Select more topics, or check your connection and try again.";
-        self.trouble = Some(trouble.into());
+        let error = "No questions are available. Select more topics, or check your connection and try again.";
+        self.error = Some(error.into());
     }
 
     pub fn save(&self) {
@@ -199,7 +199,7 @@ impl Interview {
             Some(Turn::Computed(_)) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
             None => Place::Done,
         };
-        InterviewView { place, attempt: self.attempt.clone(), is_kept: self.is_kept, trouble: self.trouble.clone() }
+        InterviewView { place, attempt: self.attempt.clone(), is_kept: self.is_kept, error: self.error.clone() }
     }
 
     fn asking(&self, course: &Course) -> Option<Place> {

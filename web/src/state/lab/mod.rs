@@ -334,7 +334,7 @@ impl State {
 pub struct Notification {
     pub text: String,
     /// Whether the notification reports a rejected action or an error, rather than information.
-    pub is_trouble: bool,
+    pub is_problem: bool,
     /// A URL that the notification shows for the user to copy, if any.
     pub link: Option<String>,
 }
@@ -367,16 +367,16 @@ impl Lab {
 
     /// Shows an error notification.
     pub fn notify_error(&self, text: impl Into<String>) {
-        self.0.listeners.notify(Notification { text: text.into(), is_trouble: true, link: None });
+        self.0.listeners.notify(Notification { text: text.into(), is_problem: true, link: None });
     }
 
     /// Shows an informational notification.
     pub fn notify(&self, text: impl Into<String>) {
-        self.0.listeners.notify(Notification { text: text.into(), is_trouble: false, link: None });
+        self.0.listeners.notify(Notification { text: text.into(), is_problem: false, link: None });
     }
 
     pub fn show_link(&self, link: String) {
-        self.0.listeners.notify(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
+        self.0.listeners.notify(Notification { text: "Copy this link: ".into(), is_problem: false, link: Some(link) });
     }
 
     /// Notifies the user if the simulation has just halted, or if the browser cannot store lesson progress.

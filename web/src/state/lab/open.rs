@@ -48,7 +48,7 @@ impl Lab {
         if fragment == SANDBOX {
             return Self::open_sandbox(SANDBOX);
         }
-        let (backend, trouble) = match fragment.split_once('=') {
+        let (backend, error) = match fragment.split_once('=') {
             Some(("s" | "scenario", _)) => return Self::open_sandbox(fragment),
             Some(("lesson", name)) if let Some((name, step)) = name.split_once("&step=") => {
                 return Self::lesson_at(name, step);
@@ -81,7 +81,7 @@ impl Lab {
                 )
             }
         };
-        (Self::new(backend), trouble)
+        (Self::new(backend), error)
     }
 
     /// Opens the home page's cluster and starts playing it.
@@ -97,8 +97,8 @@ impl Lab {
         match lab_lessons::lesson(&name) {
             Ok(lesson) => (Self::live(Some(lesson)), None),
             Err(why) => {
-                let trouble = format!("This lesson cannot be opened: {why}. Showing the cluster without it.");
-                (Self::live(None), Some(trouble))
+                let error = format!("This lesson cannot be opened: {why}. Showing the cluster without it.");
+                (Self::live(None), Some(error))
             }
         }
     }
@@ -107,9 +107,9 @@ impl Lab {
     /// opens `sandbox`, the cluster for free experimentation, and also returns an error message.
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
-        let trouble = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();
+        let error = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();
         let says = |why| format!("This question cannot be opened: {why}. Opened the sandbox instead.");
-        (lab, trouble.map(says))
+        (lab, error.map(says))
     }
 
     /// Resumes the named lesson at the learner's saved position. Returns `None` if there is no such position or the

@@ -30,7 +30,7 @@ pub struct SeedsProps {
 #[derive(Default)]
 struct Runs {
     ended: Vec<SeedResult>,
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 enum RunsUpdate {
@@ -47,9 +47,9 @@ impl Reducible for Runs {
             RunsUpdate::Begin => Self::default().into(),
             RunsUpdate::Ended(Ok(run)) => {
                 ended.push(run);
-                Self { ended, trouble: None }.into()
+                Self { ended, error: None }.into()
             }
-            RunsUpdate::Ended(Err(why)) => Self { ended, trouble: Some(why) }.into(),
+            RunsUpdate::Ended(Err(why)) => Self { ended, error: Some(why) }.into(),
         }
     }
 }
@@ -74,7 +74,7 @@ pub fn Seeds(props: &SeedsProps) -> Html {
             move || drop(working)
         });
     }
-    if let Some(why) = &runs.trouble {
+    if let Some(why) = &runs.error {
         return html! { <p class="warn" role="alert">{ why }</p> };
     }
     let which = chosen.unwrap_or_else(|| most_changed(&runs.ended));

@@ -21,17 +21,17 @@ const SUGGESTIONS: [&str; 7] = [
 #[component]
 pub fn Vary() -> Html {
     let lab = use_lab();
-    let (input, trouble) = (use_node_ref(), use_state(|| None::<String>));
+    let (input, error) = (use_node_ref(), use_state(|| None::<String>));
     let many = use_state(|| None::<(String, String)>);
     let run = {
-        let trouble = trouble.clone();
+        let error = error.clone();
         let lab = lab.clone();
         Callback::from(move |setting: String| match lab.vary(&setting) {
             Ok(()) => {
-                trouble.set(None);
+                error.set(None);
                 lab.notify(format!("Showing the same seed {}. Thin lines show the previous run.", lab.shown_run()));
             }
-            Err(why) => trouble.set(Some(why)),
+            Err(why) => error.set(Some(why)),
         })
     };
     let onsubmit = {
@@ -44,15 +44,15 @@ pub fn Vary() -> Html {
         })
     };
     let on_many = {
-        let (input, many, trouble) = (input.clone(), many.clone(), trouble.clone());
+        let (input, many, error) = (input.clone(), many.clone(), error.clone());
         Callback::from(move |_: MouseEvent| {
             let setting = input.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
             match lab.can_vary(&setting) {
                 Ok(session) => {
-                    trouble.set(None);
+                    error.set(None);
                     many.set(Some((setting.trim().into(), session)));
                 }
-                Err(why) => trouble.set(Some(why)),
+                Err(why) => error.set(Some(why)),
             }
         })
     };
@@ -69,7 +69,7 @@ pub fn Vary() -> Html {
             <button class="btn">{ "Rerun" }</button>
             <button type="button" class="btn" onclick={on_many}>{ format!("Try {SEEDS} seeds") }</button>
             if many.is_none() { <><span class="small dim">{ "or" }</span>{ for SUGGESTIONS.into_iter().map(example) }</> }
-            if let Some(why) = &*trouble { <p class="warn" role="alert">{ why }</p> }
+            if let Some(why) = &*error { <p class="warn" role="alert">{ why }</p> }
             if let Some((setting, session)) = &*many { <Seeds setting={setting.clone()} session={session.clone()} /> }
         </form>
     }

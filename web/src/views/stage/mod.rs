@@ -228,8 +228,8 @@ struct NothingProps {
 /// page is still connecting.
 #[component]
 fn Nothing(props: &NothingProps) -> Html {
-    let trouble = props.snapshot.live.as_ref().and_then(|live| live.trouble.clone());
-    let text = trouble.unwrap_or_else(|| "Connecting to the cluster …".into());
+    let error = props.snapshot.live.as_ref().and_then(|live| live.error.clone());
+    let text = error.unwrap_or_else(|| "Connecting to the cluster …".into());
     html! {
         <div class="empty" style="inset:200px 0 auto;display:block" role="status">
             <p style="font-size:14px;line-height:21px">{ text }</p>

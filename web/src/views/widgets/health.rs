@@ -46,9 +46,9 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     }
     let mut health = Health::of(&snapshot.view, Some(&props.focus));
     if snapshot.view.nodes.is_empty()
-        && let Some(trouble) = snapshot.live.as_ref().and_then(|live| live.trouble.as_deref())
+        && let Some(error) = snapshot.live.as_ref().and_then(|live| live.error.as_deref())
     {
-        health.cause = trouble.strip_suffix('.').unwrap_or(trouble).into();
+        health.cause = error.strip_suffix('.').unwrap_or(error).into();
     }
     let event = props.event.as_ref().filter(|_| health.level != Level::Outage);
     let (class, glyph) = match health.level {

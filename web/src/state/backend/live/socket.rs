@@ -54,8 +54,8 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
             match serde_json::from_str(&text) {
                 Ok(message) => handle_message(&mut shared.borrow_mut(), message),
                 Err(error) => {
-                    let trouble = format!("The server sent a message that this page cannot parse: {error}");
-                    shared.borrow_mut().state.trouble = Some(trouble);
+                    let problem = format!("The server sent a message that this page cannot parse: {error}");
+                    shared.borrow_mut().state.error = Some(problem);
                 }
             }
             changed();
@@ -64,7 +64,7 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
     let on_close = Closure::<dyn Fn(JsValue)>::new(move |_| {
         let mut state = shared.borrow_mut();
         state.state.connected = false;
-        state.state.trouble = Some("The connection to the cluster was closed. Reload the page to reconnect.".into());
+        state.state.error = Some("The connection to the cluster was closed. Reload the page to reconnect.".into());
         state.socket = None;
         let waiting = std::mem::take(&mut state.waiting);
         drop(state);
@@ -82,7 +82,7 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
 fn handle_message(shared: &mut Shared, message: ServerMessage) {
     match message {
         ServerMessage::Hello { bootstrap, cannot, .. } => {
-            shared.state = LiveState { connected: true, bootstrap, trouble: None };
+            shared.state = LiveState { connected: true, bootstrap, error: None };
             shared.cannot = cannot.into_iter().map(|c| (c.what, c.why)).collect();
             if let Some(lesson) = shared.lesson.clone() {
                 match shared.send(LiveRequest::Lesson { lesson }) {
@@ -94,8 +94,8 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
         ServerMessage::Bootstrap { bootstrap } => shared.state.bootstrap = bootstrap,
         ServerMessage::Update(update) => {
             shared.clock = Some((update.at, js_sys::Date::now()));
-            if let Err(trouble) = shared.view.apply(*update) {
-                shared.state.trouble = Some(format!("{trouble}. Reload the page."));
+            if let Err(problem) = shared.view.apply(*update) {
+                shared.state.error = Some(format!("{problem}. Reload the page."));
             }
         }
         ServerMessage::Events { events, dropped } => {

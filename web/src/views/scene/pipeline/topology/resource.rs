@@ -114,7 +114,7 @@ fn table(cx: &Cx<'_>, table: &TableView, room: Room) -> Panel {
     };
     let rows = table.tail.iter().enumerate().skip(table.tail.len().saturating_sub(room.rows));
     let duplicates = (table.duplicates > 0).then(|| count(table.duplicates, "duplicate"));
-    let trouble = duplicates.or((table.rejected > 0).then(|| format!("{} rejected", table.rejected)));
+    let error = duplicates.or((table.rejected > 0).then(|| format!("{} rejected", table.rejected)));
     let kind = match (table.unique.as_str(), room.is_slim) {
         ("off", true) => "Table (model)".to_owned(),
         ("off", false) => "Database table (model)".to_owned(),
@@ -123,8 +123,8 @@ fn table(cx: &Cx<'_>, table: &TableView, room: Room) -> Panel {
     };
     let summary = html! {
         <>
-            if !room.is_slim || trouble.is_none() { { count(table.rows, "row") } }
-            if let Some(trouble) = trouble { if !room.is_slim { { ", " } }<b class="sc-warning">{ trouble }</b> }
+            if !room.is_slim || error.is_none() { { count(table.rows, "row") } }
+            if let Some(error) = error { if !room.is_slim { { ", " } }<b class="sc-warning">{ error }</b> }
         </>
     };
     Panel {
