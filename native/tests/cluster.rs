@@ -343,7 +343,7 @@ fn recorded_nodes_replay() {
 /// Tests the Prometheus metrics endpoints: the one for the whole cluster, the per-node ones that `--metrics-port`
 /// enables, and that of a standalone node.
 #[test]
-fn figures_for_prometheus() {
+fn metrics_for_prometheus() {
     let get = |port: u16, path: &str| {
         let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
         write!(stream, "GET {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\r\n").ok()?;

@@ -65,12 +65,12 @@ struct Metrics {
 }
 
 fn measure(who: &str, binary: &Path, bootstrap: &str, pids: &[u32]) -> Result<Metrics> {
-    let mut figures = Metrics { silence: failover_time(who, binary, bootstrap)?, ..Metrics::default() };
+    let mut metrics = Metrics { silence: failover_time(who, binary, bootstrap)?, ..Metrics::default() };
     if let Some(members) = client::compiled("members")? {
         let (seconds, cpu) = rebalances(who, binary, &members, bootstrap, pids)?;
-        (figures.seconds, figures.cpu) = (Some(seconds), Some(cpu));
+        (metrics.seconds, metrics.cpu) = (Some(seconds), Some(cpu));
     }
-    Ok(figures)
+    Ok(metrics)
 }
 
 /// A child process that is killed when this value is dropped, so that it does not outlive a failed benchmark.

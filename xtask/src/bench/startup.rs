@@ -56,7 +56,7 @@ fn measure(who: &str, run: impl Fn() -> Result<[f64; 3]>) -> Result<Metrics> {
     let runs = (0..RUNS).map(|_| run()).collect::<Result<Vec<_>>>()?;
     let names = ["topic ready, s", "first record read by a group, s", "memory, MiB"];
     let column = |index: usize| median(&runs.iter().map(|run| run[index]).collect::<Vec<_>>());
-    let figures: Metrics = names.into_iter().enumerate().map(|(index, name)| (name, column(index))).collect();
-    figures.iter().for_each(|(what, value)| println!("{who}: {what} {value:.3} (median of {RUNS})"));
-    Ok(figures)
+    let metrics: Metrics = names.into_iter().enumerate().map(|(index, name)| (name, column(index))).collect();
+    metrics.iter().for_each(|(what, value)| println!("{who}: {what} {value:.3} (median of {RUNS})"));
+    Ok(metrics)
 }

@@ -125,11 +125,11 @@ fn same_origin(headers: &HeaderMap) -> bool {
 }
 
 async fn cluster_metrics(State(server): State<Server>) -> Response {
-    let figures = match server.cluster {
+    let metrics = match server.cluster {
         Some(cluster) => cluster.metrics().await,
         None => Vec::new(),
     };
-    metrics::response(&figures)
+    metrics::response(&metrics)
 }
 
 async fn cluster_health(State(server): State<Server>) -> health::Health {

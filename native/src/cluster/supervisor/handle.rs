@@ -37,7 +37,7 @@ pub(crate) enum Message {
     Ended(NodeId, u64, String),
     Act(Action, oneshot::Sender<Result<(), String>>),
     Status(oneshot::Sender<Status>),
-    Figures(oneshot::Sender<Vec<NodeMetrics>>),
+    Metrics(oneshot::Sender<Vec<NodeMetrics>>),
     /// Requests the active controller's brokers and partitions. The reply is `None` unless it sends a new report.
     Assignment(oneshot::Sender<Option<ActiveView>>),
     Brokers(BrokerChange, oneshot::Sender<Result<NodeId, String>>),
@@ -159,7 +159,7 @@ impl Handle {
     /// Returns the metrics of all nodes, for `/metrics`.
     pub async fn metrics(&self) -> Vec<NodeMetrics> {
         let (reply, response) = oneshot::channel();
-        let _ = self.messages.send(Message::Figures(reply));
+        let _ = self.messages.send(Message::Metrics(reply));
         response.await.unwrap_or_default()
     }
 

@@ -253,7 +253,7 @@ impl Supervisor {
             Message::Ended(id, start, how) => self.handle_exit(id, start, &how),
             Message::Act(action, reply) => self.act(action, reply),
             Message::Status(reply) => self.request_reports(Reply::Status(reply)),
-            Message::Figures(reply) => self.request_reports(Reply::Figures(reply)),
+            Message::Metrics(reply) => self.request_reports(Reply::Metrics(reply)),
             Message::Assignment(reply) => self.request_reports(Reply::Assignment(reply)),
             Message::Brokers(change, reply) => {
                 let _ = reply.send(self.change_brokers(change).map_err(|failure| failure.to_string()));

@@ -31,7 +31,7 @@ pub(super) struct PendingQuery {
 
 pub(super) enum Reply {
     Status(oneshot::Sender<Status>),
-    Figures(oneshot::Sender<Vec<NodeMetrics>>),
+    Metrics(oneshot::Sender<Vec<NodeMetrics>>),
     Assignment(oneshot::Sender<Option<ActiveView>>),
     /// Replaces a broker's disk, if the reports show that to be safe.
     ReplaceDisk(NodeId, oneshot::Sender<Result<(), String>>),
@@ -67,7 +67,7 @@ impl Supervisor {
             // The caller may be gone.
             match query.reply {
                 Reply::Status(reply) => drop(reply.send(self.status(&view))),
-                Reply::Figures(reply) => drop(reply.send(self.metrics(&view))),
+                Reply::Metrics(reply) => drop(reply.send(self.metrics(&view))),
                 Reply::Assignment(reply) => drop(reply.send(assignment.cloned())),
                 Reply::ReplaceDisk(id, reply) => {
                     let result = assignment.ok_or_else(no_active_controller).and_then(|_| self.replace_disk(id, false));

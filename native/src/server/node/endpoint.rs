@@ -39,8 +39,8 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
     }
     type Reports = State<mpsc::Sender<oneshot::Sender<NodeMetrics>>>;
     let metrics_of = |State(reports): Reports| async move {
-        let figures: Vec<NodeMetrics> = request_metrics(&reports).await.into_iter().collect();
-        metrics::response(&figures)
+        let metrics: Vec<NodeMetrics> = request_metrics(&reports).await.into_iter().collect();
+        metrics::response(&metrics)
     };
     let health = |State(reports): Reports| async move { health::of_node(request_metrics(&reports).await.as_ref()) };
     let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);

@@ -231,8 +231,8 @@ mod tests {
         let active = Some(ActiveView::default());
         let controller = Some(ControllerView { epoch: 5, active, ..ControllerView::default() });
         let other = Report { controller, cpu_ms: 1250, ..Report::default() };
-        let figures = |node, report| NodeMetrics::of_own_report(NodeId(node), report);
-        let text = text(&[figures(1, one), figures(101, other), NodeMetrics { node: NodeId(2), ..Default::default() }]);
+        let metrics = |node, report| NodeMetrics::of_own_report(NodeId(node), report);
+        let text = text(&[metrics(1, one), metrics(101, other), NodeMetrics { node: NodeId(2), ..Default::default() }]);
         for line in [
             "kafka_lab_node_up{node=\"2\"} 0",
             "kafka_server_replicamanager_leadercount{node=\"1\"} 2",

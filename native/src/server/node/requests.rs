@@ -117,20 +117,20 @@ impl Requests {
     }
 
     pub(super) fn metrics(&self) -> Vec<RequestMetrics> {
-        let figures = self.apis.iter().map(|(key, figures)| {
-            let mut both = figures.before.clone();
-            both.add(&figures.window).expect("both have the same precision");
+        let metrics = self.apis.iter().map(|(key, metrics)| {
+            let mut both = metrics.before.clone();
+            both.add(&metrics.window).expect("both have the same precision");
             let at = |percentile: f64| both.value_at_percentile(percentile) as f64 / 1000.0;
             RequestMetrics {
                 request: ApiKey::from_code(*key).map_or_else(|| key.to_string(), |key| key.name().to_string()),
-                count: figures.count,
-                total_ms: figures.total.as_secs_f64() * 1000.0,
+                count: metrics.count,
+                total_ms: metrics.total.as_secs_f64() * 1000.0,
                 p50_ms: at(50.0),
                 p99_ms: at(99.0),
                 max_ms: at(100.0),
             }
         });
-        figures.collect()
+        metrics.collect()
     }
 }
 
@@ -175,13 +175,13 @@ mod tests {
         see(&mut requests, true, &[0, 0, 0, 2, 0]);
         see(&mut requests, true, &[0, 0, 0, 9, 0]);
         see(&mut requests, false, &[0, 1]);
-        for figures in requests.apis.values_mut() {
-            figures.record(Instant::now(), Duration::from_millis(80));
+        for metrics in requests.apis.values_mut() {
+            metrics.record(Instant::now(), Duration::from_millis(80));
         }
-        let figures = requests.metrics();
-        assert!((79.0..81.0).contains(&figures[0].max_ms), "{figures:?}");
-        assert_eq!(figures.len(), 1);
-        assert_eq!((figures[0].request.as_str(), figures[0].count), ("Fetch", 2));
+        let metrics = requests.metrics();
+        assert!((79.0..81.0).contains(&metrics[0].max_ms), "{metrics:?}");
+        assert_eq!(metrics.len(), 1);
+        assert_eq!((metrics[0].request.as_str(), metrics[0].count), ("Fetch", 2));
         assert!(requests.open.is_empty());
     }
 }
