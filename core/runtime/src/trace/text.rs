@@ -337,7 +337,9 @@ impl EventKind {
                  {leader_epoch} without them. unclean.leader.election.enable allowed it, or an operator requested it",
                 span(*from, *to - 1)
             ),
-            Self::PromiseBroken { promise, detail } => format!("an invariant was violated ({promise}): {detail}"),
+            Self::PromiseBroken { promise: invariant, detail } => {
+                format!("an invariant was violated ({invariant}): {detail}")
+            }
 
             Self::OutOfSpace { full: true } => format!("{who} cannot write: the disk is full"),
             Self::OutOfSpace { full: false } => format!("{who} can write again: the disk has free space"),

@@ -22,17 +22,17 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     let phase = model::phase_label(a.producer.transaction);
     let is_fenced = a.producer.transaction == lab_core::view::TransactionPhase::Fenced;
     let who = model::transactional_label(&a.producer).unwrap_or_else(|| "no transactions".into());
-    let promise = if a.exactly_once { "exactly once" } else { "at least once" };
+    let guarantee = if a.exactly_once { "exactly once" } else { "at least once" };
     let ends = format!("this run: {} committed, {} aborted", a.committed, a.aborted);
     let payments = effects(a);
     let down = a.consumer.process == ProcessState::Down;
-    let description = [promise, &who, &ends, &payments].join(", ");
+    let description = [guarantee, &who, &ends, &payments].join(", ");
     html! {
         <section class="card clients application" role="group" aria-label={format!("Application {name}")} aria-description={description}
             data-transaction={a.producer.transaction.name()} data-effects={a.effects.to_string()}>
             <header>
                 <Icon name="producer" /><h2>{ format!("{name} writes {}", a.into) }</h2>
-                <span class="badge line" data-word="exactly once">{ promise }</span>
+                <span class="badge line" data-word="exactly once">{ guarantee }</span>
                 if a.exactly_once { <span class={classes!("badge", if is_fenced { "fault" } else { "line" })} data-word={if is_fenced { "fenced" } else { "transaction" }}>{ phase }</span> }
                 if down { <span class="badge fault">{ "DOWN" }</span> }
                 <span class="push"></span><ProcessButtons node={a.consumer.id} kind="application" process={a.consumer.process} narrow=true />

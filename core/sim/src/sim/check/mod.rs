@@ -150,8 +150,8 @@ impl Findings {
         self.came_by.push(what);
     }
 
-    fn add(&mut self, promise: &'static str, detail: String) {
-        self.broken.push(Broken { promise, detail });
+    fn add(&mut self, invariant: &'static str, detail: String) {
+        self.broken.push(Broken { promise: invariant, detail });
     }
 
     /// If `applies` is true, records that `exemption` was used to skip an invariant check. Returns `applies` unchanged,

@@ -140,8 +140,8 @@ impl Checks {
         if !sets.iter().any(|(_, voters)| voters.iter().filter(has_it).count() > voters.len() / 2) {
             let (voters, holders) = (&sets[0].1, ends.keys().filter(has_it).copied().collect::<Voters>());
             let is_outvoted = holders.len() > voters.len() / 2;
-            let promise = if is_outvoted { REMOVED } else { "the quorum commits what a majority has on disk" };
-            found.add(promise, format!("{high_watermark} was committed by {:?} of {:?}", ids(&holders), ids(voters)));
+            let invariant = if is_outvoted { REMOVED } else { "the quorum commits what a majority has on disk" };
+            found.add(invariant, format!("{high_watermark} was committed by {:?} of {:?}", ids(&holders), ids(voters)));
         }
     }
 

@@ -11,7 +11,7 @@ use crate::sim::{Scenario, Session, World};
 #[derive(Clone, Debug)]
 pub struct Shrink {
     /// The name of the invariant that a reduced run must still violate: the violation message up to its first colon.
-    promise: String,
+    invariant: String,
     seed: u64,
     best: FailingRun,
     /// The number of consecutive actions that the shrinker will next try to remove from the failing run. It is halved
@@ -43,11 +43,11 @@ impl Shrink {
     /// has several violations, the first is used. Returns `None` if the run has no violation or the violation does not
     /// reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
-        let promise = invariant_name(outcome.violations.first()?).to_owned();
+        let invariant = invariant_name(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
-        let best = attempt(&scenario, outcome.seed, &outcome.actions, &promise)?;
+        let best = attempt(&scenario, outcome.seed, &outcome.actions, &invariant)?;
         let width = (best.actions.len() / 2).max(1);
-        Some(Self { promise, seed: outcome.seed, best, width, at: 0, option: 1, progress: false })
+        Some(Self { invariant, seed: outcome.seed, best, width, at: 0, option: 1, progress: false })
     }
 
     /// Makes one attempt to shrink the failing run, by removing actions or a scenario option. The smaller run is kept
@@ -81,7 +81,7 @@ impl Shrink {
     }
 
     fn accept(&mut self, scenario: &str, actions: &[(Time, Action)]) -> bool {
-        let found = attempt(scenario, self.seed, actions, &self.promise);
+        let found = attempt(scenario, self.seed, actions, &self.invariant);
         let is_smaller = found.is_some();
         if let Some(found) = found {
             self.best = found;
@@ -116,13 +116,13 @@ pub(super) fn invariant_name(violation: &str) -> &str {
 }
 
 /// Replays `actions` in a new simulation of `scenario`, then undoes all faults and waits for recovery. Returns the run
-/// if it violates the invariant named `promise`, and `None` otherwise.
-fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<FailingRun> {
+/// if it violates the invariant named `invariant`, and `None` otherwise.
+fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], invariant: &str) -> Option<FailingRun> {
     // With endless traffic no world becomes quiescent, whatever else is dropped.
     let scenario = Scenario::parse(scenario).ok().filter(|s| s.traffic.is_empty() && s.loads.is_empty())?;
     let mut fuzz = Fuzz::of(World::new(scenario, seed));
     fuzz.world.set_tracing(false);
-    let breaks = |world: &World| world.broken_at(promise).is_some();
+    let breaks = |world: &World| world.broken_at(invariant).is_some();
     let mut done = Vec::new();
     for (at, action) in actions {
         fuzz.world.run_until(*at);
@@ -135,8 +135,8 @@ fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str)
         }
     }
     let converged = if breaks(&fuzz.world) { Ok(()) } else { fuzz.heal_and_converge(breaks) };
-    let at = fuzz.world.broken_at(promise);
-    let unwell = converged.is_err_and(|why| invariant_name(&why) == promise);
+    let at = fuzz.world.broken_at(invariant);
+    let unwell = converged.is_err_and(|why| invariant_name(&why) == invariant);
     let at = at.or_else(|| unwell.then(|| fuzz.world.now()))?;
     let before = Time(at.0.saturating_sub(1_000_000));
     let actions = fuzz.world.actions().iter().filter(|(when, _)| *when <= at).cloned().collect();

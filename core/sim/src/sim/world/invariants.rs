@@ -174,8 +174,8 @@ impl World {
             self.records_lost += (to - from) as u64;
             self.record_event(ix, cause, || EventKind::RecordsLost { partition, from, to, leader, leader_epoch });
         }
-        for Broken { promise, detail } in found.broken {
-            self.record_violation(ix, cause, promise, detail);
+        for Broken { promise: invariant, detail } in found.broken {
+            self.record_violation(ix, cause, invariant, detail);
         }
     }
 
@@ -226,8 +226,8 @@ impl World {
                 broken.push((conn.ends[1].node, "every request is answered once", detail));
             }
         }
-        for (ix, promise, detail) in broken {
-            self.record_violation(ix, None, promise, detail);
+        for (ix, invariant, detail) in broken {
+            self.record_violation(ix, None, invariant, detail);
         }
     }
 
@@ -254,15 +254,15 @@ impl World {
         &mut self,
         ix: NodeIndex,
         cause: Option<EventId>,
-        promise: &str,
+        invariant: &str,
         detail: String,
     ) {
         // The same violation is found repeatedly, so the first few suffice.
         if self.violations.len() < 20 {
-            self.violations.push(format!("{promise}: {detail}"));
+            self.violations.push(format!("{invariant}: {detail}"));
             self.violated_at.push(self.now);
         }
-        let promise = promise.to_string();
-        self.record_event(ix, cause, || EventKind::PromiseBroken { promise, detail });
+        let invariant = invariant.to_string();
+        self.record_event(ix, cause, || EventKind::PromiseBroken { promise: invariant, detail });
     }
 }

@@ -357,10 +357,10 @@ impl World {
         &self.violations
     }
 
-    /// Returns the simulated time of the first violation of the invariant named `promise`, or `None` if there is none.
+    /// Returns the simulated time of the first violation of the invariant named `invariant`, or `None` if there is none.
     /// The name is the part of a violation message before the colon.
-    pub fn broken_at(&self, promise: &str) -> Option<Time> {
-        let first = self.violations.iter().position(|violation| violation.split(':').next() == Some(promise));
+    pub fn broken_at(&self, invariant: &str) -> Option<Time> {
+        let first = self.violations.iter().position(|violation| violation.split(':').next() == Some(invariant));
         first.map(|first| self.violated_at[first])
     }
 
