@@ -155,10 +155,10 @@ fn Cluster(props: &ClusterProps) -> Html {
     let snapshot = Rc::clone(&snapshot);
     let state = Rc::new((*ui).clone());
     let picked = if let Selection::Record(record) = &state.selection { Some(record.clone()) } else { None };
-    let mishaps = snapshot.course.as_ref().map(|course| course.mishaps.clone()).unwrap_or_default();
+    let anomalies = snapshot.course.as_ref().map(|course| course.anomalies.clone()).unwrap_or_default();
     html! {
         <ContextProvider<Handles> context={handles}>
-        <ContextProvider<Marked> context={Marked { picked, mishaps }}>
+        <ContextProvider<Marked> context={Marked { picked, anomalies }}>
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
             if is_home {
                 <Home snapshot={snapshot.clone()} />

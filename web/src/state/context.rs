@@ -38,7 +38,7 @@ pub fn use_marked() -> Marked {
 pub struct Marked {
     /// The record selected in the inspector.
     pub picked: Option<RecordId>,
-    pub mishaps: Rc<[ProcessingAnomaly]>,
+    pub anomalies: Rc<[ProcessingAnomaly]>,
 }
 
 /// A hook that returns a click handler. On each click, the handler calls `choice` and applies the resulting `UiAction`

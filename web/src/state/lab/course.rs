@@ -81,7 +81,7 @@ pub struct CourseView {
     pub about: Option<TopicPartition>,
     /// The records to highlight because a consumer group skipped them or processed them twice. Empty in an incident (a
     /// troubleshooting lesson), where the learner has to find them.
-    pub mishaps: Rc<[ProcessingAnomaly]>,
+    pub anomalies: Rc<[ProcessingAnomaly]>,
     pub variables: Variables,
     pub showing: bool,
     pub scene: StepView,
@@ -302,7 +302,7 @@ impl Course {
             active: self.active.clone(),
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: progress.about(lesson),
-            mishaps: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
+            anomalies: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
             variables,
             showing: self.back_to.is_some(),
             alert: self.alert.clone(),

@@ -47,7 +47,7 @@ pub(super) struct Cx<'a> {
     pub picked: Option<&'a RecordId>,
     /// The records that a consumer group skipped or processed twice. The consumer group diagram labels them `lost` or
     /// `twice`.
-    pub mishaps: &'a [ProcessingAnomaly],
+    pub anomalies: &'a [ProcessingAnomaly],
     pub has_motion: bool,
     pub lab: &'a Lab,
     /// The Java code sample to show in the diagram for the current lesson step, if any.

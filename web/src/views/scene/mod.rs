@@ -116,7 +116,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
             targets: &props.targets,
             picked: marked.picked.as_ref(),
-            mishaps: &marked.mishaps,
+            anomalies: &marked.anomalies,
             has_motion: !less_motion(),
             lab: &lab,
             code: props.code.as_ref(),

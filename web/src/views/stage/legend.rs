@@ -9,7 +9,7 @@ use crate::{
         model,
         ui::{Dialog, UiAction},
     },
-    views::widgets::log::strip::{aborted_mark, mishap_mark},
+    views::widgets::log::strip::{aborted_mark, anomaly_mark},
 };
 
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";
@@ -50,16 +50,16 @@ pub(crate) struct LegendProps {
 #[component]
 pub(crate) fn Legend(props: &LegendProps) -> Html {
     let open_glossary = use_click(|| UiAction::Dialog(Some(Dialog::Words)));
-    let (symbols, mishaps) = (props.symbols, use_marked().mishaps);
-    let mishap = |is_done_again: bool, text: &'static str| {
+    let (symbols, anomalies) = (props.symbols, use_marked().anomalies);
+    let anomaly = |is_done_again: bool, text: &'static str| {
         html! {
-            if mishaps.iter().any(|mishap| mishap.is_done_again == is_done_again) {
-                <span>{ sample(mishap_mark(is_done_again, (0.0, 0.0), (10.0, 12.0))) }{ text }</span>
+            if anomalies.iter().any(|anomaly| anomaly.is_done_again == is_done_again) {
+                <span>{ sample(anomaly_mark(is_done_again, (0.0, 0.0), (10.0, 12.0))) }{ text }</span>
             }
         }
     };
     // Omit the basic symbols when several rarer ones are shown, to leave space for the caption.
-    let has_basics = !symbols.marker || mishaps.is_empty() && !symbols.processing;
+    let has_basics = !symbols.marker || anomalies.is_empty() && !symbols.processing;
     html! {
         <section class="legend" aria-label="Legend">
             <button class="btn low quiet" onclick={open_glossary}>{ "Glossary" }</button>
@@ -73,7 +73,7 @@ pub(crate) fn Legend(props: &LegendProps) -> Html {
             if symbols.aborted { <span data-word="transaction">{ sample(aborted_mark((0.0, 0.0), (10.0, 12.0))) }{ "aborted" }</span> }
             if symbols.marker { <span data-word="transaction marker"><b>{ "✓ ×" }</b>{ "markers" }</span> }
             if symbols.processing { <span>{ sample(html! { <rect class="at-work" x="1" y="1" width="8" height="10" /> }) }{ "processing" }</span> }
-            { mishap(false, "skipped") }{ mishap(true, "duplicate") }
+            { anomaly(false, "skipped") }{ anomaly(true, "duplicate") }
         </section>
     }
 }

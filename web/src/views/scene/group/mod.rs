@@ -72,7 +72,7 @@ impl Progress<'_> {
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its =
             |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
-        let tag = cx.mishaps.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
+        let tag = cx.anomalies.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
         let task =
             |pool: &PoolView| pool.unfinished.iter().position(|(name, it)| *name == self.log.name && *it == offset);
         match offset {

@@ -22,7 +22,7 @@ pub struct LogProps {
 
 #[component]
 pub fn Log(props: &LogProps) -> Html {
-    let (choose, Marked { picked, mishaps }) = (use_choose(), use_marked());
+    let (choose, Marked { picked, anomalies }) = (use_choose(), use_marked());
     let (strip, size) = (&props.strip, props.size);
     let drawn = strip.tail.iter().filter(|record| record.offset >= size.first(strip).max(strip.log_start));
     let record = |record: &Record| {
@@ -38,9 +38,9 @@ pub fn Log(props: &LogProps) -> Html {
             transaction_description(record.transaction).map(|words| format!(", {words}")).unwrap_or_default();
         let (mut name, mut tells) =
             (format!("{} on broker {}{transaction}", id.name(), strip.broker), record.tells.clone());
-        let mishaps = mishaps.iter().filter(|it| it.offset == record.offset && it.partition == strip.partition);
+        let anomalies = anomalies.iter().filter(|it| it.offset == record.offset && it.partition == strip.partition);
         let at_work = strip.at_work.contains(&record.offset).then(|| "a consumer is processing it".to_owned());
-        for words in mishaps.map(mishap_words).chain(at_work) {
+        for words in anomalies.map(anomaly_text).chain(at_work) {
             name += &format!(", {words}");
             tells += &format!("\n{words}");
         }
@@ -63,7 +63,7 @@ pub fn Log(props: &LogProps) -> Html {
     }
 }
 
-fn mishap_words(mishap: &ProcessingAnomaly) -> String {
-    let what = if mishap.is_done_again { "processed it twice" } else { "committed its offset without processing it" };
-    format!("group {} {what}", mishap.group)
+fn anomaly_text(anomaly: &ProcessingAnomaly) -> String {
+    let what = if anomaly.is_done_again { "processed it twice" } else { "committed its offset without processing it" };
+    format!("group {} {what}", anomaly.group)
 }

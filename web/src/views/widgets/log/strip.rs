@@ -29,16 +29,16 @@ pub struct StripProps {
 
 #[component]
 pub fn LogStrip(props: &StripProps) -> Html {
-    let (strip, size, mishaps) = (&props.strip, props.size, use_marked().mishaps);
+    let (strip, size, anomalies) = (&props.strip, props.size, use_marked().anomalies);
     let height = size.top + size.height + if size.labels { 21.0 } else { 9.0 };
     let width = size.width() + if size.labels { 36.0 } else { 2.0 };
     html! {
         <svg class={props.class} width={px(width)} height={px(height)} aria-hidden="true">
             <g class={strip.old.then_some("old")}>
                 { bands(strip, size) }
-                { records(strip, size, &mishaps) }
+                { records(strip, size, &anomalies) }
                 { transactions(strip, size) }
-                { record_labels(strip, size, &mishaps) }
+                { record_labels(strip, size, &anomalies) }
                 { frame(strip, size) }
                 { segments(strip, size) }
                 { truncated_records(strip, size) }
@@ -113,7 +113,7 @@ fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) ->
     fitting.min_by(|a, b| (a - start).abs().total_cmp(&(b - start).abs()))
 }
 
-fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
+fn records(strip: &Strip, size: Size, anomalies: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let solid_end = strip.high_watermark.clamp(from, strip.log_end.max(from));
     let (y, height) = (size.top + size.inset, size.height - 2.0 * size.inset);
@@ -140,10 +140,12 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
         strip.at_work.iter().filter(|offset| is_drawn(offset)).map(|offset| cell(*offset)).map(|(x, width)| {
             html! { <rect class="at-work" x={px(x)} y={px(y)} width={px(width)} height={px(height)} /> }
         });
-    let marked =
-        mishaps.iter().filter(|mishap| mishap.partition == strip.partition && is_drawn(&mishap.offset)).map(|mishap| {
-            let (x, width) = cell(mishap.offset);
-            mishap_mark(mishap.is_done_again, (x, y), (width, height))
+    let marked = anomalies
+        .iter()
+        .filter(|anomaly| anomaly.partition == strip.partition && is_drawn(&anomaly.offset))
+        .map(|anomaly| {
+            let (x, width) = cell(anomaly.offset);
+            anomaly_mark(anomaly.is_done_again, (x, y), (width, height))
         });
     // A dotted line bridges the gaps that compaction left.
     let middle = px(size.top + size.height / 2.0);
@@ -164,7 +166,7 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
 
 /// Draws the symbol for a mishandled record in the given rectangle. With `is_done_again`, two stacked records mean that
 /// it was processed twice. Otherwise a missing corner means that it was skipped.
-pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
+pub fn anomaly_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
         false => format!("M{} {}h-{2}l{2} {2}z", px(x + width), px(y), px(width.min(9.0) * 0.66)),
@@ -223,10 +225,10 @@ fn transactions(strip: &Strip, size: Size) -> Html {
     html! { <>{ for shown.map(one) }{ stable }</> }
 }
 
-/// Draws a short label, derived from the record's key, on each of the newest records of a replica's log. `mishaps`
+/// Draws a short label, derived from the record's key, on each of the newest records of a replica's log. `anomalies`
 /// lists the records that a consumer group skipped or processed twice. The labels of those records are styled
 /// differently.
-fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
+fn record_labels(strip: &Strip, size: Size, anomalies: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
     let has_room = |record: &&Record| {
@@ -240,7 +242,7 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
         let name = name(record, size.keys && !size.is_off_axis(strip));
         let is_long = name.chars().count() > 2;
         let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
-        let is_marked = mishaps.iter().any(|it| it.offset == record.offset && it.partition == strip.partition);
+        let is_marked = anomalies.iter().any(|it| it.offset == record.offset && it.partition == strip.partition);
         let background = match record.offset < strip.high_watermark {
             true if is_marked => Some("on-mishap"),
             true if counts => Some("on"),
