@@ -82,12 +82,12 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
 fn save_recordings(world: &World, dir: &Path) -> Outcome {
     let what = || format!("cannot write recordings into {}", dir.display());
     std::fs::create_dir_all(dir).doing(what)?;
-    let mut lives: BTreeMap<NodeId, u32> = BTreeMap::new();
+    let mut incarnations: BTreeMap<NodeId, u32> = BTreeMap::new();
     for bytes in world.recordings() {
         let header = Recording::open(bytes.clone()).expect("just recorded").header;
-        let life = lives.entry(header.program.node()).or_default();
-        *life += 1;
-        let suffix = if *life > 1 { format!(".{life}") } else { String::new() };
+        let incarnation = incarnations.entry(header.program.node()).or_default();
+        *incarnation += 1;
+        let suffix = if *incarnation > 1 { format!(".{incarnation}") } else { String::new() };
         std::fs::write(dir.join(format!("node-{}.recording{suffix}", header.program.node())), bytes).doing(what)?;
     }
     Ok(())

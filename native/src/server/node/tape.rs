@@ -79,10 +79,10 @@ pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) ->
 }
 
 fn create(path: &Path) -> io::Result<(File, PathBuf)> {
-    for life in 1.. {
+    for incarnation in 1.. {
         let mut numbered = path.as_os_str().to_owned();
-        if life > 1 {
-            numbered.push(format!(".{life}"));
+        if incarnation > 1 {
+            numbered.push(format!(".{incarnation}"));
         }
         match File::create_new(&numbered) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}

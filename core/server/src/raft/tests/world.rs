@@ -31,7 +31,7 @@ pub(super) struct Node {
     pub(super) has_exited: bool,
     /// The number of times that this node has been started. A scheduled event that carries an earlier number belongs to
     /// a process that has since stopped, and is dropped.
-    life: u32,
+    incarnation: u32,
     pub(super) state: BTreeMap<i64, Bytes>,
     pub(super) leads: Option<i32>,
 }
@@ -49,13 +49,13 @@ enum ScheduledEvent {
     },
     Synced {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
         token: lab_common::id::Token,
         target: lab_storage::disk::SyncTarget,
     },
     Connect {
         from: End,
-        life: u32,
+        incarnation: u32,
         to: NodeId,
     },
     Opened {
@@ -71,10 +71,10 @@ enum ScheduledEvent {
         to: End,
     },
     /// Cuts the power of `node` just after it votes and restarts it, to test that it remembers its vote. Skipped if the
-    /// node has restarted in the meantime, that is, if its start count is no longer `life`.
+    /// node has restarted in the meantime, that is, if its start count is no longer `incarnation`.
     Ambush {
         node: NodeId,
-        life: u32,
+        incarnation: u32,
     },
 }
 
@@ -126,7 +126,7 @@ impl World {
                 out: Outbox::new(NodeId(id), 0, true),
                 raft: None,
                 has_exited: false,
-                life: 0,
+                incarnation: 0,
                 state: BTreeMap::new(),
                 leads: None,
             };
@@ -172,14 +172,14 @@ impl World {
         let (now, incarnation) = (self.clock(), Uuid::random(&mut self.rng));
         let node = self.nodes.get_mut(&id).unwrap();
         assert!(node.raft.is_none(), "{id} runs already");
-        node.life += 1;
+        node.incarnation += 1;
         node.has_exited = false;
         node.config.incarnation_id = incarnation;
         node.state.clear();
         node.leads = None;
         node.out = Outbox::new(id, 0, true);
         // Connection ids must be unique across incarnations.
-        (0..node.life * 100_000).for_each(|_| {
+        (0..node.incarnation * 100_000).for_each(|_| {
             node.out.new_conn();
         });
         let ctx = &mut Ctx { now, disk: &mut node.disk, out: &mut node.out };
@@ -287,15 +287,15 @@ impl World {
                     self.handle_input(node, Input::Wake);
                 }
             }
-            ScheduledEvent::Synced { node, life, token, target } => {
+            ScheduledEvent::Synced { node, incarnation, token, target } => {
                 let there = self.nodes.get_mut(&node).unwrap();
-                if there.life == life && there.raft.is_some() {
+                if there.incarnation == incarnation && there.raft.is_some() {
                     let result = there.disk.sync(&target);
                     self.handle_input(node, Input::Synced { token, result });
                 }
             }
-            ScheduledEvent::Connect { from, life, to } => {
-                if !self.is_up(from.node) || self.nodes[&from.node].life != life {
+            ScheduledEvent::Connect { from, incarnation, to } => {
+                if !self.is_up(from.node) || self.nodes[&from.node].incarnation != incarnation {
                     return;
                 }
                 if self.is_cut(from.node, to) || self.is_cut(to, from.node) {
@@ -327,8 +327,8 @@ impl World {
                     }
                 }
             }
-            ScheduledEvent::Ambush { node, life } => {
-                if self.is_up(node) && self.nodes[&node].life == life {
+            ScheduledEvent::Ambush { node, incarnation } => {
+                if self.is_up(node) && self.nodes[&node].incarnation == incarnation {
                     self.crash(node, true);
                     self.start(node);
                 }
@@ -373,9 +373,9 @@ impl World {
     /// schedules its next wakeup. Then checks the quorum's invariants.
     fn after(&mut self, id: NodeId) {
         let node = self.nodes.get_mut(&id).unwrap();
-        let (life, outputs) = (node.life, node.out.drain().collect::<Vec<_>>());
+        let (incarnation, outputs) = (node.incarnation, node.out.drain().collect::<Vec<_>>());
         for output in outputs {
-            self.perform(id, life, output);
+            self.perform(id, incarnation, output);
         }
         let node = self.nodes.get_mut(&id).unwrap();
         let raft = node.raft.as_mut().unwrap();
@@ -409,13 +409,13 @@ impl World {
         }
     }
 
-    fn perform(&mut self, id: NodeId, life: u32, output: Output) {
+    fn perform(&mut self, id: NodeId, incarnation: u32, output: Output) {
         match output {
             Output::Open { conn, to } => {
                 let peer =
                     self.nodes.values().find(|node| host(node.config.node_id) == to.host).unwrap().config.node_id;
                 let from = End { node: id, conn };
-                self.later(peer, ScheduledEvent::Connect { from, life, to: peer });
+                self.later(peer, ScheduledEvent::Connect { from, incarnation, to: peer });
             }
             Output::Close { conn } => self.hang_up(End { node: id, conn }),
             Output::Send { conn, parts, .. } => {
@@ -447,7 +447,7 @@ impl World {
             Output::Sync { token, target } => {
                 let at = Time(self.now.0 + self.rng.u64(self.sync_us.0..=self.sync_us.1));
                 self.sequence += 1;
-                self.queue.insert((at, self.sequence), ScheduledEvent::Synced { node: id, life, token, target });
+                self.queue.insert((at, self.sequence), ScheduledEvent::Synced { node: id, incarnation, token, target });
             }
             Output::Identified { .. } | Output::Listen | Output::Authenticated { .. } => {}
             Output::Trace { kind, .. } => {
@@ -459,7 +459,7 @@ impl World {
                 if votes && self.ambushes && self.rng.u32(0..4) == 0 {
                     let at = Time(self.now.0 + self.rng.u64(0..=2 * self.sync_us.1));
                     self.sequence += 1;
-                    self.queue.insert((at, self.sequence), ScheduledEvent::Ambush { node: id, life });
+                    self.queue.insert((at, self.sequence), ScheduledEvent::Ambush { node: id, incarnation });
                 }
                 self.log.push((self.now, id, *kind));
             }
