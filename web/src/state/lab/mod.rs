@@ -95,7 +95,7 @@ pub struct Snapshot {
     pub branches: Rc<Vec<Branch>>,
     /// If the run on screen is a rerun with one setting changed, holds the original run. The charts and the timeline
     /// draw it for comparison.
-    pub ghost: Option<Rc<Baseline>>,
+    pub baseline: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
     /// The reason why the cluster cannot be rewound, if it cannot.
@@ -211,7 +211,7 @@ impl State {
             history: history.version,
             position: (history.until(now).len(), history.all().len()),
             branches: Rc::new(branches),
-            ghost: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
+            baseline: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
             seed: self.backend.seed(),
             live: self.backend.live(),
             no_rewind: self.backend.unavailable_reason(Ability::Rewind),

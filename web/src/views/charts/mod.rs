@@ -87,10 +87,10 @@ fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source
         let until_view = history.until(s.now).get(events.len()..).unwrap_or_default();
         source(events, partition, &ChartWindow { until_view, ..past })
     });
-    let Some(ghost) = &s.ghost else { return charts };
-    let events = ghost.events();
+    let Some(baseline) = &s.baseline else { return charts };
+    let events = baseline.events();
     let (until, after) = events.split_at(events.partition_point(|event| event.at <= now));
-    let before = source(until, partition, &ChartWindow { view: &ghost.view, after, until_view: after, ..past });
+    let before = source(until, partition, &ChartWindow { view: &baseline.view, after, until_view: after, ..past });
     charts.into_iter().map(|chart| chart.with_baseline(&before)).collect()
 }
 

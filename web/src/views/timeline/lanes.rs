@@ -33,7 +33,7 @@ pub struct MarksProps {
     pub group: Option<(String, GroupType, i32)>,
     /// The run from before the user changed a setting, if any. Its leader and ISR history are drawn as thin lines under
     /// the current run's, for comparison.
-    pub ghost: Option<Rc<Baseline>>,
+    pub baseline: Option<Rc<Baseline>>,
     /// The display name of each client, by id. Brokers and controllers are labelled with their ids instead.
     pub clients: Vec<(NodeId, String)>,
     pub acts_from: Time,
@@ -105,7 +105,7 @@ pub fn Marks(props: &MarksProps) -> Html {
                 { actions_lane(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
                 <g data-word="leader" pointer-events="none">{ spans(leading, scale, rows.leader, Some(&props.partition)) }</g>
                 <g data-word="in-sync replicas" pointer-events="none">{ spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr, None) }</g>
-                if let Some(ghost) = &props.ghost { { baseline_lines(ghost, &props.partition, scale, rows) } }
+                if let Some(baseline) = &props.baseline { { baseline_lines(baseline, &props.partition, scale, rows) } }
                 if let Some((id, group_type, generation)) = &props.group { { group(events, scale, id, (*group_type, *generation), rows.group) } }
                 { clients(scale.within(events), scale, rows.clients - 6.0) }
                 <path class="thin2" d={format!("M{LEFT} 79.5H{}", scale.right())} />
@@ -256,13 +256,13 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
     html! { <>{ for boxes }</> }
 }
 
-/// Renders a partition's leader and ISR history from `ghost`, an earlier simulation run, for comparison. It appears as
+/// Renders a partition's leader and ISR history from `baseline`, an earlier simulation run, for comparison. It appears as
 /// thin lines under the timeline's Leader and ISR rows.
-fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
-    let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
+fn baseline_lines(baseline: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
+    let headline = baseline.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
     let end = scale.right();
-    let leading = leader(&ghost.events(), partition, (p.leader, p.leader_epoch));
+    let leading = leader(&baseline.events(), partition, (p.leader, p.leader_epoch));
     let line = |changes: Vec<(Time, String, Kind)>, y: f64| {
         let parts = changes.iter().enumerate().map(|(i, (at, text, kind))| {
             let (from, to) = (scale.x(*at), changes.get(i + 1).map_or(end, |next| scale.x(next.0)));
@@ -273,7 +273,7 @@ fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, r
     };
     html! {
         <>
-            { line(isr(&ghost.events(), partition, &Isr::of(&p), created_at(&ghost.events(), partition, &leading)), rows.isr) }
+            { line(isr(&baseline.events(), partition, &Isr::of(&p), created_at(&baseline.events(), partition, &leading)), rows.isr) }
             { line(leading, rows.leader) }
         </>
     }

@@ -59,7 +59,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
             <div class="lanes">
                 <Slider snapshot={snapshot.clone()} />
                 <svg width={width.to_string()} height="100" aria-hidden="true">
-                    <Marks history={snapshot.history} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} ghost={snapshot.ghost.clone()} />
+                    <Marks history={snapshot.history} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} baseline={snapshot.baseline.clone()} />
                     <Playhead now={snapshot.now} head={snapshot.head} scale={scale.clone()} />
                 </svg>
                 if snapshot.no_rewind.is_none() { <Scrub scale={scale.clone()} /> }
