@@ -43,13 +43,13 @@ fn main() {
             let lesson = read(&folder.join("lesson.toml"));
             let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
-            let boss = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
+            let is_incident = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
             let terms = lesson.get("terms").and_then(Value::as_array).into_iter().flatten();
             let terms: Vec<&str> = terms.filter_map(Value::as_str).collect();
             let introduces = strong_in_steps(&words);
             writeln!(
                 list,
-                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss}, terms: &{terms:?}, introduces: &{introduces:?} }},"
+                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {is_incident}, terms: &{terms:?}, introduces: &{introduces:?} }},"
             )
             .expect("a string accepts writes");
         }

@@ -23,7 +23,8 @@ pub(crate) struct RawLesson {
     /// Whether this lesson is an incident: the troubleshooting challenge that ends a module of the course. It has no
     /// guiding steps or hints, and its simulation uses a new random seed on each attempt.
     #[serde(default)]
-    pub boss: bool,
+    #[serde(rename = "boss")]
+    pub is_incident: bool,
     /// The references that support the lesson's claims, such as a Kafka class, a KIP or a command.
     pub sources: Vec<String>,
     /// The standard terms that the lesson teaches, for the course page and for search.

@@ -109,11 +109,11 @@ impl<'a> Reader<'a> {
             let key = format!("goal.{}", goal.name.get_ref());
             place(key.clone(), &source, &goal.name);
             self.section(source, &goal.name, &key, &names);
-            let expected = if raw.boss || has_scenes { 0 } else { 3 };
+            let expected = if raw.is_incident || has_scenes { 0 } else { 3 };
             if self.words.items(&key).len() != expected && self.words.has(&key) {
                 let line = self.words.line(&key);
                 let problem = format!("the goal has {} hints", self.words.items(&key).len());
-                let cure = if raw.boss {
+                let cure = if raw.is_incident {
                     "remove them: an incident has no hints"
                 } else if has_scenes {
                     "remove them, and give the step a \"- hint: ...\""
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
             place("what-if".into(), &source, &Spanned::new(what_if.span(), String::new()));
             self.what_if(what_if, &scenario, &names)
         });
-        if has_scenes && steps.last().is_some_and(|last| last.kind != StepKind::Explain) && !raw.boss {
+        if has_scenes && steps.last().is_some_and(|last| last.kind != StepKind::Explain) && !raw.is_incident {
             let cure = "add a last step with kind = \"explain\"";
             self.troubles.push(source.at_line(1, "the lesson does not end with a summary", cure));
         }
@@ -174,10 +174,10 @@ impl<'a> Reader<'a> {
         sections.extend(raw.what_if.is_some().then_some("what-if"));
         let alert = raw.alert.as_ref().map(|alert| self.alert(alert));
         sections.extend(alert.is_some().then_some("alert"));
-        self.check_sections(&steps, &goals, &templates, &sections, raw.boss);
+        self.check_sections(&steps, &goals, &templates, &sections, raw.is_incident);
         self.troubles.extend(hard_coded_numbers(&self.english));
-        self.check_minimum_content(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
-        scripts.extend((has_scenes && !raw.boss).then(|| scenes::walk(&steps)));
+        self.check_minimum_content(&raw.sources, raw.minutes, &scripts, raw.is_incident || templates.len() >= 2);
+        scripts.extend((has_scenes && !raw.is_incident).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
             let cure = "add it to a module, in teaching order";
@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
             module,
             minutes: raw.minutes,
             native: raw.native,
-            boss: raw.boss,
+            boss: raw.is_incident,
             sources: raw.sources,
             terms: raw.terms,
             scenario,

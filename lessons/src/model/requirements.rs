@@ -50,14 +50,14 @@ impl Reader<'_> {
     /// quiz question, or is listed in `sections` or `NOTES`.
     ///
     /// The first of `sections` is required. So is `simplified`, except in a module's final troubleshooting lesson
-    /// (`boss`).
+    /// (`is_incident`).
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],
         goals: &[Goal],
         templates: &[Template],
         sections: &[&str],
-        boss: bool,
+        is_incident: bool,
     ) {
         let mut known: BTreeSet<String> = NOTES.iter().chain(sections).map(|key| (*key).to_owned()).collect();
         known.extend(steps.iter().map(|s| format!("step.{}", s.name)));
@@ -78,7 +78,7 @@ impl Reader<'_> {
             }
         }
         // Other missing sections were already reported at the settings that need them.
-        for key in NOTES[..1].iter().filter(|_| !boss).chain(sections.first()) {
+        for key in NOTES[..1].iter().filter(|_| !is_incident).chain(sections.first()) {
             if !self.words.has(key) {
                 self.troubles.push(self.english.at_line(
                     1,

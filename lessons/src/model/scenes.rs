@@ -62,7 +62,7 @@ impl Reader<'_> {
         let read = |step: &RawStep| {
             scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
             let code = self.snippet(step, &lesson.code);
-            Some(SceneStep { code, ..self.scene_step(step, scene, names, lesson.boss) })
+            Some(SceneStep { code, ..self.scene_step(step, scene, names, lesson.is_incident) })
         };
         steps.iter().map(read).collect()
     }

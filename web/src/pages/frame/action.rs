@@ -65,7 +65,7 @@ impl Primary {
                 }
             }
             _ if props.is_summary => Self::after(course),
-            (StepKind::Predict(_) | StepKind::Explain, _) | (_, StepPhase::Done) if !course.boss => Self::Next,
+            (StepKind::Predict(_) | StepKind::Explain, _) | (_, StepPhase::Done) if !course.is_incident => Self::Next,
             _ if props.playing => Self::Pause,
             (StepKind::Observe, StepPhase::Ready)
                 if !is_live || step.scene.as_ref().is_some_and(|it| !it.lines.is_empty()) =>

@@ -35,7 +35,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
         gloo::utils::document_element().set_scroll_top(0);
     });
     let Some(lesson) = lab.lesson() else { return Html::default() };
-    let is_summary = course.step + 1 == course.steps && (!course.boss || course.passed);
+    let is_summary = course.step + 1 == course.steps && (!course.is_incident || course.passed);
     let segment = |index: usize| match index.cmp(&course.step) {
         std::cmp::Ordering::Less => "is-done",
         std::cmp::Ordering::Equal if is_summary => "is-done",
@@ -66,7 +66,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
 /// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". In a troubleshooting lesson, it
 /// is just "Incident".
 pub(super) fn place(course: &CourseView) -> String {
-    if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
+    if course.is_incident { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }
 
 fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {

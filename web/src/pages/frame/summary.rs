@@ -51,8 +51,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     };
     html! {
         <div class="ls-summary">
-            <h2 aria-live="polite"><Glyph name="done" />{ if course.boss { "Incident solved" } else { words.heading(&key) } }</h2>
-            if !course.boss { { prose.paragraphs(words.paragraphs(&key)) } }
+            <h2 aria-live="polite"><Glyph name="done" />{ if course.is_incident { "Incident solved" } else { words.heading(&key) } }</h2>
+            if !course.is_incident { { prose.paragraphs(words.paragraphs(&key)) } }
             else if let Some((moves, _)) = course.acts { <p>{ credit(&lesson, moves) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
                 <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>

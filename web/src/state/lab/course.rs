@@ -65,7 +65,7 @@ pub(crate) struct AlertTest {
 pub struct CourseView {
     pub title: String,
     pub number: u32,
-    pub boss: bool,
+    pub is_incident: bool,
     pub module: String,
     pub step: usize,
     pub steps: usize,
@@ -287,7 +287,7 @@ impl Course {
             scene: self.step_view(&variables, backend.seed().is_some()),
             title: lesson.words.title.clone(),
             number: lesson.number,
-            boss: lesson.boss,
+            is_incident: lesson.boss,
             module: lesson.module.clone(),
             step: progress.step,
             steps: lesson.steps.len(),

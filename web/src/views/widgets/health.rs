@@ -58,7 +58,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Outage => ("is-outage", "alert"),
     };
     // In an incident, finding the cause is the exercise.
-    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed);
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
     if is_exercise && health.level == Level::Healthy && !snapshot.view.externals.is_empty() {
         // An application can hang without any sign that the health checks detect.
         health.symptom = "Kafka is healthy".into();
