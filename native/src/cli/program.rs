@@ -5,7 +5,7 @@
 
 use std::{
     future::pending,
-    io::{self, ErrorKind, Read},
+    io::{self, ErrorKind},
     pin::pin,
     sync::{
         Arc,
