@@ -1,5 +1,5 @@
 //! The `kafka-lab` binary, which combines the library with the page's files. Only the binary depends on both, so `cargo
-//! xtask lab` can build them in parallel, and a changed page only needs relinking.
+//! xtask up` can build them in parallel, and a changed page only needs relinking.
 
 // Defines `Page`; see `build.rs`.
 #[cfg(feature = "page")]

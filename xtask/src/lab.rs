@@ -1,4 +1,4 @@
-//! `cargo xtask lab` and `cargo xtask up`: build the page and the binary, then run the binary.
+//! `cargo xtask lab` and `cargo xtask up`: build and serve the page, or build the binary too and run a cluster.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -62,14 +62,26 @@ pub fn lab(args: &[String]) -> Result<()> {
             other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
         }
     }
-    let binary = build(Build::Quick)?;
+    let sh = tools::shell()?;
     if check {
-        return check_page(&binary);
+        return check_server(&sh);
     }
-    print_status(&format!("the lab is at http://{http}/ (press Ctrl-C to stop)"));
-    let status = Command::new(binary).args(["serve", "--http", &http]).status()?;
-    ensure!(status.success(), "kafka-lab serve exited with {status}");
+    // Before the build, so that a wrong address fails immediately.
+    let listener = TcpListener::bind(&http)
+        .with_context(|| format!("cannot listen on {http}; choose another address with --http HOST:PORT"))?;
+    page::build(&sh, Build::Quick)?;
+    print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", listener.local_addr()?));
+    page::server::serve(&listener);
     Ok(())
+}
+
+/// Checks that the server of `cargo xtask lab` serves the page.
+pub(crate) fn check_server(sh: &Shell) -> Result<()> {
+    page::build(sh, Build::Quick)?;
+    let listener = TcpListener::bind("127.0.0.1:0")?;
+    let address = listener.local_addr()?.to_string();
+    std::thread::spawn(move || page::server::serve(&listener));
+    check_assets(&address).map(drop)
 }
 
 pub fn up(args: &[String]) -> Result<()> {
@@ -84,7 +96,8 @@ pub fn build(build: Build) -> Result<PathBuf> {
     // A large crate compiles mostly on one core, so build the library in parallel with the page.
     let library = build.cargo(&sh).args(["--quiet", "--lib"]);
     let mut library = Command::from(library).current_dir(crate::root()).stdin(Stdio::null()).spawn()?;
-    let page = page::build(&sh, build);
+    let compress = |()| page::compress(&crate::root().join("target/page"), page::QUICK_COMPRESSION);
+    let page = page::build(&sh, build).and_then(compress);
     let built = library.wait();
     page?;
     ensure!(built?.success(), "failed to build the kafka-lab library");
@@ -101,8 +114,7 @@ pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
 }
 
 pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
-    let usually = if build == Build::Dist { "5 minutes" } else { "3 minutes the first time, then seconds" };
-    print_status(&format!("building kafka-lab (usually {usually})"));
+    print_status("building kafka-lab");
     build.cargo(sh).arg("--bins").quiet().run()?;
     Ok(build.binary())
 }
@@ -111,25 +123,29 @@ pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
 /// scripts and its WASM files.
 pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
-    let page = get(&address, "/")?;
+    let module = check_assets(&address)?;
+    let sent = get_with(&address, &module, "Accept-Encoding: gzip, br\r\n")?;
+    ensure!(sent.len() < get_with(&address, &module, "")?.len(), "{module} is not sent compressed");
+    Ok(())
+}
+
+/// Fetches the page at `address` and its program, and returns the path of the WASM module.
+fn check_assets(address: &str) -> Result<String> {
+    let page = get(address, "/")?;
     let assets: Vec<&str> = page
         .split(['"', '\'', ' '])
         .filter_map(|part| part.strip_prefix('.'))
         .filter(|part| part.starts_with('/') && (part.ends_with(".js") || part.ends_with(".wasm")))
         .collect();
     ensure!(!page.contains("=\"/"), "the page contains an absolute URL, which breaks hosting under a subpath");
-    ensure!(assets.iter().any(|a| a.ends_with(".wasm")), "the page references no WASM file");
+    let module = assets.iter().find(|it| it.ends_with(".wasm")).context("the page references no WASM file")?;
     for asset in &assets {
-        let body = get(&address, asset)?;
+        let body = get(address, asset)?;
         ensure!(!body.is_empty(), "{asset} is empty");
     }
-    ensure!(get(&address, "/healthz").is_ok(), "/healthz does not respond");
-    for asset in assets.iter().filter(|asset| asset.ends_with(".wasm")) {
-        let sent = get_with(&address, asset, "Accept-Encoding: gzip, br\r\n")?;
-        ensure!(sent.len() < get(&address, asset)?.len(), "{asset} is not sent compressed");
-    }
+    ensure!(get(address, "/healthz").is_ok(), "/healthz does not respond");
     println!("lab --check: page served at {address}, {} assets fetched", assets.len());
-    Ok(())
+    Ok((*module).into())
 }
 
 /// Starts `kafka-lab serve` from `binary` on a free port, and waits until it serves the web page. Returns the process

@@ -33,7 +33,7 @@ use std::{env, process::ExitCode};
 use anyhow::{Result, bail};
 
 const HELP: &str = "\
-cargo xtask lab [--check] [--http HOST:PORT]   install missing tools, then build and serve the lab
+cargo xtask lab [--check] [--http HOST:PORT]   build and serve the page; a reload shows your edits
 cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
 cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist (--site: only the site; --check: test the archive; --check-install: test cargo install)

@@ -1,11 +1,8 @@
 //! Builds the page into `target/page`, which the binary embeds. `web/index.html` lists its assets in Trunk's syntax.
-//! Trunk itself is not used: it takes longer to compile than the rest of a first build, and cannot split a WASM module
-//! into several files.
+//! Trunk itself is not used: it takes longer to compile than the rest of a first build.
 
-mod deferred;
-mod first_load;
-mod reach;
-mod split;
+mod lessons;
+pub(crate) mod server;
 
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
@@ -22,10 +19,30 @@ use crate::{
     tools::{self, print_status},
 };
 
-/// The files and directories from which the web page is built, relative to the workspace root. The page is rebuilt if
-/// any of them is newer than it.
-const SOURCES: [&str; 9] =
-    [".cargo", "Cargo.lock", "Cargo.toml", "Trunk.toml", "core", "lessons", "static", "web", "xtask/src/page"];
+/// The files and directories from which the page's program is built, relative to the workspace root.
+const CODE: [&str; 11] = [
+    ".cargo",
+    "Cargo.lock",
+    "Cargo.toml",
+    "core",
+    "lessons/Cargo.toml",
+    "lessons/build.rs",
+    "lessons/course.toml",
+    "lessons/glossary.md",
+    "lessons/messages.md",
+    "lessons/src",
+    "web",
+];
+/// The page's other sources.
+const CONTENT: [&str; 4] = ["lessons", "static", "xtask/src/page", "xtask/src/page.rs"];
+const PROGRAM: &str = "lab-web";
+/// The Brotli quality for a binary that is not a release. The last 10% of compression take ten times as long.
+pub(crate) const QUICK_COMPRESSION: i32 = 2;
+
+/// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
+const MAX_DIST_BYTES: u64 = 3_800_000;
+/// The corresponding limit for the uncompressed module of other builds, which the tests check.
+const MAX_QUICK_BYTES: u64 = 30_000_000;
 
 /// Builds the web page into `target/page`, unless the page there is already up to date with its sources.
 pub fn build(sh: &Shell, build: Build) -> Result<()> {
@@ -37,63 +54,89 @@ pub fn build(sh: &Shell, build: Build) -> Result<()> {
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match args {
-        [] => build(&sh, Build::Quick).and_then(|()| check_first_load()),
-        [flag, target] if flag == "--target-dir" => build_in(&sh, Build::Quick, &std::path::absolute(target)?),
+        [] => build(&sh, Build::Quick).and_then(|()| check_size()),
+        [flag, target] if flag == "--target-dir" => {
+            let target = std::path::absolute(target)?;
+            build_in(&sh, Build::Quick, &target)?;
+            compress(&target.join("page"), QUICK_COMPRESSION)
+        }
         _ => bail!("page takes only --target-dir DIR"),
     }
 }
 
 fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
-    let folder = target.join("page");
-    let page = folder.join("index.html");
+    let directory = target.join("page");
     // Marks the existing page as a `Dist` build. It is outside the page directory because that is replaced.
     let stamp = target.join("page.is-small");
-    let begun = SystemTime::now();
-    let built = std::fs::metadata(&page).and_then(|page| page.modified());
-    if let Ok(built) = built
-        && newest(&SOURCES.map(|source| crate::root().join(source)))? < built
-        && (build != Build::Dist || stamp.exists())
-    {
+    let (begun, built) = (SystemTime::now(), modified(&directory.join("index.html")));
+    if newest_of(&CODE)?.max(newest_of(&CONTENT)?) < built && (build != Build::Dist || stamp.exists()) {
         print_status("the page is up to date");
         return Ok(());
     }
-    deferred::check()?;
     tools::ensure_target(sh, tools::WASM)?;
     sh.remove_path(&stamp)?;
-    match build {
-        Build::Quick | Build::Checked => print_status("building the page (usually 3 minutes the first time, then one)"),
-        Build::Dist => print_status("building the small page (usually 10 minutes)"),
-    }
-    // A running server reads the directory and browsers cache its files indefinitely, so publish no file until all are
-    // complete.
-    let new = folder.with_extension("new");
-    make(sh, &new, build)?;
-    compress(&new, build)?;
-    // Use the start time, so that a source edited during the build counts as newer.
-    std::fs::File::options().write(true).open(new.join("index.html"))?.set_modified(begun)?;
-    sh.remove_path(&folder)?;
-    std::fs::rename(new, &folder)?;
+    compile(sh, target, if build == Build::Dist { "wasm-dist" } else { "wasm-quick" })?;
+    // With the start time, a source that was edited during the build counts as newer.
+    publish(sh, target, begun)?;
     if build == Build::Dist {
-        first_load::check(&folder, build)?;
+        compress(&directory, 11)?;
         sh.write_file(stamp, "")?;
+        check_size()?;
+    }
+    print_status(&format!("built the page in {:.0} s", begun.elapsed().unwrap_or_default().as_secs_f64()));
+    Ok(())
+}
+
+/// Brings `target/page` up to date for a reload. Lessons and styles need no compiler, so the titles and search terms
+/// that are compiled in wait for the next [`build`].
+fn refresh(sh: &Shell) -> Result<()> {
+    let target = crate::root().join("target");
+    let built = modified(&target.join("page/index.html"));
+    if newest_of(&CODE)? >= built {
+        build(sh, Build::Quick)?;
+    } else if newest_of(&CONTENT)? >= modified(&target.join("page")) {
+        publish(sh, &target, built)?;
     }
     Ok(())
 }
 
-/// Checks that the download for the web page's first screen is within its size budget. The page must already be built.
-pub fn check_first_load() -> Result<()> {
-    let target = crate::root().join("target");
-    let build = if target.join("page.is-small").exists() { Build::Dist } else { Build::Quick };
-    first_load::check(&target.join("page"), build)
+/// Replaces the page in `target` with one that counts as built at `time`. A running server reads the directory and
+/// browsers cache its files indefinitely, so no file appears until all are complete.
+fn publish(sh: &Shell, target: &Path, time: SystemTime) -> Result<()> {
+    let (new, directory) = (target.join("page.new"), target.join("page"));
+    make(sh, &new, &target.join("wasm-bindgen"))?;
+    std::fs::File::options().write(true).open(new.join("index.html"))?.set_modified(time)?;
+    sh.remove_path(&directory)?;
+    Ok(std::fs::rename(new, directory)?)
 }
 
-/// Builds the web page and writes it to `folder`. Each asset that `index.html` names in a `<link data-trunk>` element
+/// Checks that the WASM module in `target/page` is within its size limit.
+pub fn check_size() -> Result<()> {
+    let target = crate::root().join("target");
+    let is_dist = target.join("page.is-small").exists();
+    let (ending, limit) = if is_dist { (".wasm.br", MAX_DIST_BYTES) } else { (".wasm", MAX_QUICK_BYTES) };
+    let mut files = std::fs::read_dir(target.join("page"))?.flatten();
+    let module = files.find(|file| file.file_name().to_string_lossy().ends_with(ending));
+    let bytes = module.context("the page has no WASM module")?.metadata()?.len();
+    println!("the WASM module has {bytes} bytes, of at most {limit}");
+    ensure!(bytes <= limit, "the WASM module is over its limit: check what was added to the page");
+    Ok(())
+}
+
+/// Writes the page to `folder`, with the compiled `program`.
+/// Each asset that `index.html` names in a `<link data-trunk>` element
 /// is written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
-fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
+fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;
-    let mut files: Vec<(String, Vec<u8>)> = Vec::new();
-    let mut page = String::new();
+    sh.remove_path(folder)?;
+    sh.create_dir(folder)?;
+    let add = |path: &Path, content: Vec<u8>| -> Result<String> {
+        let name = hashed_name(path, &content)?;
+        std::fs::write(folder.join(&name), content)?;
+        Ok(name)
+    };
+    let (mut page, mut styles) = (String::new(), Vec::new());
     let mut rest = source.as_str();
     while let Some(at) = rest.find("<link ") {
         let (before, link) = rest.split_at(at);
@@ -106,85 +149,49 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
         }
         let (rel, value) = (attribute(link, "rel")?, |name| attribute(link, name));
         match rel {
-            "css" | "icon" => {
+            "css" => styles.extend(sh.read_binary_file(web.join(value("href")?))?),
+            "icon" => {
                 let path = web.join(value("href")?);
-                let content = std::fs::read(&path).with_context(|| path.display().to_string())?;
-                let name = hashed_name(&path, &content)?;
-                let kind = if rel == "css" { r#"rel="stylesheet""# } else { r#"rel="icon" type="image/svg+xml""# };
-                page.push_str(&format!(r#"<link {kind} href="./{name}">"#));
-                files.push((name, content));
+                let name = add(&path, sh.read_binary_file(&path)?)?;
+                page.push_str(&format!(r#"<link rel="icon" type="image/svg+xml" href="./{name}">"#));
             }
             // These files are requested by their original names.
-            "copy-file" => {
-                let path = web.join(value("href")?);
-                let name = path.file_name().and_then(|name| name.to_str()).context("a file without a name")?;
-                files.push((name.to_owned(), std::fs::read(&path).with_context(|| path.display().to_string())?));
-            }
+            "copy-file" => sh.copy_file(web.join(value("href")?), folder)?,
+            // This link is the last one. The styles before it become one file, which saves round trips.
             "rust" => {
-                let dist = build == Build::Dist;
-                let profile = value(if dist { "data-cargo-profile-release" } else { "data-cargo-profile-dev" })?;
-                let (script, first, later) =
-                    program(sh, folder.parent().context("no target")?, value("data-bin")?, profile)?;
-                // The `later` files are named here for `static/sw.js`, which caches the files that the page references.
-                let later_names: Vec<String> = later.iter().map(|(name, _)| format!("./{name}")).collect();
+                let [script, module] = [".js", "_bg.wasm"].map(|ending| program.join(format!("{PROGRAM}{ending}")));
+                let bytes = std::fs::metadata(&module)?.len();
+                let styles = add(Path::new("page.css"), std::mem::take(&mut styles))?;
+                let script = add(&script, sh.read_binary_file(&script)?)?;
+                let module = add(&module, sh.read_binary_file(&module)?)?;
                 page.push_str(&format!(
-                    "<meta name=\"later\" content=\"{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"./{}\";\n      init({{ module_or_path: \"./{}\" }}).then(rest, failed);\n    </script>",
-                    later_names.join(" "), script.0, first.0
+                    r#"<link rel="stylesheet" href="./{styles}"><script type="module">
+      import init from "./{script}";
+      init({{ module_or_path: download("./{module}", {bytes}) }}).catch(downloadFailed);
+    </script>"#
                 ));
-                files.extend([script, first].into_iter().chain(later));
             }
             other => bail!("index.html has a link that xtask/src/page.rs does not support: rel=\"{other}\""),
         }
     }
     page.push_str(rest);
-    sh.remove_path(folder)?;
-    sh.create_dir(folder)?;
-    for (name, content) in files {
-        std::fs::write(folder.join(name), content)?;
-    }
-    let page = first_load::with_lessons(&page, folder)?;
+    ensure!(styles.is_empty(), "index.html must list its styles before its program");
+    let page = lessons::with_lessons(&page, folder)?;
     std::fs::write(folder.join("index.html"), page)?;
     Ok(())
 }
 
-/// A file of the page: its name and content.
-type Asset = (String, Vec<u8>);
-
-/// Compiles the web page's binary `bin` to WASM with the Cargo `profile`, in the build directory `target`. Returns
-/// the JavaScript loader, the WASM file for the first screen, and the WASM files that are loaded later.
-///
-/// wasm-opt is not run, because it does not reduce their compressed size.
-fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<(Asset, Asset, Vec<Asset>)> {
-    let cargo = cmd!(sh, "cargo build --package lab-web --bin {bin} --profile {profile} --target-dir {target}");
+/// Compiles the page's program with the Cargo `profile`, into `wasm-bindgen` in the build directory `target`. wasm-opt
+/// is not run, because it does not reduce the compressed size.
+fn compile(sh: &Shell, target: &Path, profile: &str) -> Result<()> {
+    print_status("compiling the page");
+    let cargo = cmd!(sh, "cargo build --package {PROGRAM} --bin {PROGRAM} --profile {profile} --target-dir {target}");
     cargo.args(["--target", tools::WASM]).quiet().run()?;
-    let (input, out) = (target.join(target_path(bin, profile)), target.join("wasm-bindgen"));
-    // Function names determine which file each function goes into.
+    print_status("generating its JavaScript bindings");
     let mut bindgen = Bindgen::new();
-    bindgen.input_path(input).typescript(false).remove_producers_section(true);
-    bindgen.web(true)?.generate(&out)?;
-    let split::Parts { first, later, names } = split::split(&std::fs::read(out.join(format!("{bin}_bg.wasm")))?)?;
-    let names = names.iter().enumerate().map(|(number, name)| format!("{number} {name}\n"));
-    std::fs::write(out.join("later.txt"), names.collect::<String>())?;
-    let part = |name: &str, content: Vec<u8>| -> Result<Asset> {
-        Ok((hashed_name(Path::new(&format!("{bin}_{name}.wasm")), &content)?, content))
-    };
-    let first = part("first", first)?;
-    let later = later.into_iter().map(|file| part("later", file)).collect::<Result<Vec<_>>>()?;
-    let later_names = serde_json::to_string(&later.iter().map(|(name, _)| name).collect::<Vec<_>>())?;
-
-    let script = std::fs::read_to_string(out.join(format!("{bin}.js")))?;
-    let bring = std::fs::read_to_string(crate::root().join("static/later.js"))?;
-    let (imports, start) = ("__proto__: null,", "wasm.__wbindgen_start();");
-    for text in [imports, start] {
-        ensure!(script.contains(text), "wasm-bindgen's script no longer contains `{text}`; update xtask/src/page.rs");
-    }
-    let script = script.replacen(imports, &format!("{imports} bring_later,"), 1).replacen(start, "start_page();", 1)
-        + &bring.replace(&format!("[\"{bin}_later.wasm\"]"), &later_names);
-    Ok(((hashed_name(Path::new(&format!("{bin}.js")), script.as_bytes())?, script.into_bytes()), first, later))
-}
-
-fn target_path(bin: &str, profile: &str) -> PathBuf {
-    Path::new("wasm32-unknown-unknown").join(profile).join(format!("{bin}.wasm"))
+    bindgen.input_path(target.join(tools::WASM).join(profile).join(format!("{PROGRAM}.wasm")));
+    bindgen.typescript(false).demangle(false).remove_name_section(true).remove_producers_section(true);
+    bindgen.web(true)?.generate(target.join("wasm-bindgen"))
 }
 
 fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
@@ -202,25 +209,29 @@ fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
     Ok(format!("{stem}-{:016x}.{ending}", hash.finish()))
 }
 
-/// Writes a brotli-compressed copy of each WASM, JS, CSS and JSON file for the server to send.
-fn compress(folder: &Path, build: Build) -> Result<()> {
-    for entry in std::fs::read_dir(folder)? {
+/// Writes a Brotli-compressed copy of each WASM, JS, CSS and JSON file that has none, for the binary to send.
+pub(crate) fn compress(directory: &Path, quality: i32) -> Result<()> {
+    print_status("compressing the page");
+    for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
-        if path.extension().is_some_and(|ending| ["wasm", "js", "css", "json"].iter().any(|known| ending == *known)) {
-            let mut twin = path.clone().into_os_string();
-            twin.push(".br");
-            // The last 10% of compression takes ten times as long. A quick build needs only the first load to be small.
-            let quality = match build {
-                Build::Dist => 11,
-                _ if path.file_name().is_some_and(|name| name.to_string_lossy().contains("_later-")) => 2,
-                _ => 9,
-            };
-            let params = brotli::enc::BrotliEncoderParams { quality, lgwin: 24, ..Default::default() };
-            let plain = std::fs::read(&path)?;
-            brotli::BrotliCompress(&mut plain.as_slice(), &mut std::fs::File::create(twin)?, &params)?;
+        let copy = path.with_added_extension("br");
+        if ["wasm", "js", "css", "json"].iter().any(|it| path.extension() == Some(it.as_ref())) && !copy.exists() {
+            let (params, mut bytes) =
+                (brotli::enc::BrotliEncoderParams { quality, lgwin: 24, ..Default::default() }, Vec::new());
+            brotli::BrotliCompress(&mut std::fs::read(&path)?.as_slice(), &mut bytes, &params)?;
+            std::fs::write(copy, bytes)?;
         }
     }
     Ok(())
+}
+
+/// Returns the modification time of `path`, or the earliest time if it does not exist.
+fn modified(path: &Path) -> SystemTime {
+    std::fs::metadata(path).and_then(|it| it.modified()).unwrap_or(SystemTime::UNIX_EPOCH)
+}
+
+fn newest_of(sources: &[&str]) -> Result<SystemTime> {
+    newest(&sources.iter().map(|source| crate::root().join(source)).collect::<Vec<_>>())
 }
 
 /// Returns the latest modification time of these paths, searching directories recursively.

@@ -55,7 +55,10 @@ const BACKGROUND: &[Stage] = &[
 
 /// The test stages that run after all others have finished. The `wasm` stage must wait because it needs free ports and
 /// the test runner that the `web` stage installs.
-const LAST: &[Stage] = &[("wasm", stages::wasm), ("lab", |_| complete(lab::check_page(&Build::Checked.binary())))];
+const LAST: &[Stage] = &[
+    ("wasm", stages::wasm),
+    ("lab", |sh| complete(lab::check_page(&Build::Checked.binary()).and_then(|()| lab::check_server(sh)))),
+];
 
 /// The environment variable that `cargo xtask test --full` sets. It makes the tests cover every seed, lesson, window
 /// size and theme instead of a sample. The tests in `native` read it too.

@@ -83,7 +83,7 @@ pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
 pub fn ensure_wasm_test_runner() -> Result<()> {
     let (sh, bindgen) = (&shell()?, locked_version("wasm-bindgen")?);
     if !version_is(sh, "wasm-bindgen", &bindgen) {
-        print_status("installing wasm-bindgen-cli (usually 2 minutes, once)");
+        print_status("installing wasm-bindgen-cli");
         cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen])?;
     }
     Ok(())

@@ -61,53 +61,28 @@ async fn a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// JavaScript that lists the functions whose call had to wait for a download. The page loads its second WebAssembly
-/// file in the background, so calling into that file too early blocks. Functions are given by their numbers in
-/// `target/wasm-bindgen/later.txt`.
-const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
-/// JavaScript that delays the loading of the page's second, deferred WebAssembly file until the test calls `release()`.
-const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
-    WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
+/// JavaScript that delays the download of the program until the test calls `release()` or `fail()`.
+const HOLD_BACK: &str = "{ const get = fetch, held = new Promise((go, stop) => Object.assign(window, { release: go, fail: stop })); \
+    window.fetch = (url, ...rest) => (/wasm$/.test(url) ? held : Promise.resolve()).then(() => get(url, ...rest)); \
+    addEventListener('unhandledrejection', event => event.reason === 'offline' && event.preventDefault()); }";
 
-/// Tests that the page's first screen works with only the first of its two WebAssembly files. If the test fails because
-/// a function is in the deferred file, add that function to `EXCEPTIONS` in `xtask/src/page/deferred.rs`.
 #[tokio::test]
-async fn the_first_screen_needs_the_first_file_only() {
+async fn the_first_screen_shows_the_download_and_its_failure() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
+    let heading = "(it => [it.textContent, it.getBoundingClientRect().top])(document.querySelector('h1'))";
+    let of_program = page.eval(heading).await;
     page.before_each_load(HOLD_BACK).await;
-    for (width, height) in [(1440, 900), (390, 844)] {
-        page.emulate_display(width, height, &[]).await;
-        page.reload().await;
-        page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
-        page.until("a record in flight", "!!document.querySelector('.sc-flying')", |flies| flies == true).await;
-        page.press_button("Kill the leader").await;
-        page.find("button", "Start broker 1").await;
-        assert_eq!(page.eval(WAITS).await, json!([]), "functions that the home page waits for, {width} pixels wide");
-    }
-
-    // Both an early link click and a directly opened URL wait for the second file without blocking the page.
-    page.eval("location.hash = 'course'; steady.drawn()").await;
-    page.find("main", "Cluster").await;
-    page.eval("release()").await;
-    page.find("link", "Start").await;
-    assert_eq!(page.eval(WAITS).await, json!([]), "after an early link");
     page.reload_document().await;
-    page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
-    page.eval("release()").await;
-    page.find("link", "Start").await;
-    assert_eq!(page.eval(WAITS).await, json!([]), "at another address");
-    page.close().await;
-}
+    page.find("progressbar", "Download").await;
+    assert_eq!(page.eval(heading).await, of_program, "the heading stays in place when the program starts");
+    page.eval("window.bar = document.querySelector('progress'); release()").await;
+    page.press_button("Kill the leader").await;
+    page.until("a full bar", "Math.round(100 * bar.value)", |percent| percent == 100).await;
 
-#[tokio::test]
-async fn an_early_call_of_deferred_code_downloads_it() {
-    let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
-    page.before_each_load(HOLD_BACK).await;
-    page.reload().await;
-    assert_eq!(page.eval("window.lab.view().nodes.filter(n => n.kind === 'broker').length").await, 3);
-    assert_ne!(page.eval(WAITS).await, json!([]), "the test must call a deferred function");
+    page.reload_document().await;
+    page.eval("fail('offline')").await;
+    page.until("the error", "document.body.innerText.includes('The lab did not load')", |shown| shown == true).await;
     page.close().await;
 }
 

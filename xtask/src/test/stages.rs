@@ -27,7 +27,7 @@ pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
 
 pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
     lab::build(Build::Checked)?;
-    crate::page::check_first_load()?;
+    crate::page::check_size()?;
     Ok(Vec::new())
 }
 

@@ -122,7 +122,6 @@ pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
 ///
 /// The result's `symptom` must not give away its `cause`, because a troubleshooting lesson shows the learner only the
 /// symptom.
-#[inline(never)]
 pub(super) fn problem(view: &ClusterView) -> Option<Health> {
     let external = unavailable_external(view);
     if external.as_ref().is_some_and(|health| health.level == Level::Outage) {

@@ -23,7 +23,7 @@
 
   const firstScreen = painted(".sc-scene").then(() => {
     const loaded = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")];
-    const bytes = loaded.filter((entry) => !entry.name.includes("_later-")).reduce((sum, entry) => sum + entry.encodedBodySize, 0);
+    const bytes = loaded.reduce((sum, entry) => sum + entry.encodedBodySize, 0);
     return { ms: Math.round(performance.now()), bytes };
   });
 

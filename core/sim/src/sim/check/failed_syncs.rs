@@ -38,7 +38,6 @@ struct Failure {
 
 impl FailedSyncs {
     /// Checks server `id`, whose `disk` has had a failed sync, after it has handled an input or as it exits.
-    #[inline(never)]
     pub(in crate::sim) fn check(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),
@@ -114,7 +113,6 @@ fn first_unwritten(disk: &MemDisk, path: &str) -> Option<i64> {
 }
 
 /// Checks that a power loss cannot take voter `id` back to before `epoch`, or undo its vote for `candidate` there.
-#[inline(never)]
 pub(super) fn check_vote((id, disk): (NodeId, &MemDisk), epoch: i32, candidate: Option<i32>, found: &mut Findings) {
     let file: serde_json::Value =
         serde_json::from_slice(&disk.durable(QUORUM_STATE).unwrap_or_default()).unwrap_or_default();

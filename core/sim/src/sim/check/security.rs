@@ -50,14 +50,12 @@ struct Request {
 
 impl Security {
     /// Starts to follow `conn`, which broker `id` has accepted on a SASL listener.
-    #[inline(never)]
     pub(in crate::sim) fn on_accept(&mut self, id: NodeId, conn: ConnId) {
         self.conns.insert((id, conn), Connection::default());
     }
 
     /// Records a request that server `id` is about to handle. The simulated network delivers a request only when the
     /// previous one is complete, so the server's present ACLs decide it.
-    #[inline(never)]
     pub(in crate::sim) fn on_request(
         &mut self,
         (id, process): (NodeId, &Process),
@@ -85,7 +83,6 @@ impl Security {
     }
 
     /// Checks the server `process` after it has handled an input.
-    #[inline(never)]
     pub(in crate::sim) fn on_step(&mut self, process: &Process, found: &mut Findings) {
         if let Some((request, before)) = self.denied.take()
             && authorization::state(process) != before
@@ -94,7 +91,6 @@ impl Security {
         }
     }
 
-    #[inline(never)]
     pub(in crate::sim) fn on_response(
         &mut self,
         (id, process): (NodeId, &Process),

@@ -18,8 +18,6 @@ use lab_runtime::view::Payload;
 
 use super::{Summary, TopicNames, background_summary, error, requests::Body, responses::parse, summary, topic_name};
 
-// Inlining would move this code into the page's first load (xtask/src/page/deferred.rs).
-#[inline(never)]
 pub(super) fn request(names: &TopicNames, key: ApiKey, body: &Body) -> Option<Summary> {
     Some(match key {
         ApiKey::ConsumerGroupHeartbeat => {
@@ -51,7 +49,6 @@ pub(super) fn request(names: &TopicNames, key: ApiKey, body: &Body) -> Option<Su
     })
 }
 
-#[inline(never)]
 pub(super) fn response(names: &TopicNames, key: ApiKey, version: i16, frame: &Bytes) -> Option<Summary> {
     let (code, epoch, assignment) = match key {
         ApiKey::ConsumerGroupHeartbeat => {

@@ -8,8 +8,6 @@ use lab_protocol::wire::{
 
 use super::{Summary, error, requests::Body, responses::parse, summary};
 
-// Inlining would move this code into the page's first load (xtask/src/page/deferred.rs).
-#[inline(never)]
 pub(super) fn request(key: ApiKey, body: &Body) -> Option<Summary> {
     Some(summary(match key {
         ApiKey::SaslHandshake => format!("SaslHandshake for {}", body.read::<SaslHandshakeRequest>()?.mechanism),
@@ -22,7 +20,6 @@ pub(super) fn request(key: ApiKey, body: &Body) -> Option<Summary> {
     }))
 }
 
-#[inline(never)]
 pub(super) fn response(key: ApiKey, version: i16, frame: &Bytes) -> Option<Summary> {
     let (code, outcome) = match key {
         ApiKey::SaslHandshake => {

@@ -111,7 +111,6 @@ impl World {
 
     /// Opens a connection to broker `id` that logs in as each of `users` in turn, and then requests metadata. PLAIN has
     /// no challenge, so no request depends on a response.
-    #[inline(never)]
     pub(in crate::sim) fn reauthenticate(&mut self, id: NodeId, users: [&str; 2]) -> Result<(), String> {
         let security = &self.scenario.security;
         let ix = self.index(id).filter(|&ix| self.nodes[ix].role == Role::Broker && self.nodes[ix].listening);

@@ -23,8 +23,6 @@ const MAX_CLIENTS: usize = 4;
 const MAX_RULES: usize = 12;
 
 /// Draws the scene, and returns a nominal height. The style sheet lets the content decide the actual height.
-// Inlining would move this code into the page's first load (xtask/src/page/deferred.rs).
-#[inline(never)]
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView) -> f64 {
     let clients: Vec<&ClientView> = cx.view.clients.iter().take(MAX_CLIENTS).collect();
     let more = cx.view.clients.len() - clients.len();

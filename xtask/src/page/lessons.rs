@@ -1,19 +1,11 @@
-//! The size budget of the page's first load. Each lesson is a separate file that is fetched only when opened.
+//! The lessons as files of the page. Each is fetched only when opened.
 
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::hashed_name;
-use crate::lab::Build;
-
-/// The maximum number of bytes downloaded to show the page's first screen, in a release (`Dist`) build.
-///
-/// The limit for other builds, `QUICK`, leaves about 15 KB less headroom. A growing page therefore fails `cargo xtask
-/// test` before it fails a release build.
-const SMALL: u64 = 1_500_000;
-const QUICK: u64 = 1_733_000;
 
 /// Writes each lesson, the model answers, the handbook and the design exercises to `folder` as JSON files with
 /// content-hashed names. Returns the HTML `page` with an embedded JSON index of those file names.
@@ -61,30 +53,4 @@ fn write_directory(directory: &str, folder: &Path) -> Result<String> {
     let name = hashed_name(Path::new(&format!("{directory}.json")), content.as_bytes())?;
     std::fs::write(folder.join(&name), content)?;
     Ok(name)
-}
-
-/// Returns the bytes that a browser downloads for the first screen of the page built in `folder`: `index.html` and the
-/// files that it references, compressed where possible. The lessons and the later-loaded WASM file are excluded.
-pub fn bytes(folder: &Path) -> Result<u64> {
-    let page = std::fs::read_to_string(folder.join("index.html"))?;
-    let mut sum = page.len() as u64;
-    for entry in std::fs::read_dir(folder)? {
-        let path = entry?.path();
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if name.ends_with(".br") || name.ends_with(".json") || name.contains("_later-") || !page.contains(name) {
-            continue;
-        }
-        let twin = folder.join(format!("{name}.br"));
-        sum += std::fs::metadata(if twin.is_file() { &twin } else { &path })?.len();
-    }
-    Ok(sum)
-}
-
-/// Prints the download size of the first screen of the page built in `folder`, and fails if it exceeds the budget for
-/// this kind of `build`.
-pub fn check(folder: &Path, build: Build) -> Result<()> {
-    let (sent, most) = (bytes(folder)?, if build == Build::Dist { SMALL } else { QUICK });
-    println!("the first load sends {sent} bytes of {most}");
-    ensure!(sent <= most, "the first load is {} bytes over its budget: check what was added to the page", sent - most);
-    Ok(())
 }
