@@ -1,34 +1,31 @@
-//! Kafka as pure state machines: the facade over the crates in `core/`.
+//! Kafka as deterministic state machines, and a simulator that runs them. ARCHITECTURE.md describes the crates behind
+//! this facade.
 //!
-//! | Crate | Modules | Depends on |
-//! |---|---|---|
-//! | `lab-common` | [`id`], [`time`], [`hash`], [`random`], [`printable`], [`zoo`] | |
-//! | `lab-history` | [`history`] | |
-//! | `lab-protocol` | [`wire`], [`acl`], [`authorize`], [`config`], [`assign`] | common |
-//! | `lab-storage` | [`disk`], [`log`] | protocol |
-//! | `lab-runtime` | [`seam`], [`job`], [`command`], [`reply`], [`net`], [`trace`], [`view`], [`live`] | storage |
-//! | `lab-server` | [`broker`], [`replica`], [`group`], [`transaction`], [`controller`], [`raft`], [`metadata`] | runtime |
-//! | `lab-client` | [`client`], [`external`], [`tool`] | runtime |
-//! | `lab-sim` | [`sim`], [`goal`], [`program`], [`recording`], [`fidelity`] | server, client, history |
-//!
-//! Start with [`seam`], the interface between a state machine and its driver, or with [`sim::World`], which runs a cluster.
+//! Start with [`sim::World`], which runs a cluster. Only the supported API is documented here. The hidden modules exist
+//! so that the project's crates can call each other.
 #![forbid(unsafe_code)]
 
 mod deprecated;
 
-pub use lab_client::external;
-pub use lab_common::{hash, printable, random, time};
-pub use lab_history as history;
-pub use lab_protocol::{acl, assign, config};
-pub use lab_runtime::{job, metrics, net, quota, reply, seam, stats};
-pub use lab_server::{node, raft};
-pub use lab_sim::{fidelity, program, recording};
-pub use lab_storage::disk;
+#[doc(inline)]
+pub use lab_common::time;
 
-// These come from the same crates, with the deprecated names of earlier releases added.
-pub use self::deprecated::paths::{
-    authorize, broker, client, command, controller, coordinator, goal, group, id, live, log, metadata, replica,
-    security, sim, tool, trace, transaction, view, wire, zoo,
+// The modules of `deprecated::paths` add the names of earlier releases to those of the crates.
+pub use self::deprecated::paths::{command, goal, id, sim, trace, view};
+#[doc(hidden)]
+pub use {
+    self::deprecated::paths::{
+        authorize, broker, client, controller, coordinator, group, live, log, metadata, replica, security, tool,
+        transaction, wire, zoo,
+    },
+    lab_client::external,
+    lab_common::{hash, printable, random},
+    lab_history as history,
+    lab_protocol::{acl, assign, config},
+    lab_runtime::{job, metrics, net, quota, reply, seam, stats},
+    lab_server::{node, raft},
+    lab_sim::{fidelity, program, recording},
+    lab_storage::disk,
 };
 
 /// Runs the example of the manual's page on this API as a doc test.

@@ -11,6 +11,8 @@
 //!   lessons teach), `design` (system-design exercises).
 //! - Validation: `check`.
 #![forbid(unsafe_code)]
+// The supported interface is the format of the lessons' files.
+#![doc(hidden)]
 
 pub mod alert;
 pub mod answers;

@@ -1,8 +1,9 @@
 //! The native runtime of Kafka Lab: the simulator's state machines, run as real processes over TCP and files.
 //!
-//! To use Kafka Lab in your own tests, see [`testing`].
+//! To use Kafka Lab in your own tests, see [`testing`], which is the supported API.
 
 mod base;
+#[doc(hidden)]
 pub mod cli;
 mod client;
 mod cluster;
@@ -11,4 +12,6 @@ mod paths;
 mod server;
 pub mod testing;
 
-pub use self::{base::failure, paths::*};
+pub use self::base::failure;
+#[doc(hidden)]
+pub use self::paths::*;

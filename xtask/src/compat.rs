@@ -1,5 +1,5 @@
-//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared, or when a release
-//! has no fixtures.
+//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared, when a new one is
+//! not listed, or when a release has no fixtures.
 //!
 //! The released names are listed in `xtask/compat/`. Each line is `OWNER: NAME NAME ...`, where the owner is a command, a
 //! module or a type.
@@ -24,13 +24,13 @@ type Names = BTreeMap<String, BTreeSet<String>>;
 /// Runs `cargo xtask compat`, which fails if a CLI command, flag or public Rust path of an earlier release no longer
 /// exists.
 ///
-/// With `--record`, it instead adds the current names to the lists of released names in `xtask/compat`. Run that for
-/// each release.
+/// With `--add`, it instead adds the current names to the lists in `xtask/compat`. `--record` also marks this version as
+/// released.
 pub fn compat(args: &[String]) -> Result<()> {
     let is_recording = match args {
         [] => false,
-        [flag] if flag == "--record" => true,
-        _ => bail!("compat takes only --record"),
+        [flag] if flag == "--record" || flag == "--add" => true,
+        _ => bail!("compat takes --add or --record"),
     };
     let binary = crate::lab::build_for_clients(crate::lab::Build::Checked)?;
     if !is_recording {
@@ -45,7 +45,7 @@ pub fn compat(args: &[String]) -> Result<()> {
     }
     let path = crate::root().join(fixtures::RECORDED);
     let recorded = std::fs::read_to_string(&path)?;
-    if !recorded.lines().any(|line| line == VERSION) {
+    if args == ["--record"] && !recorded.lines().any(|line| line == VERSION) {
         std::fs::write(path, format!("{recorded}{VERSION}\n"))?;
     }
     Ok(())
@@ -53,14 +53,21 @@ pub fn compat(args: &[String]) -> Result<()> {
 
 pub fn check(binary: &Path) -> Result<()> {
     fixtures::check(&crate::root(), VERSION)?;
-    let mut gone = Vec::new();
+    let (mut gone, mut new) = (Vec::new(), Vec::new());
     for (list, names) in current(binary)? {
-        gone.extend(missing(&read(&list)?, &names));
+        let listed = read(&list)?;
+        gone.extend(missing(&listed, &names));
+        new.extend(missing(&names, &listed));
     }
     ensure!(
         gone.is_empty(),
         "released names have disappeared; keep each as a deprecated alias:\n  {}",
         gone.join("\n  ")
+    );
+    ensure!(
+        new.is_empty(),
+        "these names are new; make them private, or promise to keep them with `cargo xtask compat --add`:\n  {}",
+        new.join("\n  ")
     );
     Ok(())
 }
@@ -102,10 +109,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_names_that_disappeared_are_reported() {
+    fn removed_and_new_names_are_reported() {
         let released = parse("lab up: --dir --port\na::B: new\n").unwrap();
         let current = parse("lab up: --dir --host\na::C: new\n").unwrap();
         assert_eq!(missing(&released, &current), ["a::B: new", "lab up: --port"]);
+        assert_eq!(missing(&current, &released), ["a::C: new", "lab up: --host"]);
         assert_eq!(parse(&print(&released)).unwrap(), released);
     }
 }

@@ -42,7 +42,7 @@ cargo xtask pictures [--rewrite]               compare the page with its referen
 cargo xtask animation                          record the home page into docs/home.png, the README's animation
 cargo xtask tools                              install missing tools
 cargo xtask tidy                               run only the file and architecture checks
-cargo xtask compat   [--record]                check that no released command, flag or Rust path was removed, or record the current ones
+cargo xtask compat [--add | --record]          check the commands, flags and Rust paths against their lists, add the new ones, or record a release
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets [BINARY]                  compile the lessons' Java, and run it with failing processing and sends
 cargo xtask examples [NAME]                    run the Spring, Streams and Connect examples against `kafka-lab dev`

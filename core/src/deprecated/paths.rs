@@ -237,12 +237,17 @@ pub mod security {
 }
 
 pub mod sim {
+    #[doc(hidden)]
     pub use lab_sim::sim::*;
+    #[doc(inline)]
+    pub use lab_sim::sim::{LinkError, Scenario, ScenarioError, Session, World};
 
+    #[doc(hidden)]
     pub use crate::deprecated::SCENARIOS;
     #[deprecated(since = "0.3.0", note = "renamed to `ScenarioError`")]
     pub type Mistake = ScenarioError;
     #[deprecated(since = "0.3.0", note = "renamed to `ExternalResponse`")]
+    #[doc(hidden)]
     pub use lab_sim::sim::ExternalResponse as Answer;
 }
 
