@@ -22,13 +22,13 @@ async fn until_cached(page: &Page) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_program_that_does_not_arrive_is_said() {
+async fn a_failed_download_is_reported() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     page.before_each_load("window.fetch = async () => new Response('')").await;
     page.reload_document().await;
     let alert = "document.querySelector('[role=alert]')?.innerText ?? ''";
-    page.until("an alert", alert, |text| text.to_string().contains("did not arrive")).await;
+    page.until("an alert", alert, |text| text.to_string().contains("did not load")).await;
     page.close().await;
 }
 
@@ -61,13 +61,12 @@ async fn a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// JavaScript that delays the download of the program until the test calls `release()` or `fail()`.
-const HOLD_BACK: &str = "{ const get = fetch, held = new Promise((go, stop) => Object.assign(window, { release: go, fail: stop })); \
-    window.fetch = (url, ...rest) => (/wasm$/.test(url) ? held : Promise.resolve()).then(() => get(url, ...rest)); \
-    addEventListener('unhandledrejection', event => event.reason === 'offline' && event.preventDefault()); }";
+/// JavaScript that delays the download of the program until the test calls `release()`.
+const HOLD_BACK: &str = "{ const get = fetch, held = new Promise(go => (window.release = go)); \
+    window.fetch = (url, ...rest) => (/wasm$/.test(url) ? held : Promise.resolve()).then(() => get(url, ...rest)); }";
 
 #[tokio::test]
-async fn the_first_screen_shows_the_download_and_its_failure() {
+async fn the_first_screen_shows_the_download() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     let heading = "(it => [it.textContent, it.getBoundingClientRect().top])(document.querySelector('h1'))";
@@ -79,10 +78,6 @@ async fn the_first_screen_shows_the_download_and_its_failure() {
     page.eval("window.bar = document.querySelector('progress'); release()").await;
     page.press_button("Kill the leader").await;
     page.until("a full bar", "Math.round(100 * bar.value)", |percent| percent == 100).await;
-
-    page.reload_document().await;
-    page.eval("fail('offline')").await;
-    page.until("the error", "document.body.innerText.includes('The lab did not load')", |shown| shown == true).await;
     page.close().await;
 }
 
