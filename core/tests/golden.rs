@@ -28,7 +28,7 @@ const SCRIPTS: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn stories_are_told_the_same() {
+fn scripts_print_the_same_output() {
     for (name, expected) in SCRIPTS {
         let printed = script::run(expected).unwrap_or_else(|why| panic!("{name}: {why}"));
         let line = printed.lines().zip(expected.lines()).position(|(p, e)| p != e);

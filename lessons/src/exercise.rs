@@ -99,9 +99,9 @@ pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Ve
         return Ok(None);
     }
     let exercise = Exercise::parse(&lesson.name, source.text).map_err(|finding| vec![finding])?;
-    let troubles: Vec<Diagnostic> =
+    let problems: Vec<Diagnostic> =
         exercise.mistakes().into_iter().map(|(line, (problem, fix))| source.at_line(line, problem, fix)).collect();
-    if troubles.is_empty() { Ok(Some(exercise)) } else { Err(troubles) }
+    if problems.is_empty() { Ok(Some(exercise)) } else { Err(problems) }
 }
 
 /// A validation error in an exercise, as (description of the problem, hint for fixing it).
@@ -232,9 +232,9 @@ mod tests {
     const VALID: &str = "goal = 'List topics.'\n[[step]]\ntext = 'Start.'\nrun = 'kafka-lab practice up'\n\
         [[step]]\ntext = 'List.'\nrun = 'kafka-lab practice topics list'\nexpect = 'It is empty.'\nlacks = ['orders']\n";
 
-    fn troubles(text: &str) -> String {
-        let troubles = check(&crate::lesson("keys").unwrap(), Some(text)).err().unwrap_or_default();
-        troubles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    fn problems(text: &str) -> String {
+        let problems = check(&crate::lesson("keys").unwrap(), Some(text)).err().unwrap_or_default();
+        problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
     }
 
     #[test]
@@ -250,8 +250,8 @@ mod tests {
 
     #[test]
     fn mistakes_are_reported_with_line_and_fix() {
-        assert_eq!(troubles(VALID), "");
-        assert_eq!(troubles(&format!("\u{feff}{}", VALID.replace('\n', "\r\n"))), "");
+        assert_eq!(problems(VALID), "");
+        assert_eq!(problems(&format!("\u{feff}{}", VALID.replace('\n', "\r\n"))), "");
         for (from, to, report) in [
             ("practice topics", "topics", ":7: the command could reach the learner's own cluster; write"),
             ("practice up", "practice status", ":4: the first step does not start a cluster; begin"),
@@ -261,7 +261,7 @@ mod tests {
             ("'orders'", "' * '", ":7: a pattern has no text"),
             ("lacks", "lack", ":9: unknown field `lack`"),
         ] {
-            let found = troubles(&VALID.replace(from, to));
+            let found = problems(&VALID.replace(from, to));
             assert!(found.contains(&format!("lessons/keys/exercise.toml{report}")), "{found}");
         }
     }

@@ -95,7 +95,7 @@ fn command_line_and_configuration_name_the_mistake() {
 }
 
 #[test]
-fn topics_that_kafka_refuses() {
+fn topics_that_kafka_rejects() {
     let cluster = Cluster::up(ONE_EACH);
     let create = |args: &[&str]| cluster.try_client(&[&["topics", "create"], args].concat());
     let long = "x".repeat(250);

@@ -110,7 +110,7 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
 
 /// Covers the admin operations that the page's console and lessons use, and the errors when the cluster rejects them.
 #[test]
-fn an_administrator_is_obeyed_or_told_why_not() {
+fn an_admin_command_succeeds_or_names_its_error() {
     let cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
     let bootstrap = cluster.bootstrap();
     let act = |words: &str| {

@@ -79,7 +79,7 @@ fn up_replaces_an_abandoned_cluster_and_down_leaves_nothing() {
 }
 
 #[test]
-fn a_broken_promise_is_reported_with_its_line_and_leaves_nothing() {
+fn a_failed_expectation_is_reported_with_its_line_and_leaves_nothing() {
     let (course, temporary) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let lesson = course.path().join("keys");
     fs::create_dir(&lesson).unwrap();

@@ -18,22 +18,22 @@ fn requests_are_answered_or_closed() {
 }
 
 #[test]
-fn responses_are_taken_or_refused() {
+fn responses_are_taken_or_rejected() {
     sample("responses", 150);
 }
 
 #[test]
-fn batches_are_read_or_refused() {
+fn batches_are_read_or_rejected() {
     sample("batches", 150);
 }
 
 #[test]
-fn snapshots_are_loaded_or_refused() {
+fn snapshots_are_loaded_or_rejected() {
     sample("snapshots", 150);
 }
 
 #[test]
-fn files_are_recovered_or_refused() {
+fn files_are_recovered_or_rejected() {
     sample("files", 100);
 }
 

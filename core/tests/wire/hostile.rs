@@ -101,7 +101,7 @@ fn a_count_of_two_thousand_million_in_six_bytes_costs_nothing() {
 }
 
 #[test]
-fn hostile_frames_are_refused_or_annotated_as_far_as_they_can_be_read() {
+fn hostile_frames_are_rejected_or_annotated_as_far_as_they_can_be_read() {
     let mut rng = Rng::with_seed(3);
     for _ in 0..20_000 {
         let key = ApiKey::ALL[rng.usize(..ApiKey::ALL.len())];

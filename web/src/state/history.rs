@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_story_keeps_what_was_done_and_says_that_it_has_forgotten() {
+    fn a_long_history_keeps_actions_and_reports_evictions() {
         let (node, count) = (NodeId(1), 2 * MAX_EVENTS);
         let event = |ms: u64| {
             let kind =

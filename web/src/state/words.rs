@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn an_administrator_is_asked_with_a_tool_that_hears_the_answer() {
+    fn an_admin_command_runs_as_a_tool_that_shows_its_response() {
         let create = "kafka-topics --create --topic shop --partitions 5 --replication-factor 3";
         assert_eq!(as_tool("topics create shop 5").as_deref(), Some(create));
         assert_eq!(as_tool("admin reassign orders-0 1,2"), None);
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn an_invalid_command_names_its_error() {
         assert!(read("kill").unwrap_err().contains("kill 1"));
         assert!(read("cut 1").unwrap_err().contains("cut 1 2"));
         assert!(read("kill one").unwrap_err().contains("not a node id"));

@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_setting_says_what_is_wanted() {
+    fn an_invalid_setting_names_the_expected_values() {
         let mut config = ConsumerConfig::default();
         config.set("commit", "after").unwrap();
         assert!(!config.enable_auto_commit && config.application.as_ref().unwrap().commits == OffsetCommits::After);

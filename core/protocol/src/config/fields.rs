@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_set_in_a_file_is_told_even_when_it_is_the_default() {
+    fn a_setting_from_a_file_is_reported_even_if_it_is_the_default() {
         let mut config = NodeConfig::default();
         assert_eq!(config.static_value("num.partitions"), None);
         config.num_partitions = 3;

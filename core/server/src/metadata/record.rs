@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn hostile_values_are_refused() {
+    fn hostile_values_are_rejected() {
         for hex in ["", "01", "02 0c 00", "01 63 00", "01 0c 09 00", "01 0c 00 11 6d", "ff ff ff ff ff ff"] {
             assert!(MetadataRecord::decode(&bytes(hex)).is_err(), "{hex}");
         }

@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checkpoint_round_trips_and_a_cut_one_is_refused() {
+    fn a_checkpoint_round_trips_and_a_cut_one_is_rejected() {
         let records: Vec<Bytes> = (0..3000u32).map(|i| Bytes::from(vec![i as u8; 700])).collect();
         let file = encode(4, 1_700_000_000_000, &records);
         assert_eq!(decode(&file), Ok(records));

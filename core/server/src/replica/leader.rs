@@ -351,7 +351,7 @@ mod tests {
     /// Checks that a replica whose addition to the ISR is still pending does not count towards `min.insync.replicas`.
     /// The controller may yet reject the addition (KIP-497).
     #[test]
-    fn who_was_only_asked_for_does_not_count_for_min_isr() {
+    fn a_proposed_replica_does_not_count_for_min_isr() {
         let mut l = leadership(&[ONE], 10);
         fetch(&mut l, TWO, 12, 12, 1);
         l.pending = l.expansion(TWO, 10, &all_active);

@@ -84,12 +84,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
     })
     .about_events(2),
     function("held", "held(condition, 5s)", (2, 2), |c| {
-        let wanted = c.value(1)?.as_int().unwrap_or(i64::MAX);
+        let min_ms = c.value(1)?.as_int().unwrap_or(i64::MAX);
         // The condition is looked up by its text.
         let mut nodes = 0;
         c.expr(0).visit(&mut |_| nodes += 1);
         c.spend(nodes * 10)?;
-        plain(c.evidence().held_ms(c.expr(0)).is_some_and(|ms| ms as i64 >= wanted))
+        plain(c.evidence().held_ms(c.expr(0)).is_some_and(|ms| ms as i64 >= min_ms))
     }),
     function("was", "was(start) or was(\"name of a step\")", (1, 1), was).gives(ReturnKind::Cluster),
     function("now", "now(condition)", (1, 1), |c| eval_object(c.expr(0), c.scope)).gives(ReturnKind::Same),

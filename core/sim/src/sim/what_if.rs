@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_setting_holds_instead_of_what_was_said_of_it_later() {
+    fn a_setting_overrides_its_later_values() {
         let typed = |value| {
             let line =
                 format!("kafka-configs --alter --topic orders --add-config retention.ms={value},max.message.bytes=9");
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changes_nothing_is_refused() {
+    fn what_changes_nothing_is_rejected() {
         let session = Session::new("sandbox", 1);
         assert!(WhatIf::new(&session, "nonsense=1").is_err());
         assert!(WhatIf::new(&session, "broker.session.timeout.ms=9000").is_err());

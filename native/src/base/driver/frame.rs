@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hostile_length_is_refused_and_reserves_nothing() {
+    fn a_hostile_length_is_rejected_and_reserves_nothing() {
         for (len, error) in [
             (-1, FrameError::Negative(-1)),
             (i32::MAX, FrameError::TooLarge { len: i32::MAX as usize, max: 100 << 20 }),

@@ -406,7 +406,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_node_is_is_asked_and_not_taken_from_its_number() {
+    fn a_nodes_role_is_queried_and_not_derived_from_its_id() {
         let voter = |replica_id| ReplicaState { replica_id, ..ReplicaState::default() };
         let quorum = ResponsePartitionData {
             leader_id: 7,

@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn another_origin_is_refused() {
+    fn another_origin_is_rejected() {
         let headers = |origin: Option<&str>| {
             let mut headers = HeaderMap::new();
             headers.insert(header::HOST, "127.0.0.1:8080".parse().unwrap());

@@ -70,14 +70,14 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
         let taken: Vec<_> = scripts.iter().zip(ports).map(take).collect();
         taken.into_iter().map(|taken| taken.join().expect("a lesson run must not panic")).collect()
     });
-    let mut troubles = Vec::new();
+    let mut problems = Vec::new();
     for (script, end) in scripts.iter().zip(ends) {
         if let Err(why) = end? {
-            troubles.push(format!("script {:?}: {why}", script.name));
+            problems.push(format!("script {:?}: {why}", script.name));
         }
     }
     let (scripts, goals) = (scripts.len(), lesson.goals.len());
-    Ok(Report { lesson: lesson.name.clone(), scripts, goals, seconds: began.elapsed().as_secs(), troubles })
+    Ok(Report { lesson: lesson.name.clone(), scripts, goals, seconds: began.elapsed().as_secs(), troubles: problems })
 }
 
 /// A temporary directory that is deleted on drop.

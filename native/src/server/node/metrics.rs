@@ -206,7 +206,7 @@ mod tests {
     use crate::server::node::channel::RequestMetrics;
 
     #[test]
-    fn figures_have_kafkas_names_and_a_label_of_the_node() {
+    fn metrics_have_kafkas_names_and_a_node_label() {
         let follower = |in_sync| FollowerView { in_sync, end_offset: 40, ..FollowerView::default() };
         let replica = |is_leader, in_sync| ReplicaView {
             is_leader,

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lying_snappy_length_is_refused_before_memory_is_taken() {
+    fn a_lying_snappy_length_is_rejected_before_memory_is_taken() {
         let lie = Bytes::from_static(&[0xff, 0xff, 0xff, 0x3f, 0]);
         assert!(matches!(Codec::Snappy.decompress(&lie, usize::MAX >> 1), Err(BatchError::Decompress { .. })));
     }

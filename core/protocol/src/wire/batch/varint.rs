@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_does_not_end_is_refused() {
+    fn a_number_that_does_not_end_is_rejected() {
         assert_eq!(read_varint(&mut &[0x80; 4][..]), Err(VarintError::Cut));
         assert_eq!(read_varint(&mut &[0xff, 0xff, 0xff, 0xff, 0xff, 0x01][..]), Err(VarintError::Endless));
         assert_eq!(read_varlong(&mut &[0xff; 11][..]), Err(VarintError::Endless));

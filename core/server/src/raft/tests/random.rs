@@ -106,7 +106,7 @@ fn one_voter_survives_random_faults() {
 }
 
 #[test]
-fn the_same_seed_is_the_same_story() {
+fn the_same_seed_gives_the_same_history() {
     let history = || {
         let mut world = World::new(&[101, 102, 103], &[1], 42);
         world.start_all();

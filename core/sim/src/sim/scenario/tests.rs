@@ -180,7 +180,7 @@ fn a_draft_is_its_text() {
 /// Checks that the cluster builder reports the client settings that Kafka's Java clients reject at startup. The
 /// expected messages are those of Apache Kafka 4.3.1.
 #[test]
-fn a_builder_hears_what_kafkas_clients_refuse() {
+fn the_builder_reports_settings_that_kafkas_clients_reject() {
     for (line, words) in [
         ("producer P1 acks=1 enable.idempotence=true", "Must set acks to all"),
         ("producer P1 delivery.timeout.ms=100", "linger.ms + request.timeout.ms, here 30005"),

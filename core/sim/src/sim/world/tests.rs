@@ -149,7 +149,7 @@ fn a_slow_link_delays_frames() {
 }
 
 #[test]
-fn a_setting_that_no_topic_has_is_refused_at_once() {
+fn a_setting_that_no_topic_has_is_rejected_at_once() {
     let mut world = World::new(Scenario::parse("one-broker").unwrap(), 1);
     let mut set = |key: &str, value: &str| {
         let (topic, key, value) = ("orders".into(), key.into(), value.into());
