@@ -1,5 +1,8 @@
 //! Source file checks that automate recurring review comments.
 
+mod layers;
+mod names;
+
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
@@ -44,6 +47,10 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         }
         if name.starts_with("web/") && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
             complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
+        }
+        match without_tests(text).parse::<proc_macro2::TokenStream>() {
+            Ok(code) => complaints.extend([layers::check(&name, code.clone()), names::check(&name, code)].concat()),
+            Err(error) => complaints.push(error.to_string()),
         }
         for (number, line) in text.lines().enumerate() {
             for (banned, instead) in BANNED {
