@@ -2,6 +2,7 @@
 #![allow(deprecated, reason = "these names refer to each other")]
 
 use bytes::Bytes;
+use lab_common::renamed;
 
 use crate::wire::batch::{BatchBuilder, BatchHeader, HEADER_LEN};
 
@@ -19,8 +20,5 @@ impl BatchHeader {
 }
 
 impl BatchBuilder {
-    #[deprecated(since = "0.3.0", note = "renamed to `compress_with`")]
-    pub fn pack(self, compress_with: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
-        self.compress_with(compress_with)
-    }
+    renamed!(pack => compress_with(Self, compress_with: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes));
 }

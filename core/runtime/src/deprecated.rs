@@ -3,7 +3,10 @@
 
 use std::ops::Deref;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    renamed,
+};
 use lab_protocol::wire::{api::Request, error::ErrorCode};
 
 use crate::{
@@ -58,15 +61,8 @@ impl<C: Default> Connections<C> {
         self.respond::<R>(ctx, reply, response)
     }
 
-    #[deprecated(since = "0.3.0", note = "renamed to `respond_with_frame`")]
-    pub fn answer_frame(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
-        self.respond_with_frame(ctx, reply, parts)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `respond_now`")]
-    pub fn answer_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
-        self.respond_now(ctx, reply, parts)
-    }
+    renamed!(answer_frame => respond_with_frame(&mut Self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>));
+    renamed!(answer_now => respond_now(&mut Self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>));
 }
 
 impl<T> NetworkClient<T> {
@@ -88,17 +84,12 @@ impl<T> NetworkClient<T> {
         self.send_without_response::<R>(ctx, node, version, request)
     }
 
-    #[deprecated(since = "0.3.0", note = "renamed to `random_connectable`")]
-    pub fn draw_connectable(&mut self, now: Time, nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
-        self.random_connectable(now, nodes)
-    }
+    renamed!(draw_connectable => random_connectable(&mut Self, now: Time,
+        nodes: impl Iterator<Item = NodeId>) -> Option<NodeId>);
 }
 
 impl Reply {
-    #[deprecated(since = "0.3.0", note = "renamed to `frame_envelope_error`")]
-    pub fn frame_refused(&self, error: ErrorCode) -> Vec<Part> {
-        self.frame_envelope_error(error)
-    }
+    renamed!(frame_refused => frame_envelope_error(&Self, error: ErrorCode) -> Vec<Part>);
 }
 
 impl RecordView {

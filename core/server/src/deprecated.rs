@@ -4,7 +4,10 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId, TopicPartition, Uuid};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition, Uuid},
+    renamed,
+};
 use lab_protocol::wire::{
     alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
     batch::Batch,
@@ -133,193 +136,83 @@ impl ReplicaManager {
 }
 
 impl<S: CoordinatorShard> crate::coordinator::Env<'_, '_, S> {
-    #[deprecated(since = "0.3.0", note = "renamed to `emit`")]
-    pub fn tell(&mut self, effect: S::Effect) {
-        self.emit(effect)
-    }
+    renamed!(tell => emit(&mut Self, effect: S::Effect));
 }
 
 impl<S: CoordinatorShard> CoordinatorRuntime<S> {
-    #[deprecated(since = "0.3.0", note = "renamed to `update_high_watermark`")]
-    pub fn reached(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
-        self.update_high_watermark(ctx, image, partition, high_watermark)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `emit`")]
-    pub fn tell(&mut self, effect: S::Effect) {
-        self.emit(effect)
-    }
+    renamed!(reached => update_high_watermark(&mut Self, ctx: &mut Ctx, image: &MetadataImage, partition: i32,
+        high_watermark: i64));
+    renamed!(tell => emit(&mut Self, effect: S::Effect));
 }
 
 impl Env<'_, '_> {
-    #[deprecated(since = "0.3.0", note = "renamed to `respond`")]
-    pub fn answer(&mut self, reply: Reply, respond: impl Into<GroupResponse>) {
-        self.respond(reply, respond)
-    }
+    renamed!(answer => respond(&mut Self, reply: Reply, respond: impl Into<GroupResponse>));
 }
 
 impl Offsets {
-    #[deprecated(since = "0.3.0", note = "renamed to `add_transactional`")]
-    pub fn wait(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
-        self.add_transactional(at, producer_id, key, value)
-    }
+    renamed!(wait => add_transactional(&mut Self, at: i64, producer_id: i64, key: OffsetCommitKey,
+        value: OffsetCommitValue));
 }
 
 impl Loggers {
-    #[deprecated(since = "0.3.0", note = "renamed to `take_events`")]
-    pub fn take_news(&mut self) -> Vec<EventKind> {
-        self.take_events()
-    }
+    renamed!(take_news => take_events(&mut Self) -> Vec<EventKind>);
 }
 
 impl QuotaEntity {
-    #[deprecated(since = "0.3.0", note = "renamed to `to_response`")]
-    pub fn to_answer(&self) -> Vec<lab_protocol::wire::alter_client_quotas::ResponseEntityData> {
-        self.to_response()
-    }
+    renamed!(to_answer => to_response(&Self) -> Vec<lab_protocol::wire::alter_client_quotas::ResponseEntityData>);
 }
 
 impl ReplicaManager {
-    #[deprecated(since = "0.3.0", note = "renamed to `handle_alter_partition_response`")]
-    pub fn isr_answered(
-        &mut self,
-        ctx: &mut Ctx,
-        image: &MetadataImage,
-        response: Result<AlterPartitionResponse, ErrorCode>,
-    ) {
-        self.handle_alter_partition_response(ctx, image, response)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `next_alter_partition_request`")]
-    pub fn isr_question(&mut self, now: Time) -> Option<AlterPartitionRequest> {
-        self.next_alter_partition_request(now)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `enqueue_changes`")]
-    pub fn told(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
-        self.enqueue_changes(ctx, image, keys)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `new_fetch_context`")]
-    pub fn unfold(
-        &mut self,
-        request: FetchRequest,
-        asker: Requester,
-        image: &MetadataImage,
-        now: Time,
-    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
-        self.new_fetch_context(request, asker, image, now)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `handle_disconnect`")]
-    pub fn forget_conn(&mut self, conn: ConnId) {
-        self.handle_disconnect(conn)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `complete_delayed_requests`")]
-    pub fn settle(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        self.complete_delayed_requests(ctx, image)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `take_responses`")]
-    pub fn take_answers(&mut self) -> Vec<CompletedResponse> {
-        self.take_responses()
-    }
+    renamed!(isr_answered => handle_alter_partition_response(&mut Self, ctx: &mut Ctx, image: &MetadataImage,
+        response: Result<AlterPartitionResponse, ErrorCode>));
+    renamed!(isr_question => next_alter_partition_request(&mut Self, now: Time) -> Option<AlterPartitionRequest>);
+    renamed!(told => enqueue_changes(&mut Self, ctx: &Ctx, image: &MetadataImage,
+        keys: impl IntoIterator<Item = PartitionKey>));
+    renamed!(unfold => new_fetch_context(&mut Self, request: FetchRequest, asker: Requester, image: &MetadataImage,
+        now: Time) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode>);
+    renamed!(forget_conn => handle_disconnect(&mut Self, conn: ConnId));
+    renamed!(settle => complete_delayed_requests(&mut Self, ctx: &mut Ctx, image: &MetadataImage));
+    renamed!(take_answers => take_responses(&mut Self) -> Vec<CompletedResponse>);
 }
 
 impl Leadership {
-    #[deprecated(since = "0.3.0", note = "renamed to `update_fetch_state`")]
-    pub fn fetched(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
-        self.update_fetch_state(fetch, leader_end, now)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `is_at_log_end`")]
-    pub fn is_level(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
-        self.is_at_log_end(id, broker_epoch, leader_end)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `mark_caught_up_until`")]
-    pub fn was_level(&mut self, id: NodeId, until: Time) {
-        self.mark_caught_up_until(id, until)
-    }
+    renamed!(fetched => update_fetch_state(&mut Self, fetch: FollowerFetch, leader_end: i64,
+        now: Time) -> Option<bool>);
+    renamed!(is_level => is_at_log_end(&Self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool);
+    renamed!(was_level => mark_caught_up_until(&mut Self, id: NodeId, until: Time));
 }
 
 impl Partition {
-    #[deprecated(since = "0.3.0", note = "renamed to `truncate_fully_and_start_at`")]
-    pub fn start_over_at(&mut self, ctx: &mut Ctx, offset: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
-        self.truncate_fully_and_start_at(ctx, offset, why)
-    }
+    renamed!(start_over_at => truncate_fully_and_start_at(&mut Self, ctx: &mut Ctx, offset: i64,
+        why: impl FnOnce() -> String) -> Result<(), DiskError>);
 }
 
 impl Purgatory {
-    #[deprecated(since = "0.3.0", note = "renamed to `cancel`")]
-    pub fn forget(&mut self, conn: ConnId) {
-        self.cancel(conn)
-    }
+    renamed!(forget => cancel(&mut Self, conn: ConnId));
 }
 
 impl Sessions {
-    #[deprecated(since = "0.3.0", note = "renamed to `must_respond`")]
-    pub fn is_news(
-        &mut self,
-        response: &SessionContext,
-        planned: &PlannedPartition,
-        data: &PartitionData,
-        bytes: usize,
-    ) -> bool {
-        self.must_respond(response, planned, data, bytes)
-    }
+    renamed!(is_news => must_respond(&mut Self, response: &SessionContext, planned: &PlannedPartition,
+        data: &PartitionData, bytes: usize) -> bool);
 
     #[cfg(debug_assertions)]
-    #[deprecated(since = "0.3.0", note = "renamed to `was_sent`")]
-    pub fn knows(&self, response: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
-        self.was_sent(response, planned, data)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `mark_idle`")]
-    pub fn rest(&mut self, response: &SessionContext, planned: &PlannedPartition) {
-        self.mark_idle(response, planned)
-    }
+    renamed!(knows => was_sent(&Self, response: &SessionContext, planned: &PlannedPartition,
+        data: &PartitionData) -> bool);
+    renamed!(rest => mark_idle(&mut Self, response: &SessionContext, planned: &PlannedPartition));
 
     #[cfg(debug_assertions)]
-    #[deprecated(since = "0.3.0", note = "renamed to `idle_partitions`")]
-    pub fn resting(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
-        self.idle_partitions(id)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `take_caught_up`")]
-    pub fn take_level(&mut self) -> Vec<CaughtUp> {
-        self.take_caught_up()
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `new_context`")]
-    pub fn unfold(
-        &mut self,
-        request: FetchRequest,
-        asker: Requester,
-        image: &MetadataImage,
-        now: Time,
-    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
-        self.new_context(request, asker, image, now)
-    }
+    renamed!(resting => idle_partitions(&Self, id: i32) -> impl Iterator<Item = &PlannedPartition>);
+    renamed!(take_level => take_caught_up(&mut Self) -> Vec<CaughtUp>);
+    renamed!(unfold => new_context(&mut Self, request: FetchRequest, asker: Requester, image: &MetadataImage,
+        now: Time) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode>);
 }
 
 impl TransactionCoordinator {
-    #[deprecated(since = "0.3.0", note = "renamed to `handle_markers_written`")]
-    pub fn marked(&mut self, ctx: &mut Ctx, image: &MetadataImage, of: &Markers, known: &BTreeSet<TopicPartition>) {
-        self.handle_markers_written(ctx, image, of, known)
-    }
+    renamed!(marked => handle_markers_written(&mut Self, ctx: &mut Ctx, image: &MetadataImage, of: &Markers,
+        known: &BTreeSet<TopicPartition>));
 }
 
 impl transaction::shard::Shard {
-    #[deprecated(since = "0.3.0", note = "renamed to `handle_markers_written`")]
-    pub fn marked(
-        &mut self,
-        env: &mut transaction::Env,
-        id: &str,
-        producer: Producer,
-        partitions: &BTreeSet<TopicPartition>,
-    ) {
-        self.handle_markers_written(env, id, producer, partitions)
-    }
+    renamed!(marked => handle_markers_written(&mut Self, env: &mut transaction::Env, id: &str, producer: Producer,
+        partitions: &BTreeSet<TopicPartition>));
 }

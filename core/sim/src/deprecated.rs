@@ -3,7 +3,10 @@
 
 use bytes::Bytes;
 use lab_client::client::{ClientConfig, Delivery, FetchedRecord};
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    renamed,
+};
 use lab_runtime::seam::Time;
 use lab_server::broker::Broker;
 use lab_storage::disk::MemDisk;
@@ -53,10 +56,7 @@ impl Process {
 }
 
 impl Evidence {
-    #[deprecated(since = "0.3.0", note = "renamed to `processing_anomalies`")]
-    pub fn mishaps(&self) -> Vec<ProcessingAnomaly> {
-        self.processing_anomalies()
-    }
+    renamed!(mishaps => processing_anomalies(&Self) -> Vec<ProcessingAnomaly>);
 }
 
 impl Checks {
@@ -71,41 +71,15 @@ impl Checks {
         self.on_response((id, process, disk), conn, frame, found)
     }
 
-    #[deprecated(since = "0.3.0", note = "renamed to `on_request`")]
-    pub fn asked(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
-        self.on_request(id, process, conn, frame, now)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `check_acknowledged`")]
-    pub fn at_rest(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
-        self.check_acknowledged(id, broker, disk, found)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `election_requested`")]
-    pub fn election_asked_for(&mut self) {
-        self.election_requested()
-    }
+    renamed!(asked => on_request(&mut Self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time));
+    renamed!(at_rest => check_acknowledged(&mut Self, id: NodeId, broker: &Broker, disk: &MemDisk,
+        found: &mut Findings));
+    renamed!(election_asked_for => election_requested(&mut Self));
 }
 
 impl World {
-    #[deprecated(since = "0.3.0", note = "renamed to `request`")]
-    pub fn ask(&mut self, server: NodeId, frame: Bytes, limit_ms: u64) -> crate::sim::ExternalResponse {
-        self.request(server, frame, limit_ms)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `request_as`")]
-    pub fn ask_as(
-        &mut self,
-        principal: &str,
-        server: NodeId,
-        frame: Bytes,
-        limit_ms: u64,
-    ) -> crate::sim::ExternalResponse {
-        self.request_as(principal, server, frame, limit_ms)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `check_quiescent`")]
-    pub fn check_at_rest(&mut self, limit_ms: u64) {
-        self.check_quiescent(limit_ms)
-    }
+    renamed!(ask => request(&mut Self, server: NodeId, frame: Bytes, limit_ms: u64) -> crate::sim::ExternalResponse);
+    renamed!(ask_as => request_as(&mut Self, principal: &str, server: NodeId, frame: Bytes,
+        limit_ms: u64) -> crate::sim::ExternalResponse);
+    renamed!(check_at_rest => check_quiescent(&mut Self, limit_ms: u64));
 }

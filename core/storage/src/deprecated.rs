@@ -1,5 +1,7 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 
+use lab_common::renamed;
+
 use crate::{
     disk::{Disk, DiskError, DiskResult},
     log::{
@@ -9,20 +11,11 @@ use crate::{
 };
 
 impl DiskError {
-    #[deprecated(since = "0.3.0", note = "renamed to `is_transient`")]
-    pub fn may_pass(&self) -> bool {
-        self.is_transient()
-    }
+    renamed!(may_pass => is_transient(&Self) -> bool);
 }
 
 impl Cleaning {
-    #[deprecated(since = "0.3.0", note = "renamed to `abort`")]
-    pub fn give_up(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
-        self.abort(log, disk)
-    }
-
-    #[deprecated(since = "0.3.0", note = "renamed to `handle_work_result`")]
-    pub fn worked(&mut self, log: &Log, disk: &mut dyn Disk, result: &WorkResult) -> DiskResult<()> {
-        self.handle_work_result(log, disk, result)
-    }
+    renamed!(give_up => abort(&mut Self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()>);
+    renamed!(worked => handle_work_result(&mut Self, log: &Log, disk: &mut dyn Disk,
+        result: &WorkResult) -> DiskResult<()>);
 }
