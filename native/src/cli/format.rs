@@ -35,34 +35,41 @@ pub(super) struct FormatArgs {
     /// The ID shared by all nodes of the cluster, as printed by kafka-storage random-uuid [default: a random ID]
     #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
     cluster_id: Option<String>,
+    #[command(flatten)]
+    options: FormatOptions,
+}
+
+// The options that `kafka-storage format` has too.
+#[derive(Debug, Args)]
+pub(super) struct FormatOptions {
     /// Succeed if the directory is already formatted for this cluster and node
     #[arg(short = 'g', long)]
-    ignore_formatted: bool,
+    pub ignore_formatted: bool,
     #[command(flatten)]
-    quorum: QuorumArgs,
+    pub quorum: QuorumArgs,
     /// Start a feature at this level instead of its default. May be repeated
     #[arg(short, long, value_name = "NAME=LEVEL")]
-    feature: Vec<String>,
+    pub feature: Vec<String>,
     /// Create a SCRAM user with the cluster, as in 'SCRAM-SHA-256=[name=alice,password=secret]'. May be repeated
     #[arg(short = 'S', long, value_name = "CREDENTIAL")]
-    add_scram: Vec<String>,
+    pub add_scram: Vec<String>,
 }
 
 pub(super) fn run(args: &FormatArgs) -> Outcome {
     args.cluster_id.as_deref().map_or(Ok(()), check_cluster_id)?;
-    let features = feature_levels(&args.feature)?;
-    let credentials = scram::credentials(&args.add_scram)?;
+    let features = feature_levels(&args.options.feature)?;
+    let credentials = scram::credentials(&args.options.add_scram)?;
     let variables = environment::settings(std::env::vars_os())?;
     let config = with_warnings(node::config::read_with_variables(Some(&args.config), &variables)?);
-    let voters = args.quorum.voters(&config, &features)?;
+    let voters = args.options.quorum.voters(&config, &features)?;
     let dir = config.data_dir.display();
-    if let Some(stored) = stored_identity(&config.data_dir)?.filter(|_| args.ignore_formatted) {
+    if let Some(stored) = stored_identity(&config.data_dir)?.filter(|_| args.options.ignore_formatted) {
         check_identity(&config, args.cluster_id.as_deref(), &stored)?;
         println!("{dir} is already formatted for node {} of cluster {}", stored.node_id, stored.cluster_id);
-        warn_of_ignored_users(&args.add_scram);
+        warn_of_ignored_users(&args.options.add_scram);
         return Ok(());
     }
-    if args.cluster_id.is_none() && args.quorum.joins_existing_cluster() {
+    if args.cluster_id.is_none() && args.options.quorum.joins_existing_cluster() {
         return Err(Failure::usage("--no-initial-controllers needs the --cluster-id of the cluster to join")
             .next("`kafka-storage info` prints it on one of that cluster's nodes."));
     }

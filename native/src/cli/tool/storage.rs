@@ -16,7 +16,11 @@ use crate::{
         failure::{Failure, Outcome},
         random::random_uuid,
     },
-    cli::{self, format::stored_identity, initial_voters::QuorumArgs, print},
+    cli::{
+        self,
+        format::{FormatOptions, stored_identity},
+        print,
+    },
     server::node,
 };
 
@@ -43,17 +47,8 @@ enum Storage {
         /// The ID shared by all nodes of the cluster, as printed by random-uuid
         #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
         cluster_id: String,
-        /// Succeed if the directory is already formatted for this cluster and node
-        #[arg(short = 'g', long)]
-        ignore_formatted: bool,
         #[command(flatten)]
-        quorum: QuorumArgs,
-        /// Start a feature at this level instead of its default. May be repeated
-        #[arg(short, long, value_name = "NAME=LEVEL")]
-        feature: Vec<String>,
-        /// Create a SCRAM user with the cluster, as in 'SCRAM-SHA-256=[name=alice,password=secret]'. May be repeated
-        #[arg(short = 'S', long, value_name = "CREDENTIAL")]
-        add_scram: Vec<String>,
+        options: FormatOptions,
     },
 }
 
@@ -71,9 +66,7 @@ pub(super) fn run(words: &[String]) -> Outcome {
             Ok(())
         }
         Ok(Storage::Info { config }) => info(&config),
-        Ok(Storage::Format { config, cluster_id, ignore_formatted, quorum, feature, add_scram }) => {
-            format(&config, &cluster_id, ignore_formatted, &quorum, &feature, &add_scram)
-        }
+        Ok(Storage::Format { config, cluster_id, options }) => format(&config, &cluster_id, &options),
         Err(error) => {
             let _ = error.print();
             if error.use_stderr() { Err(Failure::exit(1)) } else { Ok(()) }
@@ -107,14 +100,8 @@ fn info(config: &Path) -> Outcome {
     Ok(())
 }
 
-fn format(
-    config: &Path,
-    cluster_id: &str,
-    ignore_formatted: bool,
-    quorum: &QuorumArgs,
-    features: &[String],
-    scram: &[String],
-) -> Outcome {
+fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
+    let FormatOptions { ignore_formatted, quorum, feature: features, add_scram: scram } = options;
     cli::format::check_cluster_id(cluster_id)?;
     let features = cli::format::feature_levels(features)?;
     let credentials = cli::scram::credentials(scram)?;
