@@ -16,6 +16,7 @@ export async function serve(library, version, commands) {
   for await (const line of createInterface({ input: process.stdin })) {
     const command = JSON.parse(line);
     try {
+      if (!(command.do in commands)) throw new Lacks(`the program does not implement ${command.do}`);
       say((await commands[command.do](command)) ?? {});
     } catch (error) {
       say(error instanceof Lacks ? { lacks: error.message } : { error: errorText(error) });
