@@ -36,6 +36,9 @@ const QUEUE_MAX: usize = 256 << 20;
 /// Each zero-copy slice holds a file descriptor until it is sent, and a fetch may cover more partitions than the
 /// process has descriptors.
 const MAX_PINNED_FILES: usize = 4;
+/// The longest file slice that is copied into its frame. `sendfile` would split the frame into three packets, each of
+/// which wakes the peer, and that costs more than the copy.
+const COPY_MAX: u32 = 64 << 10;
 /// The maximum number of bytes written to one connection before other connections get a turn, so that one fast reader
 /// cannot starve them.
 const WRITE_TURN: usize = 4 << 20;
@@ -157,10 +160,12 @@ impl Conn {
         for part in parts {
             match part {
                 Part::Bytes(bytes) => self.push_bytes(bytes),
-                Part::File(slice) if pinned == MAX_PINNED_FILES => match disk.read_slice(&slice) {
-                    Ok(bytes) => self.push_bytes(bytes),
-                    Err(error) => self.fail(error.to_string()),
-                },
+                Part::File(slice) if pinned == MAX_PINNED_FILES || slice.len <= COPY_MAX => {
+                    match disk.read_slice(&slice) {
+                        Ok(bytes) => self.push_bytes(bytes),
+                        Err(error) => self.fail(error.to_string()),
+                    }
+                }
                 Part::File(slice) => match disk.pin(&slice) {
                     Some(file) => {
                         pinned += 1;

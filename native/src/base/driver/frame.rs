@@ -34,11 +34,13 @@ pub struct FrameBuffer {
     /// The lower limit that applies until the peer has authenticated with SASL.
     pub(super) login_max: Option<usize>,
     is_first_frame: bool,
+    /// The length of the previous frame. The next is probably as long, and should take only one read.
+    last_len: usize,
 }
 
 impl FrameBuffer {
     pub fn new(max: usize) -> Self {
-        Self { bytes: BytesMut::new(), max, login_max: None, is_first_frame: true }
+        Self { bytes: BytesMut::new(), max, login_max: None, is_first_frame: true, last_len: 0 }
     }
 
     /// Returns the next complete frame without its length prefix, or `None` if more bytes are needed. Does not copy.
@@ -47,7 +49,7 @@ impl FrameBuffer {
         if self.bytes.len() < 4 + len {
             return Ok(None);
         }
-        self.is_first_frame = false;
+        (self.is_first_frame, self.last_len) = (false, len);
         self.bytes.advance(4);
         Ok(Some(self.bytes.split_to(len).freeze()))
     }
@@ -58,7 +60,7 @@ impl FrameBuffer {
         let have = self.bytes.len();
         let missing = match self.announced() {
             Ok(Some(len)) => (4 + len).saturating_sub(have),
-            _ => 0,
+            _ => (2 * self.last_len).min(KEEP),
         };
         let at_once = RESERVE_AT_ONCE.max(have);
         self.bytes.reserve(missing.clamp(READ_MIN, at_once));

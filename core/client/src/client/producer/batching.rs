@@ -19,7 +19,10 @@ impl Producer {
     /// `handle` identifies the record in its delivery report, and the delivery timeout runs from `created_ms`.
     pub(super) fn place(&mut self, ctx: &mut Ctx<'_>, record: Record, handle: u64, count: usize, created_ms: u64) {
         let batch_size = self.config.batch_size;
-        let topic = self.topics.entry(record.topic.clone()).or_default();
+        let topic = match self.topics.get_mut(&record.topic) {
+            Some(topic) => topic,
+            None => self.topics.entry(record.topic.clone()).or_default(),
+        };
         if topic.partitions.len() < count {
             topic.partitions.resize(count, Queue::default());
         }

@@ -13,13 +13,6 @@ pub(super) enum VarintError {
 
 /// Reads a signed varint of at most five bytes and advances past it. As in Kafka, bits above the 32nd are dropped.
 pub(super) fn read_varint(bytes: &mut &[u8]) -> Result<i32, VarintError> {
-    // Most numbers in a record fit one byte.
-    if let Some((&first, rest)) = bytes.split_first()
-        && first < 0x80
-    {
-        *bytes = rest;
-        return Ok(((first >> 1) as i32) ^ -((first & 1) as i32));
-    }
     let raw = read_raw(bytes, 5)? as u32;
     Ok(((raw >> 1) as i32) ^ -((raw & 1) as i32))
 }
@@ -30,7 +23,20 @@ pub(super) fn read_varlong(bytes: &mut &[u8]) -> Result<i64, VarintError> {
     Ok(((raw >> 1) as i64) ^ -((raw & 1) as i64))
 }
 
+#[inline]
 fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
+    // Most numbers in a record fit one or two bytes.
+    let (value, rest) = match *bytes {
+        [low @ ..0x80, rest @ ..] => (u64::from(*low), rest),
+        [low, high @ ..0x80, rest @ ..] => (u64::from(low & 0x7f) | u64::from(*high) << 7, rest),
+        _ => return read_long(bytes, longest),
+    };
+    *bytes = rest;
+    Ok(value)
+}
+
+#[cold]
+fn read_long(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     let mut value = 0_u64;
     for (i, &byte) in bytes.iter().take(longest).enumerate() {
         value |= u64::from(byte & 0x7f) << (7 * i);
@@ -68,15 +74,12 @@ pub(super) fn put_varlong(out: &mut BytesMut, value: i64) {
 }
 
 fn put_raw(out: &mut BytesMut, mut raw: u64) {
-    let mut buffer = [0_u8; 10];
-    let mut len = 0;
+    // A copy of a constant length needs no call of `memcpy`.
     while raw >= 0x80 {
-        buffer[len] = (raw as u8) | 0x80;
+        out.extend_from_slice(&[(raw as u8) | 0x80]);
         raw >>= 7;
-        len += 1;
     }
-    buffer[len] = raw as u8;
-    out.extend_from_slice(&buffer[..=len]);
+    out.extend_from_slice(&[raw as u8]);
 }
 
 /// Returns the number of bytes that [`put_varint`] writes.
