@@ -132,7 +132,8 @@ impl Broker {
                 session.partitions.remove(&PartitionKey { topic_id: topic.topic_id, partition });
             }
         }
-        if epoch == FINAL_EPOCH || request.is_renew_ack {
+        // Kafka 4.3.1 responds immediately to any request for no records, not only to a renewal.
+        if epoch == FINAL_EPOCH || request.max_records == 0 {
             return Ok(Vec::new());
         }
         // Each request starts with another partition, so that a busy one does not starve the rest.
