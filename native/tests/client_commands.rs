@@ -140,6 +140,8 @@ fn produce_takes_bytes_and_names_a_bad_line() {
     let too_long = [b"d:4\ne:", &vec![b'x'; 2 << 20][..], b"\nf:x\n"].concat();
     cli.fails(keyed, &too_long, &["line 2", "max.request.size", "1 record(s) stored"]);
     cli.fails(keyed, b"\xff\xfea\0:\0x\0\n\0", &["UTF-16", "0 record(s) stored"]);
+    let endless = cli.command(keyed).stdin(File::open("/dev/zero").unwrap()).output().unwrap();
+    assert!(stderr(&endless).contains("line 1: the record is larger"), "{}", stderr(&endless));
     assert_eq!(cli.text("consume bad --exit"), "1\n2\n3\n4\n");
 
     cli.ok("produce unacked --acks 0", &numbered(0..10_000));

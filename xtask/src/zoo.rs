@@ -137,6 +137,11 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a_broker_answers_as_kafka_did",
         "a commit has to be delayed until its member has lost the partition and moved on",
     ),
+    (
+        "MoveWithoutRevocation",
+        "partitions_go_where_the_java_client_sends_them",
+        "no invariant covers two owners in successive generations",
+    ),
     ("CommitOfUnread", "sim/group-seek.txt", "no invariant covers records that were never delivered"),
     (
         "ShareFailedWriteApplied",

@@ -223,3 +223,17 @@ fn alter_partition(names: &TopicNames, response: &AlterPartitionResponse) -> Sum
     }
     summary(format!("answers AlterPartition: {}", parts.join(", ")))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rejected_sync_group_carries_its_error_code() {
+        let detail = |error| {
+            let frame = Bytes::from(vec![0, 0, 0, 1, 0, error, 0, 0, 0, 0]);
+            response(&mut ConnFacts::default(), &mut TopicNames::new(), ApiKey::SyncGroup, 0, &frame)?.detail
+        };
+        assert_eq!([0, 27].map(detail), [None, Some(FrameDetail::MembershipError { error: 27 })]);
+    }
+}
