@@ -90,6 +90,10 @@ impl Api for ShareFetchRequest {
         }
         plan.partitions.retain(|&key| {
             let error = broker.check_share_partition(&request.reply, key).err();
+            // Kafka 4.3.1 responds immediately to a request for no records, and lists only errors.
+            if error.is_none() && plan.demand.max_records == 0 {
+                return false;
+            }
             request
                 .fetched
                 .insert(key, PartitionData { error_code: error.map_or(0, ErrorCode::code), ..no_records(key) });
@@ -132,8 +136,7 @@ impl Broker {
                 session.partitions.remove(&PartitionKey { topic_id: topic.topic_id, partition });
             }
         }
-        // Kafka 4.3.1 responds immediately to any request for no records, not only to a renewal.
-        if epoch == FINAL_EPOCH || request.max_records == 0 {
+        if epoch == FINAL_EPOCH || request.is_renew_ack {
             return Ok(Vec::new());
         }
         // Each request starts with another partition, so that a busy one does not starve the rest.
