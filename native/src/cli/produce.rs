@@ -149,7 +149,7 @@ impl ProduceCommand for Produce {
             (Some((_, error)), _) if self.args.value.is_some() => Some(format!(": {error}")),
             (Some((handle, error)), _) => Some(format!(", the first on line {}: {error}", self.line_of(*handle))),
             (None, Ending::Failed(why)) => Some(format!(": {why}")),
-            (None, Ending::Abandoned) => Some(": interrupted".into()),
+            (None, Ending::Abandoned) => Some(": the command stopped waiting".into()),
             (None, Ending::Flushed) => None,
         };
         let undelivered = cause.map(|cause| Failure::new(self.tally.undelivered() + &cause));

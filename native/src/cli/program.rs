@@ -45,7 +45,7 @@ const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// The time for which a producer keeps reading after a termination signal, so that the lines in the pipe are sent.
 const DRAIN: Duration = Duration::from_millis(250);
 
-/// The time limits of a command.
+/// The time limits of a command, and its handling of errors.
 pub(super) struct Limits {
     /// The start of the warning about an error that is being retried, and the time without progress before it.
     pub warning: (&'static str, Duration),
@@ -53,14 +53,24 @@ pub(super) struct Limits {
     pub retries: Option<Duration>,
     /// The time that a producer has to flush its records after a termination signal.
     pub flush: Duration,
+    /// Whether a consumer still commits the records that it has written after a failed write or TLS handshake.
+    pub commits_after_error: bool,
 }
 
 impl Limits {
-    pub(super) const KAFKA_TOOL: Self =
-        Self { warning: ("WARN Retrying", Duration::from_secs(3)), retries: None, flush: Duration::from_secs(30) };
+    pub(super) const KAFKA_TOOL: Self = Self {
+        warning: ("WARN Retrying", Duration::from_secs(3)),
+        retries: None,
+        flush: Duration::from_secs(30),
+        commits_after_error: false,
+    };
     /// `produce` needs no limit for its flush, because `--timeout` ends it.
-    pub(super) const LAB_COMMAND: Self =
-        Self { warning: ("retrying", Duration::from_secs(2)), retries: None, flush: Duration::MAX };
+    pub(super) const LAB_COMMAND: Self = Self {
+        warning: ("retrying", Duration::from_secs(2)),
+        retries: None,
+        flush: Duration::MAX,
+        commits_after_error: true,
+    };
 }
 
 pub(super) struct Exit {
@@ -103,6 +113,7 @@ struct Program {
     /// The time until which a producer still reads after a signal.
     drain_until: Option<Instant>,
     has_announced_flush: bool,
+    has_second_signal: bool,
     /// The tool's progress, and the last time at which it advanced or the tool had no error.
     progress: (u64, Instant),
     /// The last cause of retries that was printed.
@@ -128,17 +139,20 @@ pub(super) async fn run(tool: Running<Tool>, limits: Limits) -> Outcome<Exit> {
         missing: Arc::default(),
         drain_until: None,
         has_announced_flush: false,
+        has_second_signal: false,
         progress: (0, Instant::now()),
         reported_cause: None,
     };
     while program.start_io() {
         select! {
-            result = finished(&mut program.writing) => program.written(result),
-            result = finished(&mut program.reading) => program.read(result),
+            biased;
+            // This comes first, so that no offset commit covers the records that are left in the pipe.
             () = &mut reader_left, if !program.closed.contains(&Stream::Stdout) => program.reader_left(),
             status = signals.next() => program.interrupt(status),
-            () = program.tool.wait_for_activity() => {}
             _ = ticks.tick() => program.check_time(),
+            result = finished(&mut program.writing) => program.written(result),
+            result = finished(&mut program.reading) => program.read(result),
+            () = program.tool.wait_for_activity() => {}
         }
     }
     let has_failed = program.failed || program.tool.read(|tool, _, _| tool.status()) != 0;
@@ -188,6 +202,9 @@ impl Program {
 
     /// Stops writing to `stream`, on which the most recent write has failed or is blocked.
     fn close(&mut self, stream: Stream) {
+        if stream == Stream::Stdout && !self.limits.commits_after_error {
+            return self.reader_left();
+        }
         self.closed.push(stream);
         if stream == Stream::Stdout {
             self.tool.with(|tool, ctx| tool.stdout_failed(ctx, self.missing.load(Ordering::Relaxed)));
@@ -215,6 +232,7 @@ impl Program {
     /// stops it immediately. `status` is the exit status to report for the signal: 128 plus its number.
     fn interrupt(&mut self, status: u8) {
         if self.signal.is_some() {
+            self.has_second_signal = true;
             return self.tool.with(|tool, _| tool.abandon());
         }
         self.signal = Some((status, Instant::now()));
@@ -232,11 +250,17 @@ impl Program {
     fn check_time(&mut self) {
         if let Some(why) = self.tool.tls_failure().filter(|_| !self.failed) {
             self.fail(&printable(&why));
-            self.tool.with(|tool, _| tool.abandon());
+            if self.limits.commits_after_error && !self.is_producer() {
+                self.tool.step(Input::Shutdown);
+            } else {
+                self.tool.with(|tool, _| tool.abandon());
+            }
         }
         if let Some((_, at)) = self.signal {
             let (stream, started) = self.last_write;
-            if self.writing.is_some() && at.max(started).elapsed() >= WRITE_WITHIN {
+            // A producer's results exist nowhere else, so only a second signal discards them.
+            let must_wait = stream == Stream::Stdout && self.is_producer() && !self.has_second_signal;
+            if self.writing.is_some() && !must_wait && at.max(started).elapsed() >= WRITE_WITHIN {
                 self.writing = None;
                 self.close(stream);
             }

@@ -39,8 +39,9 @@ pub(super) fn write(stream: Stream, mut bytes: &[u8], missing: &AtomicUsize) -> 
         Stream::Stderr => rustix::stdio::stderr(),
     };
     while !bytes.is_empty() {
-        let most = &bytes[..bytes.len().min(ATOMIC_BYTES)];
-        let lines = most.iter().rposition(|byte| *byte == b'\n').map_or(most, |end| &most[..=end]);
+        let is_break = |byte: &u8| *byte == b'\n';
+        let end = bytes.iter().take(ATOMIC_BYTES).rposition(is_break).or_else(|| bytes.iter().position(is_break));
+        let lines = end.map_or(bytes, |end| &bytes[..=end]);
         match rustix::io::write(fd, lines) {
             Ok(len) => bytes = &bytes[len..],
             Err(Errno::INTR | Errno::AGAIN) => sleep(RETRY_AFTER),

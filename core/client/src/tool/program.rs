@@ -22,6 +22,8 @@ impl Tool {
         ctx: &mut Ctx<'_>,
     ) -> Self {
         let (protocol, mut run) = (config.security.protocol, ProduceLoop::start(config, command, true, ctx));
+        // The lab's command has a shorter delivery timeout than the console producer.
+        run.max_unacknowledged = 20_000;
         only.into_iter().for_each(|record| run.send_only(record));
         Self::start_work(&CONSOLE_PRODUCER, protocol, Work::Produces(Box::new(run)), ctx)
     }
@@ -109,6 +111,8 @@ impl Tool {
         match &self.work {
             Work::Done => None,
             Work::Asks(cache) => cache.retry_cause(),
+            // An idle producer remembers an error from which it has recovered.
+            Work::Produces(run) if run.results > 0 && run.producer.waiting() == 0 => None,
             Work::Produces(run) => run.producer.retry_cause(),
             Work::Consumes(run) => run.consumer.retry_cause(),
         }

@@ -191,6 +191,8 @@ impl ConsumeLoop {
             // The consumer closes itself, without waiting for the pending write.
             self.consumer.stop_committing();
             ConsumeEvent::Failed(why)
+        } else if self.stopping {
+            return;
         } else if let Some(why) = self.consumer.unreadable() {
             ConsumeEvent::Unreadable(why)
         } else if let Some(error) = self.consumer.topic_error(topic).filter(|error| !error.is_retriable()) {
