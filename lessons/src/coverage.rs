@@ -113,7 +113,7 @@ pub(crate) fn interview_question(id: &str) -> Option<InterviewQuestion> {
     all().find(|entry| entry.id == id)
 }
 
-/// Returns, for every interview question in `entry.md`, how well the lessons teach the key points of its answer.
+/// Returns, for every interview question in `asked.md`, how well the lessons teach the key points of its answer.
 pub fn coverage() -> Vec<Coverage> {
     let lessons = lessons();
     let quizzes: Vec<_> =

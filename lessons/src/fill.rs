@@ -38,8 +38,8 @@ impl Variables {
     /// Returns `text` with its `{placeholders}` replaced by their values, omitting each sentence that has a placeholder
     /// without a value yet.
     pub fn fill_known_sentences(&self, text: &str) -> String {
-        let message = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
-        message.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
+        let known_sentences = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
+        known_sentences.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
     }
 
     /// Whether every placeholder in `text` has a value.

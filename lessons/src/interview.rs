@@ -36,7 +36,7 @@ pub struct InterviewOptions {
     pub minutes: usize,
     pub seed: u64,
     /// The urgency of each subject that is due for review. A practice interview asks about the most urgent first. The
-    /// key is a quiz question's `concept`, or a question ID from `original.md`.
+    /// key is a quiz question's `concept`, or a question ID from `asked.md`.
     pub due: BTreeMap<String, u32>,
 }
 
@@ -68,7 +68,7 @@ pub struct Round {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Turn {
-    /// An open-ended interview question. The field `open` is the question's ID in `original.md`, such as `Q001`.
+    /// An open-ended interview question. The field `open` is the question's ID in `asked.md`, such as `Q001`.
     Open {
         open: String,
     },
@@ -92,7 +92,7 @@ pub fn modules() -> Vec<&'static str> {
 }
 
 /// Selects a practice interview's questions like [`select`], but only from the lessons' quizzes. The open-ended
-/// questions of `original.md` are left out.
+/// questions of `asked.md` are left out.
 pub fn select_computed(lessons: &[Lesson], options: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
@@ -181,16 +181,16 @@ pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// Simulates the cluster for the interview question `original`, up to the moment at which the learner is asked.
+/// Simulates the cluster for the interview question `item`, up to the moment at which the learner is asked.
 ///
 /// The returned `Session` replays that run. The `Progress` holds the lesson's variables and the run's observations.
 /// Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
-pub fn prepare(lesson: &Lesson, original: &Item) -> Result<(Session, Progress), String> {
-    let mut world = World::new(Scenario::parse(&original.scenario)?, original.seed);
+pub fn prepare(lesson: &Lesson, item: &Item) -> Result<(Session, Progress), String> {
+    let mut world = World::new(Scenario::parse(&item.scenario)?, item.seed);
     world.set_checking(false);
     world.run_until(lesson.begins_at);
     let mut progress = Progress::begin(lesson, &world.view());
-    let at_end = lesson.quiz(&original.quiz).is_some_and(|template| template.at_end);
+    let at_end = lesson.quiz(&item.quiz).is_some_and(|template| template.at_end);
     let script = lesson.scripts.iter().find(|script| at_end && script.fails.is_none());
     let is_reply = |line: &str| line.starts_with("answer ") || line.starts_with("alert ");
     for line in script.iter().flat_map(|script| &script.lines).filter(|line| !is_reply(line)) {
@@ -203,7 +203,7 @@ pub fn prepare(lesson: &Lesson, original: &Item) -> Result<(Session, Progress), 
         world.run_for(SETTLE_MS);
         fork::observe(&world, &mut progress.evidence);
     }
-    let mut session = Session::new(&original.scenario, original.seed);
+    let mut session = Session::new(&item.scenario, item.seed);
     session.actions = world.actions().to_vec();
     session.cursor = world.now();
     Ok((session, progress))
@@ -232,12 +232,12 @@ mod tests {
                 let drawn = select_computed(&lessons, &options(level, seed));
                 assert!(drawn.len() >= 4, "{level}: {}", drawn.len());
                 // A follow-up has a different scenario, so it counts as a distinct question.
-                let original: Vec<&Item> =
+                let items: Vec<&Item> =
                     drawn.iter().flat_map(|round| [Some(&round.first), round.second.as_ref()]).flatten().collect();
-                assert!(original.iter().all(|item| item.level == level), "{drawn:?}");
+                assert!(items.iter().all(|item| item.level == level), "{drawn:?}");
                 let distinct: BTreeSet<_> =
-                    original.iter().map(|item| (&item.lesson, &item.quiz, &item.scenario)).collect();
-                assert_eq!(distinct.len(), original.len(), "{drawn:?}");
+                    items.iter().map(|item| (&item.lesson, &item.quiz, &item.scenario)).collect();
+                assert_eq!(distinct.len(), items.len(), "{drawn:?}");
             }
         }
         assert_ne!(select_computed(&lessons, &options("I", 1)), select_computed(&lessons, &options("I", 2)));

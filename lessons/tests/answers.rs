@@ -1,4 +1,4 @@
-//! `entry.md`: every model answer is complete, and its link and evidence name steps and questions that exist.
+//! `asked.md`: every model answer is complete, and its link and evidence name steps and questions that exist.
 
 use lab_lessons::{
     StepKind,

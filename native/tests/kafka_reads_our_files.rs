@@ -126,39 +126,36 @@ fn segments_indexes_and_snapshots() {
     let of = |suffix: &str| names.iter().filter(|name| name.ends_with(suffix)).map(path).collect::<Vec<_>>();
     assert!(of(".log").len() > 2, "{names:?}");
 
-    let output = kafka.dump_log(&["--deep-iteration", "--print-data-log"], &of(".log"));
-    assert!(output.contains(&format!("baseOffset: {} lastOffset: {}", end - 1, end - 1)), "{output}");
+    let dump = kafka.dump_log(&["--deep-iteration", "--print-data-log"], &of(".log"));
+    assert!(dump.contains(&format!("baseOffset: {} lastOffset: {}", end - 1, end - 1)), "{dump}");
     for codec in Codec::ALL {
-        let batches = output.lines().filter(|line| line.contains(&format!("compresscodec: {}", codec.name()))).count();
-        assert!(batches >= 60, "{codec:?}: {batches}\n{output}");
+        let batches = dump.lines().filter(|line| line.contains(&format!("compresscodec: {}", codec.name()))).count();
+        assert!(batches >= 60, "{codec:?}: {batches}\n{dump}");
     }
-    let records = output.lines().filter(|line| line.trim_start().starts_with("| offset:")).count();
-    assert_eq!(records as i64, end, "{output}");
-    assert!(output.contains("isvalid: true") && !output.contains("isvalid: false"), "{output}");
-    assert!(output.contains("headerKeys: [trace,trace]"), "{output}");
-    assert!(output.contains("endTxnMarker: COMMIT coordinatorEpoch: 7"), "{output}");
+    let records = dump.lines().filter(|line| line.trim_start().starts_with("| offset:")).count();
+    assert_eq!(records as i64, end, "{dump}");
+    assert!(dump.contains("isvalid: true") && !dump.contains("isvalid: false"), "{dump}");
+    assert!(dump.contains("headerKeys: [trace,trace]"), "{dump}");
+    assert!(dump.contains("endTxnMarker: COMMIT coordinatorEpoch: 7"), "{dump}");
 
     // The tool reports an invalid index entry with "Found ..." or "Mismatches in".
-    let output = kafka.dump_log(&[], &of("index"));
-    assert!(output.lines().filter(|line| line.contains("offset: ")).count() > 50, "{output}");
-    assert!(
-        !output.contains("Mismatches") && !output.contains("Found") && !output.contains("out of order"),
-        "{output}"
-    );
+    let dump = kafka.dump_log(&[], &of("index"));
+    assert!(dump.lines().filter(|line| line.contains("offset: ")).count() > 50, "{dump}");
+    assert!(!dump.contains("Mismatches") && !dump.contains("Found") && !dump.contains("out of order"), "{dump}");
 
-    let output = kafka.dump_log(&[], &of(".snapshot"));
+    let dump = kafka.dump_log(&[], &of(".snapshot"));
     let last = format!(
         "producerId: 4000 producerEpoch: 0 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.empty lastTimestamp: \
          1700000000594 firstSequence: {} lastSequence: {}",
         sequence - 5,
         sequence - 1
     );
-    assert!(output.contains(&last), "{output}");
+    assert!(dump.contains(&last), "{dump}");
     assert!(
-        output.contains(
+        dump.contains(
             "producerId: 4001 producerEpoch: 3 coordinatorEpoch: 7 currentTxnFirstOffset: OptionalLong.empty"
         ),
-        "{output}"
+        "{dump}"
     );
 }
 

@@ -5,15 +5,15 @@ pub mod files;
 pub mod random;
 
 /// Runs every test script in `core/testdata/<folder>`, and panics if an output differs from the expected one (see
-/// [`files::compare`]). `new_history` is called once per script file to create a fresh command handler. The handler
+/// [`files::compare`]). `new_handler` is called once per script file to create a fresh command handler. The handler
 /// receives one command at a time and returns that command's output.
-pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_history: impl Fn() -> S + Sync) {
-    files::compare(folder, |text| Ok(run_script(text, new_history())));
+pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_handler: impl Fn() -> S + Sync) {
+    files::compare(folder, |text| Ok(run_script(text, new_handler())));
 }
 
-/// Runs the test script `text`, passing each command to `history`, which executes it and returns the output. Returns the
+/// Runs the test script `text`, passing each command to `handler`, which executes it and returns the output. Returns the
 /// script with the actual output after each `----` line. Lines that start with `#` are comments.
-fn run_script(text: &str, mut history: impl FnMut(&str) -> String) -> String {
+fn run_script(text: &str, mut handler: impl FnMut(&str) -> String) -> String {
     let mut message = String::new();
     for block in text.split("\n\n") {
         let block = block.trim_matches('\n');
@@ -27,7 +27,7 @@ fn run_script(text: &str, mut history: impl FnMut(&str) -> String) -> String {
         if !commands.is_empty() {
             message.push_str("----\n");
         }
-        for line in commands.iter().flat_map(|command| history(command).lines().map(str::to_owned).collect::<Vec<_>>())
+        for line in commands.iter().flat_map(|command| handler(command).lines().map(str::to_owned).collect::<Vec<_>>())
         {
             message.push_str(line.trim_end());
             message.push('\n');

@@ -68,8 +68,8 @@ impl Reading {
         let key = format!("quiz.{name}");
         self.text(&key, lesson.words.heading(&key), false);
         let options = lesson.words.items(&key).iter().filter_map(|item| item.split_once(": ")?.1.split_once(" | "));
-        let (message, why): (Vec<&str>, Vec<&str>) = options.unzip();
-        message.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
+        let (texts, why): (Vec<&str>, Vec<&str>) = options.unzip();
+        texts.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
     /// Adds to `self.early` each glossary term that `text` uses before it has been introduced. `key` names the lesson
@@ -96,8 +96,8 @@ impl Reading {
 
     fn uses(&mut self, key: &str, piece: &str, text: &str) {
         // Report each term only once.
-        let message = self.early.iter().map(|(_, word, _)| *word);
-        let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(message).collect();
+        let early_words = self.early.iter().map(|(_, word, _)| *word);
+        let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(early_words).collect();
         for found in glossary::find(piece, &mut known) {
             if let glossary::Piece::Word(_, word) = found
                 && word.needs_introduction

@@ -29,7 +29,7 @@ const DESCRIBE_USERS: i16 = 50;
 const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
     [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
-/// Returns a copy of the response `response` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
+/// Returns a copy of `response` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
 /// and generated ids, times and error messages are replaced with placeholders. Ids seen for the first time are recorded
 /// in `names`.
 pub fn normalize(api: &Api, response: &Value, names: &mut Names) -> Value {

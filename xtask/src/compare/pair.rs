@@ -114,16 +114,16 @@ impl<'a> Pair<'a> {
         }
         let until = Instant::now() + if may_be_delayed(request.key) { RESPONSE_TIMEOUT } else { SHORT_TIMEOUT };
         let known = self.kafka.names.known();
-        let mut output = Vec::new();
+        let mut responses = Vec::new();
         for side in [&mut self.kafka, &mut self.lab] {
-            output.push(receive_response(api, request.version, id, has_no_response, side, until)?);
+            responses.push(receive_response(api, request.version, id, has_no_response, side, until)?);
         }
         // If the sides learned different numbers of values, their symbols would no longer correspond.
         if self.kafka.names.known() != self.lab.names.known() {
             self.kafka.names.forget(known);
             self.lab.names.forget(known);
         }
-        let (lab, kafka) = (output.pop().expect("two"), output.pop().expect("two"));
+        let (lab, kafka) = (responses.pop().expect("two"), responses.pop().expect("two"));
         self.epochs.observe(api, request, kafka.body());
         let is_probe = request.sender.is_some_and(|sender| sender.is_probe);
         let differences = match (&kafka, &lab) {
@@ -148,14 +148,14 @@ impl<'a> Pair<'a> {
         let mut last = String::new();
         for _ in 0..100 {
             let outcome = self.exchange(request)?;
-            let done = |output: &Received| match output {
+            let done = |received: &Received| match received {
                 Received::Response(value) => !normalize::has_error(&api.response.fields, value),
                 _ => false,
             };
             if done(&outcome.kafka) && done(&outcome.lab) {
                 return Ok(outcome);
             }
-            let text = |output: &Received| output.text(api, request.version);
+            let text = |received: &Received| received.text(api, request.version);
             last = format!("Kafka {}, lab {}", text(&outcome.kafka), text(&outcome.lab));
             std::thread::sleep(Duration::from_millis(50));
         }

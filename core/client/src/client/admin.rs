@@ -29,7 +29,7 @@ pub struct Admin {
     links: Links<()>,
     /// The operations that remain. Each gets its own request, in order.
     operations: VecDeque<Operation>,
-    is_requested: bool,
+    is_in_flight: bool,
     not_before_ms: u64,
     wake_ms: Option<u64>,
     last_error: Option<String>,
@@ -42,7 +42,7 @@ impl Admin {
             links: Links::new(&config.bootstrap, config.network(), &config.security, rng),
             config,
             operations: VecDeque::new(),
-            is_requested: false,
+            is_in_flight: false,
             not_before_ms: 0,
             wake_ms: None,
             last_error: None,
@@ -59,11 +59,11 @@ impl Admin {
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
-                    self.is_requested = false;
+                    self.is_in_flight = false;
                     self.handle_response(ctx, version, &frame);
                 }
                 NetworkEvent::Lost { .. } => {
-                    self.is_requested = false;
+                    self.is_in_flight = false;
                     self.not_before_ms = ctx.ms() + self.config.retry_backoff_ms;
                 }
                 NetworkEvent::Disconnected { .. } => {}
@@ -73,12 +73,12 @@ impl Admin {
         self.send_next_request(ctx);
         let links = self.links.deadline_ms(ctx.ms());
         let again =
-            (!self.operations.is_empty() && !self.is_requested).then_some(self.not_before_ms.max(ctx.ms() + 50));
+            (!self.operations.is_empty() && !self.is_in_flight).then_some(self.not_before_ms.max(ctx.ms() + 50));
         self.wake_ms = links.into_iter().chain(again).min();
     }
 
     fn send_next_request(&mut self, ctx: &mut Ctx<'_>) {
-        let is_due = !self.is_requested && ctx.ms() >= self.not_before_ms;
+        let is_due = !self.is_in_flight && ctx.ms() >= self.not_before_ms;
         let Some(operation) = self.operations.front().filter(|_| is_due) else { return };
         let Some(peer) = self.links.any_ready(ctx) else { return };
         match operation {
@@ -94,7 +94,7 @@ impl Admin {
                 self.links.send(ctx, peer, version, request, ());
             }
         }
-        self.is_requested = true;
+        self.is_in_flight = true;
     }
 
     /// Extracts the result of the current operation from its response, or returns `None` if the response has none.

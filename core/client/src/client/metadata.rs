@@ -29,7 +29,7 @@ pub(super) struct Metadata {
     unnamed: BTreeSet<Uuid>,
     /// Whether the cached metadata is known to be out of date, so that a Metadata request must be sent.
     stale: bool,
-    is_requested: bool,
+    is_in_flight: bool,
     updated_ms: Option<u64>,
     failures: u32,
     not_before_ms: u64,
@@ -63,7 +63,7 @@ impl Metadata {
             topics,
             unnamed,
             stale: true,
-            is_requested: false,
+            is_in_flight: false,
             updated_ms: None,
             failures: 0,
             not_before_ms: 0,
@@ -144,7 +144,7 @@ impl Metadata {
     pub(super) fn refresh<T: Clone>(&mut self, ctx: &mut Ctx<'_>, links: &mut Links<T>, tag: T) {
         let now = ctx.ms();
         let old = self.updated_ms.is_some_and(|at| now >= at + self.settings.max_age_ms);
-        if self.is_requested || now < self.not_before_ms || self.is_unused() || !(self.stale || old) {
+        if self.is_in_flight || now < self.not_before_ms || self.is_unused() || !(self.stale || old) {
             return;
         }
         let Some(peer) = links.any_ready(ctx) else { return };
@@ -155,13 +155,13 @@ impl Metadata {
             allow_auto_topic_creation: self.settings.allow_auto_topic_creation,
             ..MetadataRequest::default()
         };
-        (self.is_requested, self.stale) = (true, false);
+        (self.is_in_flight, self.stale) = (true, false);
         links.send(ctx, peer, version, &request, tag);
     }
 
     /// Schedules a retry after a failed Metadata request.
     pub(super) fn handle_failure(&mut self, ctx: &Ctx<'_>, rng: &mut fastrand::Rng) {
-        (self.is_requested, self.stale) = (false, true);
+        (self.is_in_flight, self.stale) = (false, true);
         self.back_off(ctx.ms(), rng);
     }
 
@@ -184,7 +184,7 @@ impl Metadata {
         let Ok((_, response)) = frame::parse_response::<MetadataRequest>(version, frame) else {
             return self.handle_failure(ctx, rng);
         };
-        self.is_requested = false;
+        self.is_in_flight = false;
         self.updated_ms = Some(ctx.ms());
         let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
         let brokers = response.brokers.iter().map(|b| (b.node_id, endpoint(&b.host, b.port))).collect();
@@ -280,7 +280,7 @@ impl Metadata {
     }
 
     pub(super) fn deadline_ms(&self) -> Option<u64> {
-        if self.is_requested || self.is_unused() {
+        if self.is_in_flight || self.is_unused() {
             return None;
         }
         let aged = self.updated_ms.map(|at| at + self.settings.max_age_ms);

@@ -24,11 +24,11 @@ pub(super) const CONFIGS: Spec = Spec {
             add-config-file= delete-config* all bootstrap-controller! broker-logger! client= client-defaults \
             client-metrics! ip! ip-defaults! user= user-defaults",
     run: Run::Asks(run),
-    format_error: |refusal, args| match refusal.code {
-        ErrorCode::None => refusal.text.clone(),
+    format_error: |error, args| match error.code {
+        ErrorCode::None => error.text.clone(),
         _ => format!(
             "Error while executing config command with args '{args}'\njava.util.concurrent.ExecutionException: {}",
-            exception(refusal)
+            exception(error)
         ),
     },
 };

@@ -5,7 +5,7 @@ use lab_runtime::seam::{Ctx, Output};
 use super::{END_OF_INPUT, Tool, Work, cluster::failed};
 
 /// The longest answer that is read, in bytes.
-const RESPONSE_BYTES_MAX: usize = 80;
+const LINE_BYTES_MAX: usize = 80;
 
 /// A tool's questions, and the part of the next answer that has arrived on standard input.
 #[derive(Clone, Debug, Default)]
@@ -53,7 +53,7 @@ impl Tool {
             if byte == b'\n' && self.is_confirming() {
                 let line = std::mem::take(&mut self.confirmation.line);
                 self.answer(ctx, &String::from_utf8_lossy(&line));
-            } else if self.confirmation.line.len() < RESPONSE_BYTES_MAX {
+            } else if self.confirmation.line.len() < LINE_BYTES_MAX {
                 self.confirmation.line.push(byte);
             }
         }

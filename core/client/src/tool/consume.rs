@@ -29,7 +29,7 @@ pub(super) const CONSOLE_CONSUMER: Spec = Spec {
             formatter-property* formatter-config= key-deserializer= value-deserializer= skip-message-on-error \
             command-property* property* consumer-property* consumer.config= include! enable-systest-events!",
     run: Run::Consumes(start_consumer),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 /// Deprecated flags and their replacements (KIP-1147).

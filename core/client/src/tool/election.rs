@@ -24,7 +24,7 @@ pub(super) const LEADER_ELECTION: Spec = Spec {
     usage: "--election-type TYPE (--topic TOPIC --partition N | --all-topic-partitions | --path-to-json-file FILE)",
     flags: "election-type= topic= partition= all-topic-partitions path-to-json-file= admin.config=",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 #[derive(Deserialize)]

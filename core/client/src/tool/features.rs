@@ -23,7 +23,7 @@ pub(super) const FEATURES: Spec = Spec {
     usage: "(describe | upgrade --feature NAME=LEVEL | downgrade --feature NAME=LEVEL | disable --feature NAME) [OPTIONS]",
     flags: "feature* dry-run unsafe node-id= metadata! release-version! bootstrap-controller!",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 /// The `upgrade_type` code of an UpdateFeatures request that raises a feature's level (`FeatureUpdate.UpgradeType`).

@@ -18,7 +18,7 @@ pub(super) const GROUPS: Spec = Spec {
     usage: "--list [--consumer | --share | --streams | [--group-type TYPE] [--protocol PROTOCOL]]",
     flags: "list group-type= protocol= consumer share streams",
     run: Run::Asks(run),
-    format_error: |refusal, _| format!("Error while executing groups command : {}", refusal.text),
+    format_error: |error, _| format!("Error while executing groups command : {}", error.text),
 };
 
 const TYPES: [&str; 4] = ["classic", "consumer", "share", "streams"];

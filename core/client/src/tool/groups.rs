@@ -32,9 +32,9 @@ pub(super) const CONSUMER_GROUPS: Spec = Spec {
             all-topics to-earliest to-latest to-current to-offset= shift-by= to-datetime= by-duration= execute dry-run \
             from-file= export validate-regex! timeout=",
     run: Run::Asks(run),
-    format_error: |refusal, _| match refusal.code {
-        ErrorCode::None => format!("\nError: {}", refusal.text),
-        _ => format!("\nError: Executing consumer group command failed due to {}", exception(refusal)),
+    format_error: |error, _| match error.code {
+        ErrorCode::None => format!("\nError: {}", error.text),
+        _ => format!("\nError: Executing consumer group command failed due to {}", exception(error)),
     },
 };
 

@@ -22,7 +22,7 @@ pub(super) const LOG_DIRS: Spec = Spec {
     usage: "--describe [--broker-list 1,2] [--topic-list TOPIC,...]",
     flags: "describe topic-list= broker-list=",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {

@@ -22,7 +22,7 @@ pub(super) const GET_OFFSETS: Spec = Spec {
     usage: "[--topic PATTERN [--partitions 0,1] | --topic-partitions TOPIC:0-3,...] [--time TIME]",
     flags: "topic= topic-partitions= partitions= time= exclude-internal-topics",
     run: Run::Asks(run),
-    format_error: |refusal, _| format!("Error occurred: {}", refusal.text),
+    format_error: |error, _| format!("Error occurred: {}", error.text),
 };
 
 /// The special timestamps of ListOffsets, each as (timestamp, name for `--time`, first API version that supports it).

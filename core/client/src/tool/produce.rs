@@ -32,7 +32,7 @@ pub(super) const CONSOLE_PRODUCER: Spec = Spec {
             message-send-max-retries= metadata-expiry-ms= retry-backoff-ms= property* producer-property* \
             producer.config= max-block-ms! socket-buffer-size!",
     run: Run::Produces,
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 /// The deprecated flags of `kafka-console-producer`, as (old name, new name). Using one prints a warning (KIP-1147).

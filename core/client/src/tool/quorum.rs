@@ -26,9 +26,9 @@ pub(super) const METADATA_QUORUM: Spec = Spec {
     flags: "status replication human-readable dry-run controller-id= controller-directory-id= \
             bootstrap-controller! i:controller-id d:controller-directory-id",
     run: Run::Asks(run),
-    format_error: |refusal, _| match refusal.code {
-        ErrorCode::None => refusal.text.clone(),
-        _ => exception(refusal),
+    format_error: |error, _| match error.code {
+        ErrorCode::None => error.text.clone(),
+        _ => exception(error),
     },
 };
 

@@ -36,7 +36,7 @@ pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
             disallow-replication-factor-change throttle= generate! broker-list! topics-to-move-json-file! \
             replica-alter-log-dirs-throttle! disable-rack-aware! timeout! bootstrap-controller!",
     run: Run::Asks(run),
-    format_error: |refusal, _| format!("Error: {}", refusal.text),
+    format_error: |error, _| format!("Error: {}", error.text),
 };
 
 /// The value in the `log_dirs` list of a reassignment JSON file that lets the broker choose the replica's log

@@ -21,7 +21,7 @@ pub(super) const DELETE_RECORDS: Spec = Spec {
     usage: "--offset-json-file FILE",
     flags: "offset-json-file=",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 #[derive(Deserialize)]

@@ -23,9 +23,9 @@ pub(super) const CLUSTER: Spec = Spec {
     flags: "id= include-fenced-brokers bootstrap-controller! i:id c:command-config config:command-config \
             C:bootstrap-controller",
     run: Run::Asks(run),
-    format_error: |refusal, _| match refusal.code {
-        ErrorCode::None => refusal.text.clone(),
-        _ => exception(refusal),
+    format_error: |error, _| match error.code {
+        ErrorCode::None => error.text.clone(),
+        _ => exception(error),
     },
 };
 

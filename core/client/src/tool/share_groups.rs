@@ -27,9 +27,9 @@ pub(super) const SHARE_GROUPS: Spec = Spec {
     flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? verbose topic* \
             all-topics to-earliest to-latest to-datetime= execute dry-run timeout=",
     run: Run::Asks(run),
-    format_error: |refusal, _| match refusal.code {
-        ErrorCode::None => format!("\nError: {}", refusal.text),
-        _ => format!("\nError: Executing share group command failed due to {}", exception(refusal)),
+    format_error: |error, _| match error.code {
+        ErrorCode::None => format!("\nError: {}", error.text),
+        _ => format!("\nError: Executing share group command failed due to {}", exception(error)),
     },
 };
 

@@ -9,5 +9,5 @@ pub(super) const STORAGE: Spec = Spec {
     usage: "(random-uuid | info | format) [OPTIONS]",
     flags: "",
     run: Run::OnFiles,
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };

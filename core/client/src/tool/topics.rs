@@ -29,7 +29,7 @@ pub(super) const TOPICS: Spec = Spec {
             unavailable-partitions under-min-isr-partitions at-min-isr-partitions partition-size-limit-per-response= \
             delete-config!",
     run: Run::Asks(run),
-    format_error: |refusal, _| format!("Error while executing topic command : {}", refusal.text),
+    format_error: |error, _| format!("Error while executing topic command : {}", error.text),
 };
 
 const TIMEOUT_MS: i32 = 30_000;

@@ -32,7 +32,7 @@ pub(super) const TRANSACTIONS: Spec = Spec {
     flags: "transactional-id= transactionalId= topic= partition= broker-id= start-offset= producer-id= producer-epoch= \
             coordinator-epoch= max-transaction-timeout= duration-filter= transactional-id-pattern=",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 const USAGE: &str = "usage: kafka-transactions.sh (list | describe | describe-producers | abort | find-hanging | \

@@ -23,7 +23,7 @@ pub(super) const BROKER_API_VERSIONS: Spec = Spec {
     usage: "[OPTIONS]",
     flags: "",
     run: Run::Asks(run),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {

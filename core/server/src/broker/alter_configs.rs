@@ -128,7 +128,7 @@ impl Broker {
         may_cluster: bool,
     ) -> LocalResults {
         let repeated = repeated(changes);
-        let mut respond = |change: &ResourceChange| {
+        let mut result_of = |change: &ResourceChange| {
             let result = if repeated.contains(&(change.kind, change.name.as_str())) {
                 invalid_request("Each resource must appear at most once.")
             } else {
@@ -150,7 +150,7 @@ impl Broker {
                 Err(rejection) => Some(ResourceResult::new(change, Err(rejection))),
             }
         };
-        changes.iter().map(&mut respond).collect()
+        changes.iter().map(&mut result_of).collect()
     }
 
     /// Validates a change to a broker's dynamic configuration (Kafka: `ConfigAdminManager.validateBrokerConfigChange`).

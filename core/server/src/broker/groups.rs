@@ -70,8 +70,8 @@ impl Coordinator for Shard {
 }
 
 impl Broker {
-    fn send_group_response(&mut self, ctx: &mut Ctx, reply: &Reply, result: GroupResponse) {
-        match result {
+    fn send_group_response(&mut self, ctx: &mut Ctx, reply: &Reply, group_response: GroupResponse) {
+        match group_response {
             GroupResponse::Join(response) => self.respond_join_group(ctx, reply, response),
             GroupResponse::Sync(response) => self.conns.respond::<SyncGroupRequest>(ctx, reply, &response),
             GroupResponse::Heartbeat(response) => self.conns.respond::<HeartbeatRequest>(ctx, reply, &response),

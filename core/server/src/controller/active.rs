@@ -168,17 +168,17 @@ impl Controller {
             self.conns.respond_now(ctx, &to, rejected(ErrorCode::NotController));
             return;
         }
-        let result = to.frame::<R>(&response);
+        let frame = to.frame::<R>(&response);
         let active = self.active.as_mut().expect("only the active controller makes decisions");
         let offset = active.image.offset();
         let is_committed = offset <= self.committed.offset();
         bug!(AnswerBeforeCommit => is_committed = true);
         if is_committed {
-            self.conns.respond_now(ctx, &to, result);
+            self.conns.respond_now(ctx, &to, frame);
             return;
         }
         let not_controller = rejected(ErrorCode::NotController);
-        active.waiting.push_back(DeferredResponse { offset, to, response: result, not_controller });
+        active.waiting.push_back(DeferredResponse { offset, to, response: frame, not_controller });
     }
 
     /// Calls the closure `decide` with the active controller's state, and returns the closure's result. Returns `None`

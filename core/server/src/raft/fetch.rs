@@ -103,7 +103,7 @@ impl Raft {
         }
     }
 
-    /// Whether to send the fetch response `response` now, rather than wait for new data. True if it has an error,
+    /// Whether to send the fetch `response` now, rather than wait for new data. True if it has an error,
     /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `params` had.
     fn must_respond_now(&self, response: &PartitionData, params: FetchParams) -> bool {
         response.error_code != ErrorCode::None.code()

@@ -359,9 +359,9 @@ impl ReplicaManager {
         if plan.read_committed {
             let aborted = partition.log.aborted_transactions(disk, planned.fetch_offset, &read);
             let aborted = aborted.map_err(|_| ErrorCode::KafkaStorageError)?.into_iter();
-            let reported =
+            let to_wire =
                 |AbortedTxn { producer_id, first_offset, .. }| AbortedTransaction { producer_id, first_offset };
-            data.aborted_transactions = Some(aborted.map(reported).collect());
+            data.aborted_transactions = Some(aborted.map(to_wire).collect());
         }
         data.records = Records::Parts(read.parts);
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })

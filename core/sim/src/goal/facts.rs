@@ -467,10 +467,10 @@ events! { event, known;
 /// Translates a trace event into the events that goal expressions can match, each as (name, fields). There may be none
 /// or several. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
-    let reported = |reported: &FactType| {
-        (reported.tell)(event, known).into_iter().map(|fields| (reported.name, fields)).collect::<Vec<_>>()
+    let derived = |derived: &FactType| {
+        (derived.tell)(event, known).into_iter().map(|fields| (derived.name, fields)).collect::<Vec<_>>()
     };
-    EVENTS.iter().flat_map(reported).collect()
+    EVENTS.iter().flat_map(derived).collect()
 }
 
 fn error_name(code: i16) -> &'static str {

@@ -237,23 +237,23 @@ impl<'a> Call<'_, 'a> {
         let Node::Event { name, conditions } = &event.node else {
             return Err(GoalError::new(event.at, "expected an event", "write an event such as LeaderElected{}"));
         };
-        let requested: Result<Vec<_>, GoalError> =
+        let pattern: Result<Vec<_>, GoalError> =
             conditions.iter().map(|c| Ok((c, c.value.value(self.scope)?))).collect();
-        let requested = requested?;
+        let pattern = pattern?;
         self.spend_on_facts()?;
-        Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &requested)).collect())
+        Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &pattern)).collect())
     }
 
     /// Implements the goal functions `first` and `last`, which pick one of the events or list items in their first
-    /// argument. `requested` maps the number of items to the index to pick. The result is `Value::None` if there are no
+    /// argument. `index_of` maps the number of items to the index to pick. The result is `Value::None` if there are no
     /// items.
-    fn one_of(&self, requested: fn(usize) -> Option<usize>) -> CallResult<'a> {
+    fn one_of(&self, index_of: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;
-            return Ok(requested(all.len()).map_or(Object::Plain(Value::None), |i| Object::Happened(all[i])));
+            return Ok(index_of(all.len()).map_or(Object::Plain(Value::None), |i| Object::Happened(all[i])));
         }
         let mut all = self.list(0)?;
-        plain(requested(all.len()).map(|i| all.swap_remove(i)))
+        plain(index_of(all.len()).map(|i| all.swap_remove(i)))
     }
 
     fn filter(&self) -> Result<Filter, GoalError> {

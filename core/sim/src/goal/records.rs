@@ -39,7 +39,7 @@ pub(super) struct Filter {
 
 impl Filter {
     fn matches(&self, fact: &Fact) -> bool {
-        let fits = |matches: &Option<Value>, field| matches.as_ref().is_none_or(|value| fact.field(field) == *value);
+        let fits = |expected: &Option<Value>, field| expected.as_ref().is_none_or(|value| fact.field(field) == *value);
         fits(&self.topic, "topic") && fits(&self.key, "key")
     }
 }
@@ -61,18 +61,18 @@ impl Topics {
         TopicPartition::new(&self.0[u128::from_le_bytes(partition.topic_id) as usize], partition.index)
     }
 
-    /// Iterates over the facts that are `matches`, each with the position of its record.
+    /// Iterates over the facts that are `selected`, each with the position of its record.
     fn locate<'a>(
         &mut self,
         facts: &'a [Fact],
-        matches: impl Fn(&Fact) -> bool,
+        selected: impl Fn(&Fact) -> bool,
     ) -> impl Iterator<Item = (&'a Fact, Position)> {
         facts.iter().filter_map(move |fact| {
             if fact.name == "TopicCreated" {
                 self.0.push(fact.field("topic").to_string());
             }
             let number = |field| fact.field(field).as_int().unwrap_or(-1);
-            matches(fact).then(|| {
+            selected(fact).then(|| {
                 let partition = self.partition(&fact.field("topic").to_string(), number("partition") as i32);
                 (fact, Position { partition, offset: number("offset"), leader_epoch: number("epoch") as i32 })
             })

@@ -86,9 +86,9 @@ impl Recording {
             done: Replayed { hash: 0, inputs: 0, outputs: 0, at: Time::ZERO, ended: false },
         };
         let mut entry = first;
-        while let Some(reported) = entry {
+        while let Some(recorded) = entry {
             let damaged = |what: &str| ReplayError::Damaged { at: entries.at(), what: what.into() };
-            let (now, input) = match reported {
+            let (now, input) = match recorded {
                 Entry::Told { now, input } if input.is_some() == replay.process.is_some() => (now, input),
                 Entry::End if replay.process.is_some() => {
                     replay.done.ended = true;

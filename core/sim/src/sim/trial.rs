@@ -111,8 +111,8 @@ fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String
             return None;
         };
         let (_, response) = frame::parse_response::<CreateTopicsRequest>(VERSION, &response).ok()?;
-        let output = response.topics.into_iter().next()?.error_message?;
-        Some(format!("Topic {}: {output}", topic.name))
+        let message = response.topics.into_iter().next()?.error_message?;
+        Some(format!("Topic {}: {message}", topic.name))
     })
 }
 
@@ -187,14 +187,14 @@ fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let has_group_type =
         |line: &Line| line.choices.iter().any(|choice| choice.said && of_group[..3].contains(&choice.key));
     let is_kept = |line: &Line, key: &str| kept.contains(&key) || (of_group.contains(&key) && has_group_type(line));
-    let output = |&(i, j): &(usize, usize)| lines[i].choices[j].said && !is_kept(&lines[i], lines[i].choices[j].key);
-    let output: Vec<(usize, usize)> = choices.filter(output).collect();
+    let explicit = |&(i, j): &(usize, usize)| lines[i].choices[j].said && !is_kept(&lines[i], lines[i].choices[j].key);
+    let explicit: Vec<(usize, usize)> = choices.filter(explicit).collect();
     let serves_without = |count: usize| {
         let mut fewer: Vec<Line> = lines.clone();
-        output[..count].iter().for_each(|&(i, j)| fewer[i].choices[j].said = false);
+        explicit[..count].iter().for_each(|&(i, j)| fewer[i].choices[j].said = false);
         Scenario::parse(&write(&fewer)).is_ok_and(|scenario| serves(&scenario, seed).is_ok())
     };
-    let (mut fails, mut works) = (0, output.len());
+    let (mut fails, mut works) = (0, explicit.len());
     if !serves_without(works) {
         return None;
     }
@@ -202,7 +202,7 @@ fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
         let half = usize::midpoint(fails, works);
         if serves_without(half) { works = half } else { fails = half }
     }
-    let (line, choice) = output.get(works.checked_sub(1)?).map(|&(i, j)| (&lines[i], &lines[i].choices[j]))?;
+    let (line, choice) = explicit.get(works.checked_sub(1)?).map(|&(i, j)| (&lines[i], &lines[i].choices[j]))?;
     let whose = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let otherwise =
         if choice.default.is_empty() { String::new() } else { format!("; the default is {}", choice.default) };

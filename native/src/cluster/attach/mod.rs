@@ -115,10 +115,10 @@ async fn poll_cluster(
         match seen {
             Ok(seen) => {
                 error.clear();
-                let reported = news.of(&view.borrow(), &seen);
+                let new_events = news.of(&view.borrow(), &seen);
                 view.send_replace(Arc::new(seen));
-                if !reported.is_empty() {
-                    let _ = events.send(Arc::new(reported));
+                if !new_events.is_empty() {
+                    let _ = events.send(Arc::new(new_events));
                 }
             }
             Err(failure) if failure.cause() != error => {

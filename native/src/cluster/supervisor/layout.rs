@@ -176,10 +176,10 @@ pub mod process_roles {
     }
 
     pub fn deserialize<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<NodeKind, D::Error> {
-        let message = String::deserialize(deserializer)?;
+        let names = String::deserialize(deserializer)?;
         let kinds = [NodeKind::Broker, NodeKind::Controller, NodeKind::Combined];
-        let wrong = || serde::de::Error::custom(format!("invalid node roles {message:?}"));
-        kinds.into_iter().find(|kind| text(*kind) == message).ok_or_else(wrong)
+        let wrong = || serde::de::Error::custom(format!("invalid node roles {names:?}"));
+        kinds.into_iter().find(|kind| text(*kind) == names).ok_or_else(wrong)
     }
 }
 

@@ -7,15 +7,15 @@ use crate::base::properties;
 /// usable. Keys that the user has set in `config` are omitted.
 pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
     let copies = brokers.min(3).to_string();
-    let mut requested = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
+    let mut settings = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
     if brokers < 3 {
-        requested.push(("offsets.topic.replication.factor", copies.clone(), "3"));
-        requested.push(("share.coordinator.state.topic.replication.factor", copies.clone(), "3"));
-        requested.push(("share.coordinator.state.topic.min.isr", "1".to_owned(), "2"));
-        requested.push(("transaction.state.log.replication.factor", copies, "3"));
-        requested.push(("transaction.state.log.min.isr", "1".to_owned(), "2"));
+        settings.push(("offsets.topic.replication.factor", copies.clone(), "3"));
+        settings.push(("share.coordinator.state.topic.replication.factor", copies.clone(), "3"));
+        settings.push(("share.coordinator.state.topic.min.isr", "1".to_owned(), "2"));
+        settings.push(("transaction.state.log.replication.factor", copies, "3"));
+        settings.push(("transaction.state.log.min.isr", "1".to_owned(), "2"));
     }
-    requested
+    settings
         .into_iter()
         .filter(|(key, ..)| !config.iter().any(|(given, _)| given == key))
         .map(|(key, value, kafka_default)| PresetEntry { key: key.into(), value, kafka_default: kafka_default.into() })

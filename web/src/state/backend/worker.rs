@@ -58,13 +58,13 @@ pub struct RunningWorker {
 }
 
 impl RunningWorker {
-    /// Starts a web worker that runs the simulations in `task`. The callback `result` receives each seed's result as it
+    /// Starts a web worker that runs the simulations in `task`. The callback `on_result` receives each seed's result as it
     /// arrives, or an error if the task is invalid.
-    pub fn begin(task: &Task, result: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
+    pub fn begin(task: &Task, on_result: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
         let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));
         let listener = EventListener::new(&worker, "message", move |event| match message(event) {
-            Some(ended) => result(ended),
+            Some(ended) => on_result(ended),
             None => drop(to.post_message(&task.as_str().into())),
         });
         Ok(Self { worker, _listener: listener })

@@ -46,7 +46,7 @@ pub struct InterviewView {
 pub enum Place {
     Choosing,
     /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
-    /// question bank, `active.md`.
+    /// question bank, `asked.md`.
     Open(String),
     /// The practice interview is asking a lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {

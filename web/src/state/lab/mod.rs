@@ -88,7 +88,7 @@ pub struct Snapshot {
     pub background: bool,
     /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
     /// that components know when to recompute. [`Lab::history`] gives access to the list.
-    pub history: u64,
+    pub history_version: u64,
     /// The playback position as (number of events up to the displayed time, total number of events). Hidden events are
     /// not counted.
     pub position: (usize, usize),
@@ -208,7 +208,7 @@ impl State {
             waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
             watching: self.what_if.as_ref().map(WhatIf::run),
             background: self.timeline.shows_background(),
-            history: history.version,
+            history_version: history.version,
             position: (history.until(now).len(), history.all().len()),
             branches: Rc::new(branches),
             baseline: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),

@@ -30,7 +30,7 @@ pub struct InterviewAttempt {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Outcome {
-    /// The interview question that this result belongs to, as an index into [`Sitting::rounds`].
+    /// The interview question that this result belongs to, as an index into [`InterviewAttempt::rounds`].
     pub round: usize,
     pub is_follow_up: bool,
     pub question: String,

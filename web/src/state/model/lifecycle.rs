@@ -233,10 +233,10 @@ mod tests {
         ];
         let history: Vec<Event> =
             kinds.into_iter().zip(1..).map(|((node, kind), i)| event(i, node, (i == 2).then_some(1), kind)).collect();
-        let reported =
+        let stages_in =
             |epoch| stages(&history, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
-        assert_eq!(reported(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
-        assert_eq!(reported(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
-        assert!(reported(2).is_empty());
+        assert_eq!(stages_in(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
+        assert_eq!(stages_in(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
+        assert!(stages_in(2).is_empty());
     }
 }

@@ -38,10 +38,10 @@ fn admin_operation(command: &AdminCommand) -> String {
     }
 }
 
-/// Joins `specs`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
+/// Joins `descriptions`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
 /// gives only the first and a count, as in `a record for orders, and 2 more`.
-pub fn summarize(specs: &[String]) -> String {
-    match specs {
+pub fn summarize(descriptions: &[String]) -> String {
+    match descriptions {
         [one] => one.clone(),
         [one, other] => format!("{one} and {other}"),
         [one, more @ ..] => format!("{one}, and {} more", more.len()),

@@ -136,25 +136,25 @@ fn field(choice: &Choice, whose: &str, put: &Callback<LineEdit>) -> Html {
     let key = choice.key;
     let label = if key == "rf" { "replication factor" } else { key };
     let name = format!("{label} of {whose}");
-    let on_value = move |value: String| LineEdit::Choice(key, Some(value).filter(|value| !value.is_empty()));
+    let to_edit = move |value: String| LineEdit::Choice(key, Some(value).filter(|value| !value.is_empty()));
     let values = choice.values();
     let by_default = if choice.default.is_empty() { String::new() } else { format!("\nDefault: {}", choice.default) };
     let input = if values.is_empty() {
         let onchange =
-            put.reform(move |event: Event| on_value(event.target_unchecked_into::<HtmlInputElement>().value()));
+            put.reform(move |event: Event| to_edit(event.target_unchecked_into::<HtmlInputElement>().value()));
         let value = if choice.said { choice.value.clone() } else { String::new() };
         // Escape closes the dialog before the field reports its change.
         let (put, before) = (put.clone(), value.clone());
         let onkeydown = Callback::from(move |event: KeyboardEvent| {
             let typed = event.target_unchecked_into::<HtmlInputElement>().value();
             if event.key() == "Escape" && typed != before {
-                put.emit(on_value(typed));
+                put.emit(to_edit(typed));
             }
         });
         html! { <input class="field" aria-label={name} aria-description={unit(key)} placeholder={choice.default.clone()} {value} {onchange} {onkeydown} /> }
     } else {
         let onchange =
-            put.reform(move |event: Event| on_value(event.target_unchecked_into::<HtmlSelectElement>().value()));
+            put.reform(move |event: Event| to_edit(event.target_unchecked_into::<HtmlSelectElement>().value()));
         // The scenario text may set a value that is not among the options.
         let other = Some(choice.value.as_str()).filter(|value| !values.contains(value));
         // The browser ignores `selected` once the user has chosen an option, so set the element's value too.

@@ -47,7 +47,7 @@ pub fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;
     let lab = use_lab();
     let partition = props.partition.clone();
-    let drawn = use_memo((instant(s), s.history, partition, props.theme), move |(now, _, partition, _)| {
+    let drawn = use_memo((instant(s), s.history_version, partition, props.theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::log);
         let svg = charts.first().map(|chart| plot::draw(chart, ChartFormat::SPARK)).unwrap_or_default();
         (charts.into_iter().next(), svg)
@@ -65,7 +65,7 @@ pub fn Spark(props: &MetricsProps) -> Html {
 #[hook]
 fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<Vec<(Chart, AttrValue)>> {
     let lab = use_lab();
-    use_memo((instant(s), s.history, partition.clone(), theme), move |(now, _, partition, _)| {
+    use_memo((instant(s), s.history_version, partition.clone(), theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::charts);
         let draw = |chart: Chart| {
             let svg = plot::draw(&chart, ChartFormat::FULL);

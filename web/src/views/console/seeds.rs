@@ -41,9 +41,9 @@ enum RunsUpdate {
 impl Reducible for Runs {
     type Action = RunsUpdate;
 
-    fn reduce(self: Rc<Self>, result: RunsUpdate) -> Rc<Self> {
+    fn reduce(self: Rc<Self>, update: RunsUpdate) -> Rc<Self> {
         let mut ended = self.ended.clone();
-        match result {
+        match update {
             RunsUpdate::Begin => Self::default().into(),
             RunsUpdate::Ended(Ok(run)) => {
                 ended.push(run);
@@ -66,8 +66,8 @@ pub fn Seeds(props: &SeedsProps) -> Html {
             let first = lab.snapshot().seed.unwrap_or(0);
             let seeds = (0..SEEDS).map(|i| first.wrapping_add(i)).collect();
             let task = Task { session: session.clone(), setting: setting.clone(), seeds };
-            let result = runs.clone();
-            let working = RunningWorker::begin(&task, move |ended| result.dispatch(RunsUpdate::Ended(ended)));
+            let dispatcher = runs.clone();
+            let working = RunningWorker::begin(&task, move |ended| dispatcher.dispatch(RunsUpdate::Ended(ended)));
             if let Err(why) = &working {
                 runs.dispatch(RunsUpdate::Ended(Err(why.clone())));
             }

@@ -185,15 +185,11 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
 /// under-replicated. Level 2 means that the ISR is smaller than `min.insync.replicas`, or that the leader is missing or
 /// down.
 fn severities(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
-    let incarnations = |leader| view.node(NodeId(leader)).is_some_and(|node| node.process != ProcessState::Down);
+    let is_alive = |leader| view.node(NodeId(leader)).is_some_and(|node| node.process != ProcessState::Down);
     let degree = |h: &Headline| {
         let p = &h.partition;
         let isr = p.isr.len();
-        if (isr as i32) < p.min_insync_replicas || !incarnations(p.leader) {
-            2
-        } else {
-            u8::from(p.is_under_replicated())
-        }
+        if (isr as i32) < p.min_insync_replicas || !is_alive(p.leader) { 2 } else { u8::from(p.is_under_replicated()) }
     };
     headlines.iter().map(degree).collect()
 }

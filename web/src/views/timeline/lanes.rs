@@ -20,7 +20,7 @@ use crate::state::{context::use_lab, lab::Baseline, model};
 pub struct MarksProps {
     /// A counter that changes whenever the event history does (`EventHistory::version`). Its only purpose is to make
     /// the timeline render again.
-    pub history: u64,
+    pub history_version: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
     /// The ISR of `partition` at the current playback position. If the event history has no ISR change, the timeline

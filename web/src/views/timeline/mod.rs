@@ -42,7 +42,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
         let lab = lab.clone();
         let head = snapshot.branches.iter().map(|branch| branch.head).max().unwrap_or(snapshot.head).max(snapshot.head);
         let end = Scale::end(snapshot.now, head);
-        use_memo((snapshot.history, end, width as i64, snapshot.from), move |(_, end, width, from)| {
+        use_memo((snapshot.history_version, end, width as i64, snapshot.from), move |(_, end, width, from)| {
             lab.history(|history| Scale::new(history.all(), *from, *end, LEFT, *width as f64 - RIGHT))
         })
     };
@@ -59,7 +59,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
             <div class="lanes">
                 <Slider snapshot={snapshot.clone()} />
                 <svg width={width.to_string()} height="100" aria-hidden="true">
-                    <Marks history={snapshot.history} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} baseline={snapshot.baseline.clone()} />
+                    <Marks history_version={snapshot.history_version} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} baseline={snapshot.baseline.clone()} />
                     <Playhead now={snapshot.now} head={snapshot.head} scale={scale.clone()} />
                 </svg>
                 if snapshot.no_rewind.is_none() { <Scrub scale={scale.clone()} /> }
@@ -106,8 +106,8 @@ fn Playhead(props: &PlayheadProps) -> Html {
     let label_x = x.min(right - 30.0).max(LEFT + 30.0);
     // Hide an axis label completely if the playhead label would cover only part of it.
     let touched = |(x, text): &&(f64, String)| x + 3.0 < label_x + 31.0 && x + 3.0 + width(text) > label_x - 31.0;
-    let is_reported = |(from, to): &&(Time, Time)| props.scale.x(*to) - props.scale.x(*from) > 54.0;
-    let folds = props.scale.folds.iter().filter(is_reported).map(|fold| {
+    let fits_label = |(from, to): &&(Time, Time)| props.scale.x(*to) - props.scale.x(*from) > 54.0;
+    let folds = props.scale.folds.iter().filter(fits_label).map(|fold| {
         let text = Scale::folded(*fold);
         ((props.scale.x(fold.0) + props.scale.x(fold.1) - width(&text)) / 2.0 - 3.0, text)
     });

@@ -19,7 +19,7 @@ impl Producer {
 
     pub(super) fn send_init_producer_id(&mut self, ctx: &mut Ctx<'_>) {
         let needed = self.idempotent() && self.identity.is_none() && (self.inits || !self.topics.is_empty());
-        if !needed || self.requested_identity || ctx.ms() < self.identity_not_before_ms {
+        if !needed || self.is_init_in_flight || ctx.ms() < self.identity_not_before_ms {
             return;
         }
         let transactional_id = self.config.transactional_id.clone();
@@ -35,13 +35,13 @@ impl Producer {
             ..InitProducerIdRequest::default()
         };
         self.links.send(ctx, peer, version, &request, Tag::InitProducerId);
-        self.requested_identity = true;
+        self.is_init_in_flight = true;
     }
 
     pub(super) fn handle_init_producer_id_response(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
         match frame::parse_response::<InitProducerIdRequest>(version, frame) {
             Ok((_, response)) if response.error_code == 0 => {
-                self.requested_identity = false;
+                self.is_init_in_flight = false;
                 (self.identity_failures, self.retried_error, self.denial) = (0, None, None);
                 self.identity = Some((response.producer_id, response.producer_epoch));
             }
@@ -61,7 +61,7 @@ impl Producer {
     }
 
     pub(super) fn identity_failed(&mut self, ctx: &mut Ctx<'_>) {
-        self.requested_identity = false;
+        self.is_init_in_flight = false;
         self.identity_failures += 1;
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);

@@ -84,7 +84,7 @@ pub struct Producer {
     topics: BTreeMap<String, Topic>,
     /// The producer ID and epoch, once a broker has assigned them.
     identity: Option<(i64, i16)>,
-    requested_identity: bool,
+    is_init_in_flight: bool,
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
@@ -137,7 +137,7 @@ impl Producer {
             config,
             topics: BTreeMap::new(),
             identity: None,
-            requested_identity: false,
+            is_init_in_flight: false,
             identity_failures: 0,
             identity_not_before_ms: 0,
             transactions: Transactions::default(),
@@ -377,7 +377,7 @@ impl Producer {
         if let Some(deadline) = self.metadata.deadline_ms() {
             consider(deadline.max(now_ms + 50));
         }
-        if self.idempotent() && self.identity.is_none() && !self.requested_identity && !self.topics.is_empty() {
+        if self.idempotent() && self.identity.is_none() && !self.is_init_in_flight && !self.topics.is_empty() {
             consider(self.identity_not_before_ms.max(now_ms + 50));
         }
         for generator in &self.generators {

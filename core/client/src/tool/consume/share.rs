@@ -23,7 +23,7 @@ pub(in crate::tool) const CONSOLE_SHARE_CONSUMER: Spec = Spec {
             formatter-property* formatter-config= key-deserializer= value-deserializer= command-property* property* \
             consumer-property* consumer-config= enable-systest-events!",
     run: Run::Consumes(start),
-    format_error: |refusal, _| refusal.text.clone(),
+    format_error: |error, _| error.text.clone(),
 };
 
 /// The default of both `client.id` and `group.id` (`ConsoleShareConsumerOptions`).

@@ -59,7 +59,7 @@ impl Quorum {
         }
     }
 
-    /// Checks that `voter` was allowed to grant the Vote request `request`: it votes once per epoch, and only for a
+    /// Checks that `voter` was allowed to grant the Vote `request`: it votes once per epoch, and only for a
     /// candidate whose log is at least as up to date as its own. Logs are compared by last epoch, then by end offset
     /// (Raft 5.4.1).
     pub(super) fn vote_granted(

@@ -74,8 +74,8 @@ impl Fuzz {
         if self.family_fault.is_some() {
             kinds.extend(vec![Fault::OfFamily; kinds.len()]);
         }
-        let requested = self.rng.u64(3..12) as usize;
-        let pause_ms = (FAULTS_TO.as_ms() - FAULTS_FROM.as_ms()) / requested as u64;
+        let fault_count = self.rng.u64(3..12) as usize;
+        let pause_ms = (FAULTS_TO.as_ms() - FAULTS_FROM.as_ms()) / fault_count as u64;
         // The actions that undo faults, with their due times.
         let mut undo: Vec<(Time, Action)> = Vec::new();
         while self.faults < 3 || self.world.now() < FAULTS_TO {

@@ -157,7 +157,7 @@ fn Row(props: &RowProps) -> Html {
 /// note instead if the other message is not available.
 fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, chosen, facts);
-    let other = if facts.response { pair.question } else { pair.response };
+    let other = if facts.response { pair.request } else { pair.response };
     match other {
         Some(half) => html! { <Other id={half.id} response={facts.response} /> },
         None if external_end(facts).is_some() => Html::default(),

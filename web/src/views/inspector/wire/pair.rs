@@ -24,7 +24,7 @@ pub struct Half {
 /// the page hides that message as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
-    pub question: Option<Half>,
+    pub request: Option<Half>,
     pub response: Option<Half>,
 }
 
@@ -50,5 +50,5 @@ pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -
     });
     let sent_at = lab.event(chosen).map_or(Time::ZERO, |event| event.at);
     let this = Some(Half { id: chosen, sent_at, facts: facts.clone() });
-    if facts.response { Pair { question: other, response: this } } else { Pair { question: this, response: other } }
+    if facts.response { Pair { request: other, response: this } } else { Pair { request: this, response: other } }
 }

@@ -91,13 +91,13 @@ pub fn Room(props: &RoomProps) -> Html {
 fn exchange(lab: &Lab, snapshot: &Snapshot, id: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, id, facts);
     if external_end(facts).is_some() {
-        return half(lab, pair.question.or(pair.response).as_ref(), "");
+        return half(lab, pair.request.or(pair.response).as_ref(), "");
     }
     html! {
         <>
             <div class="way"><Sequence pair={pair.clone()} view={snapshot.view.clone()} now={snapshot.now} /></div>
             <div class="halves">
-                { half(lab, pair.question.as_ref(), "The request was background traffic: press B to show it.") }
+                { half(lab, pair.request.as_ref(), "The request was background traffic: press B to show it.") }
                 { half(lab, pair.response.as_ref(), "There is no response yet. Press → until it is sent.") }
             </div>
         </>

@@ -26,26 +26,26 @@ pub struct SequenceProps {
 /// drawn at a fixed position, and labelled with its time.
 #[component]
 pub fn Sequence(props: &SequenceProps) -> Html {
-    let Pair { question, response } = &props.pair;
-    let Some(any) = question.as_ref().or(response.as_ref()) else { return Html::default() };
-    let (asker, request) =
+    let Pair { request, response } = &props.pair;
+    let Some(any) = request.as_ref().or(response.as_ref()) else { return Html::default() };
+    let (client, server) =
         if any.facts.response { (any.facts.to, any.facts.from) } else { (any.facts.from, any.facts.to) };
     let x = |step: f64| LEFT + (RIGHT - LEFT) * step / 3.0;
-    let waited = question.as_ref().zip(response.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
+    let waited = request.as_ref().zip(response.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
     let words = description(&props.pair);
     html! {
         <svg class="sequence" viewBox={format!("0 0 {WIDTH} 92")} role="img" aria-label={words}>
-            <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ props.view.name(asker) }</text>
-            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(request) }</text>
+            <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ props.view.name(client) }</text>
+            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(server) }</text>
             <path class="thin2" d={format!("M{} {CLIENT_Y}H{}M{} {SERVER_Y}H{}", LEFT - 20.0, WIDTH - 16.0, LEFT - 20.0, WIDTH - 16.0)} />
-            if let Some(q) = question { { flight(q, props.now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
-            if let (Some(_), Some(ms)) = (question, waited) {
+            if let Some(q) = request { { flight(q, props.now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
+            if let (Some(_), Some(ms)) = (request, waited) {
                 <rect x={x(1.0).to_string()} y={(SERVER_Y - 8.0).to_string()} width={(x(2.0) - x(1.0)).to_string()} height="16" rx="3" fill="var(--panel)" stroke="var(--rule-2)" />
                 <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(SERVER_Y + 4.0).to_string()}>
                     { if ms > 0 { format!("held for {ms} ms") } else { "immediate response".to_string() } }</text>
             }
             if let Some(a) = response { { flight(a, props.now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
-            if question.is_some() && response.is_none() {
+            if request.is_some() && response.is_none() {
                 <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(SERVER_Y - 7.0).to_string()}>{ "no response yet" }</text>
             }
         </svg>
@@ -81,7 +81,7 @@ fn description(pair: &Pair) -> String {
     let say = |half: &Half, what: &str| {
         format!("{what} sent {}, arrives {}", pace::seconds(half.sent_at), pace::seconds(half.facts.arrives_at))
     };
-    let question = pair.question.as_ref().map(|q| say(q, "request")).unwrap_or_else(|| "request not shown".into());
+    let request = pair.request.as_ref().map(|q| say(q, "request")).unwrap_or_else(|| "request not shown".into());
     let response = pair.response.as_ref().map(|a| say(a, "response")).unwrap_or_else(|| "no response yet".into());
-    format!("{question}; {response}")
+    format!("{request}; {response}")
 }
