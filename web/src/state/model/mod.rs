@@ -249,9 +249,10 @@ pub fn describe(view: &ClusterView) -> String {
 /// Returns a summary such as `2 of 3 brokers up, 3 of 3 controllers`.
 pub fn nodes_up_summary(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
+    let serves = |node: &&NodeView| view.state_of(node) == NodeState::Alive;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
-        (brokers(view).map(|(n, _)| n).filter(up).count(), controllers(view).filter(up).count());
+        (brokers(view).map(|(n, _)| n).filter(serves).count(), controllers(view).filter(up).count());
     let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
     let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
     format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
@@ -285,6 +286,12 @@ mod tests {
         assert!(!is_quiescent(&sim.view()));
         sim.seek(sim.now().plus_ms(60_000));
         assert!(is_quiescent(&sim.view()));
+    }
+
+    #[test]
+    fn a_broker_that_has_not_registered_is_not_up() {
+        let sim = Sim::after("sandbox,quiet", &["kill 1", "start 1"]);
+        assert_eq!(nodes_up_summary(&sim.view()), "2 of 3 brokers up, 3 of 3 controllers");
     }
 
     #[test]

@@ -44,6 +44,7 @@ pub struct Card {
     /// Whether this broker is assigned a replica of the selected partition. If so, a card with no replica to draw says
     /// that the broker has not opened the partition yet.
     awaits_picked: bool,
+    has_assignments: bool,
     foot: AttrValue,
     /// Whether `foot` only counts the partitions that the broker leads.
     counts_leaders: bool,
@@ -78,6 +79,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         awaits_picked: headlines
             .iter()
             .any(|h| h.partition.name == shown.picked && h.partition.replicas.contains(&node.id)),
+        has_assignments: headlines.iter().any(|h| h.partition.replicas.contains(&node.id)),
         unfolded: shown.unfolded,
         flat: shown.flat,
         coordinates: model::group::coordinated_by(view, node.id),
@@ -239,6 +241,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
 fn empty_text(card: &Card, can_move: bool) -> String {
     match card.more {
         _ if card.awaits_picked => format!("has not opened {} yet", card.picked_partition),
+        0 if card.has_assignments => "has not opened its replicas".into(),
         0 if can_move => "No replicas. Kafka does not move any by itself: drag one here, or use Move.".into(),
         _ => "holds none of the partitions shown".into(),
     }
