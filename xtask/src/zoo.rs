@@ -58,7 +58,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     (
         "RenumberedInFlight",
-        "scripts_print_their_expected_output",
+        "sim/interleaved-epochs.txt",
         "a leader that was elected uncleanly has to reject several new batches at once",
     ),
     ("CommitOfOldEpochs", "raft::tests::script::scripts", "three leaders have to follow each other within seconds"),
