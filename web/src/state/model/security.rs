@@ -23,12 +23,6 @@ pub(crate) fn principal(access: &AccessView) -> &str {
     if access.principal.is_empty() { "User:ANONYMOUS" } else { &access.principal }
 }
 
-/// Returns the part of a client whose login has failed or that lacks a permission, if there is one.
-pub(crate) fn failed_access(client: &ClientView) -> Option<&AccessView> {
-    let producer = if let ClientView::Application(it) = client { Some(&it.producer.access) } else { None };
-    [access(client)].into_iter().chain(producer).find(|access| access.error.is_some())
-}
-
 /// Returns a running client's authentication or authorization error, or else its latest failed TLS handshake.
 pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
     let who = Some(client.who()).filter(|who| who.process != ProcessState::Down)?;
@@ -44,7 +38,7 @@ pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
         _ => None,
     };
     let failed_handshake = || events.iter().rev().find_map(handshake).flatten();
-    failed_access(client).and_then(|access| access.error.clone()).or_else(failed_handshake)
+    access(client).error.clone().or_else(failed_handshake)
 }
 
 /// Returns the bytes per second of a client's recent Produce requests and of the Fetch responses with its records.

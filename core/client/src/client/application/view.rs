@@ -34,7 +34,12 @@ impl ApplicationConfig {
 
 impl Application {
     pub fn view(&self) -> ApplicationView {
-        let consumer = self.consumer.view();
+        let (mut consumer, producer) = (self.consumer.view(), self.producer.view());
+        // The consumer's view stands for the whole application, as its `last_error` does.
+        if consumer.access.error.is_none() {
+            (consumer.access.error, consumer.access.is_denied) =
+                (producer.access.error.clone(), producer.access.is_denied);
+        }
         ApplicationView {
             consumer: ConsumerView {
                 working_on: self.given.front().map(|record| (record.partition.clone(), record.offset)),
@@ -43,7 +48,7 @@ impl Application {
                 last_error: self.failed.clone().or(consumer.last_error),
                 ..consumer
             },
-            producer: self.producer.view(),
+            producer,
             into: self.topology.steps.iter().find_map(|step| step.output()).unwrap_or_default().into(),
             exactly_once: self.exactly_once,
             phase: self.phase(),

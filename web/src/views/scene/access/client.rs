@@ -49,7 +49,7 @@ pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, full_rate: Option<u64>) -> 
 /// Returns a sentence for the status line if the client is rejected or throttled.
 pub(super) fn status(cx: &Cx<'_>, client: &ClientView) -> Option<String> {
     let state = match security::error(cx.events, client) {
-        Some(_) if security::failed_access(client).is_some_and(|access| access.is_denied) => "not authorized",
+        Some(_) if security::access(client).is_denied => "not authorized",
         Some(_) => "unable to connect",
         None if security::access(client).throttle_ms > 0 => "throttled",
         None => return None,
