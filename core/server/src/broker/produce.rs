@@ -218,7 +218,7 @@ impl Broker {
     /// are complete. Responds immediately unless the request must wait for replication or has `acks=0`.
     pub(super) fn append_records(&mut self, ctx: &mut Ctx, plan: ProducePlan) {
         match self.replicas.produce(ctx, &self.image, plan) {
-            ProduceOutcome::Responded(reply, response) => self.respond_produce(ctx, &reply, &response),
+            ProduceOutcome::Answered(reply, response) => self.respond_produce(ctx, &reply, &response),
             ProduceOutcome::Parked => {}
             ProduceOutcome::Silent(reply, false) => self.conns.done_without_response(ctx, &reply),
             // Closing the connection is the only way to signal an error with `acks=0`

@@ -107,7 +107,7 @@ impl Api for WriteTxnMarkersRequest {
         }
         let timeout_ms = broker.config.request_timeout_ms;
         let plan = ProducePlan { reply, acks: ACKS_ALL, timeout_ms, version: 0, topics, transactional_id: None };
-        if let ProduceOutcome::Responded(reply, response) = broker.replicas.produce(ctx, &broker.image, plan) {
+        if let ProduceOutcome::Answered(reply, response) = broker.replicas.produce(ctx, &broker.image, plan) {
             broker.markers_written(ctx, reply.conn, &response);
         }
     }

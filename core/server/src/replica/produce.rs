@@ -93,7 +93,7 @@ impl PlannedBatch {
 /// The result of handling a Produce request: whether the response is sent immediately, later or never.
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
-    Responded(Reply, ProduceResponse),
+    Answered(Reply, ProduceResponse),
     /// The request is waiting for replication or for a flush. `ReplicaManager::take_responses` returns its response
     /// later.
     Parked,
@@ -154,7 +154,7 @@ impl ReplicaManager {
         if waiting.is_empty() {
             self.trace_response(ctx, image, &response);
             reply.cause = ctx.out.cause();
-            return ProduceOutcome::Responded(reply, response);
+            return ProduceOutcome::Answered(reply, response);
         }
         let (purgatory, deadline) = match acks {
             ACKS_ALL => (&mut self.purgatory, ctx.now.mono.plus_ms(timeout_ms)),
