@@ -42,12 +42,11 @@ pub struct Chromium {
 
 impl Chromium {
     pub fn open(chromedriver: &Path, url: &str) -> Result<Self> {
-        Self::open_with(chromedriver, url, "", false)
+        Self::open_with(chromedriver, url, "")
     }
 
-    /// Opens `url` in a new browser, and runs `script` in each document before the page's own scripts. With
-    /// `is_remote`, the network has 20 Mbit/s and a round trip of 40 ms.
-    pub fn open_with(chromedriver: &Path, url: &str, script: &str, is_remote: bool) -> Result<Self> {
+    /// Opens `url` in a new browser, and runs `script` in each document before the page's own scripts.
+    pub fn open_with(chromedriver: &Path, url: &str, script: &str) -> Result<Self> {
         let (port, profile) = (peer::free_port()?, tempfile::tempdir()?);
         let mut driver = Command::new(chromedriver);
         driver.arg(format!("--port={port}")).stdout(Stdio::null()).stderr(Stdio::null());
@@ -67,12 +66,6 @@ impl Chromium {
 
         let chromium = Self { client, runtime, _driver: driver, profile };
         chromium.cdp_with("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": script }))?;
-        if is_remote {
-            let line =
-                json!({ "offline": false, "latency": 40, "downloadThroughput": 2_500_000, "uploadThroughput": -1 });
-            chromium.cdp("Network.enable")?;
-            chromium.cdp_with("Network.emulateNetworkConditions", &line)?;
-        }
         chromium.settle();
         chromium.runtime.block_on(chromium.client.goto(url))?;
         Ok(chromium)

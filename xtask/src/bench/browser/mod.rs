@@ -2,5 +2,6 @@
 //! anything else and should not wait for a WebDriver client.
 
 mod chromium;
+mod line;
 pub(super) mod page;
 pub(super) mod scenes;

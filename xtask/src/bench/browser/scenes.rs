@@ -35,19 +35,19 @@ pub fn scenes(binary: &Path) -> Result<()> {
         return Ok(());
     };
     let (_server, address) = lab::serve(binary)?;
-    let open = |is_remote| {
-        Chromium::open_with(&chromedriver, &format!("http://{address}/"), include_str!("scenes.js"), is_remote)
-    };
+    let remote = super::line::start(address.parse()?)?.to_string();
+    let open =
+        |address: &str| Chromium::open_with(&chromedriver, &format!("http://{address}/"), include_str!("scenes.js"));
     let (mut times, mut bytes) = (Vec::new(), 0);
     for _ in 0..5 {
-        let first = open(true)?.eval("return bench.firstScreen")?;
+        let first = open(&remote)?.eval("return bench.firstScreen")?;
         times.extend(first["ms"].as_u64());
         bytes = first["bytes"].as_u64().unwrap_or_default();
     }
     times.sort_unstable();
     println!("page, running at 20 Mbit/s in five new browsers: {times:?} ms (target 2500), {bytes} bytes");
 
-    let page = open(false)?;
+    let page = open(&address)?;
     page.eval("await bench.firstScreen; await bench.sleep(3000)")?;
     frame_rate(&page, "home")?;
     opening_times(&page)?;
