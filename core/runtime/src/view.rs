@@ -34,7 +34,7 @@ pub use self::{
     groups::{DeliveryState, GroupType, Reconciliation, SharePartitionView, ShareRangeView},
     pipeline::{
         AttemptCounts, ExternalKind, ExternalView, MessageView, QueueView, RecordInProgress, Row, SchemaView,
-        SourceKind, StoreView, TableView, TopologyView,
+        SourceKind, StoreView, TableView, TopologyView, WindowedRecord,
     },
     records::PendingBatch,
     reduce::Headline,
@@ -109,6 +109,9 @@ pub struct NodeView {
     /// nor followers can then reach it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wrong_address: Option<String>,
+    /// The cluster ID with which a simulated node was formatted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<String>,
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
 }
@@ -373,6 +376,10 @@ pub struct ReplicaView {
     /// to here.
     pub last_stable_offset: i64,
     pub log_end_offset: i64,
+    /// The log's recovery point. Records from this offset on may be only in the page cache. `None` for an attached
+    /// cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flushed_offset: Option<i64>,
     /// On a follower, the number of records by which its log trails the leader's last reported high watermark.
     #[serde(default)]
     pub lag: i64,

@@ -71,6 +71,15 @@ impl Type {
 }
 
 impl Schema {
+    /// Lists the fields for a reader, as in "amount (long), unit (string, default EUR)".
+    pub(crate) fn description(&self) -> String {
+        let field = |Field { name, kind, default }: &Field| match default {
+            Some(default) => format!("{name} ({}, default {default})", kind.name()),
+            None => format!("{name} ({})", kind.name()),
+        };
+        self.0.iter().map(field).collect::<Vec<_>>().join(", ")
+    }
+
     pub(crate) fn parse(words: &[&str]) -> Result<Self, String> {
         if !(1..=MAX_FIELDS).contains(&words.len()) {
             return Err(format!("write 1 to {MAX_FIELDS} fields, such as amount:int currency:string=EUR"));

@@ -16,6 +16,9 @@ pub struct TopologyView {
     pub inputs: Vec<String>,
     /// The application's processing steps in order, each as written in the scenario, such as `filter value>0`.
     pub steps: Vec<String>,
+    /// For each of `steps`, a sentence that says what it does, such as "Keep it if its value is over 0".
+    #[serde(default)]
+    pub step_labels: Vec<String>,
     /// For each of `steps`, the database tables or the queue that it writes to.
     #[serde(default)]
     pub step_targets: Vec<Vec<String>>,
@@ -24,6 +27,9 @@ pub struct TopologyView {
     pub joined: Vec<String>,
     /// The size of the windows, if the application has a windowed aggregation.
     pub window_ms: Option<i64>,
+    /// The grace period of those windows.
+    #[serde(default)]
+    pub grace_ms: i64,
     /// The topics that the processors write to.
     pub outputs: Vec<String>,
     /// The database tables that the processors write to.
@@ -110,6 +116,21 @@ pub struct StoreView {
     pub size: usize,
     /// The largest record timestamp that a windowed aggregation has seen, in milliseconds.
     pub stream_time: Option<i64>,
+    /// The latest records that a windowed aggregation has counted or dropped, oldest first (at most 16).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub windowed: Vec<WindowedRecord>,
+}
+
+/// An input record of a windowed aggregation. Times are in milliseconds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WindowedRecord {
+    pub offset: i64,
+    pub key: String,
+    pub timestamp: i64,
+    /// The task's stream time after this record.
+    pub stream_time: i64,
+    /// Whether the record was dropped, because its window had closed.
+    pub is_late: bool,
 }
 
 /// The kind of a simulated system outside Kafka. Each is a small model, not an implementation of a real product.

@@ -372,6 +372,7 @@ impl Partition {
             high_watermark: self.high_watermark,
             last_stable_offset: self.last_stable_offset(),
             log_end_offset: end,
+            flushed_offset: Some(self.log.recovery_point()),
             lag: self.lag(),
             size_bytes: self.log.size(),
             cleaned_to: self.log.cleaned_to(),

@@ -96,10 +96,15 @@ impl World {
             }
             _ => None,
         };
+        let cluster_id = match &node.process {
+            Some(Process::Broker(broker)) => &broker.config().cluster_id,
+            _ => &self.scenario.node_config.cluster_id,
+        };
         NodeView {
             controller,
             broker,
             wrong_address,
+            cluster_id: self.tracing.then(|| cluster_id.clone()),
             id: node.id,
             kind: node.role.kind(),
             process: node.state,

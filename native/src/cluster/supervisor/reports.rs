@@ -108,6 +108,7 @@ impl Supervisor {
             pid: node.pid,
             rack: node.rack.clone(),
             wrong_address: None,
+            cluster_id: None,
             controller: node.report.as_ref().and_then(|report| report.controller.clone()),
             broker: node.report.as_ref().and_then(|report| report.broker.clone()),
         });

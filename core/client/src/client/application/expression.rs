@@ -49,8 +49,8 @@ impl Field {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Template {
     /// The template's `{field}` placeholders in order, each paired with the literal text that precedes it.
-    fields: Vec<(String, Field)>,
-    tail: String,
+    pub(super) fields: Vec<(String, Field)>,
+    pub(super) tail: String,
 }
 
 impl Template {
@@ -82,7 +82,7 @@ impl Template {
 /// A test on a record's fields, such as `value>0 and key=ana`, stored as a list of (field, operator, literal)
 /// comparisons. The condition is true if all of its comparisons are true, or if the list is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Condition(Vec<(Field, &'static str, String)>);
+pub(super) struct Condition(pub(super) Vec<(Field, &'static str, String)>);
 
 /// The comparison operators of a condition. `~` means "contains". The parser takes the first match, so `<=` must come
 /// before `<`, and `>=` before `>`.

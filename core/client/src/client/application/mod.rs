@@ -8,6 +8,7 @@
 
 mod config;
 mod expression;
+mod label;
 mod step;
 mod topology;
 mod topology_config;

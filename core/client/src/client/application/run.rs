@@ -6,7 +6,7 @@ use bytes::Bytes;
 use lab_runtime::{
     seam::Ctx,
     trace::{DropReason, PipelineEvent},
-    view::{ExternalKind, Row},
+    view::{ExternalKind, Row, WindowedRecord},
 };
 
 use super::{
@@ -267,7 +267,10 @@ impl Application {
             let stream_time = *store.stream_time.insert(store.stream_time.map_or(timestamp, |it| it.max(timestamp)));
             let start = timestamp - timestamp.rem_euclid(size_ms);
             // Only stream time closes a window, not the clock (`KStreamWindowAggregate`; KIP-328).
-            if start.saturating_add(size_ms + grace_ms) <= stream_time {
+            let is_late = start.saturating_add(size_ms + grace_ms) <= stream_time;
+            let offset = run.input.offset;
+            store.note_windowed(WindowedRecord { offset, key: key.clone(), timestamp, stream_time, is_late });
+            if is_late {
                 return Ok(Flow::Drop(DropReason::Late));
             }
             key = format!("{key}@{start}");

@@ -2,11 +2,11 @@
 //!
 //! Task N processes partition N of the input, and backs up its store in partition N of the changelog.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use lab_common::{bug, id::TopicPartition};
-use lab_runtime::{command::OffsetReset, seam::Ctx, trace::PipelineEvent};
+use lab_runtime::{command::OffsetReset, seam::Ctx, trace::PipelineEvent, view::WindowedRecord};
 
 use super::{Application, run::text, work::State};
 use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
@@ -15,18 +15,28 @@ use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
 pub(super) const MAX_ENTRIES: usize = 10_000;
 /// The changelog record header that lets a state store restore its stream time, the largest record timestamp seen.
 const STREAM_TIME: &str = "stream-time";
+const WINDOWED_IN_VIEW: usize = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
     pub(super) entries: BTreeMap<String, String>,
     /// The largest record timestamp that a windowed aggregation has seen.
     pub(super) stream_time: Option<i64>,
+    /// The latest input of a windowed aggregation, for display.
+    pub(super) windowed: VecDeque<WindowedRecord>,
     /// The last consumer group generation in which this instance owned the store's partition. If the instance misses a
     /// generation, the store is discarded, because another instance may have changed the state.
     generation: i32,
 }
 
 impl Store {
+    pub(super) fn note_windowed(&mut self, record: WindowedRecord) {
+        if self.windowed.len() == WINDOWED_IN_VIEW {
+            self.windowed.pop_front();
+        }
+        self.windowed.push_back(record);
+    }
+
     /// Sets `key` to `value` in this state store, or deletes `key` if `value` is `None`.
     pub(super) fn put(&mut self, key: String, value: Option<String>) {
         match value {

@@ -219,11 +219,13 @@ impl Topology {
             _ => Vec::new(),
         };
         let joined = |it: &Processor| if let Processor::Join(topic) = it { Some(topic.clone()) } else { None };
-        let window = |it: &Processor| if let Processor::Aggregate(_, Some(it)) = it { Some(it.size_ms) } else { None };
+        let window = |it: &Processor| if let Processor::Aggregate(_, Some(it)) = it { Some(*it) } else { None };
         TopologyView {
             step_targets: processors().map(targets).collect(),
             joined: processors().filter_map(joined).collect(),
-            window_ms: processors().find_map(window),
+            window_ms: processors().find_map(window).map(|it| it.size_ms),
+            grace_ms: processors().find_map(window).map_or(0, |it| it.grace_ms),
+            step_labels: self.steps.iter().map(Step::label).collect(),
             source,
             inputs,
             steps: self.steps.iter().map(|step| step.text.clone()).collect(),

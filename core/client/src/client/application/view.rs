@@ -81,6 +81,7 @@ impl Application {
             entries: entries.iter().take(ENTRIES_IN_VIEW).map(|(key, value)| (key.clone(), value.clone())).collect(),
             size: entries.len(),
             stream_time: self.stores[&task].stream_time,
+            windowed: self.stores[&task].windowed.iter().cloned().collect(),
         };
         let counts = |(topic, &(succeeded, failed)): (&String, &(u64, u64))| AttemptCounts {
             topic: topic.clone(),
