@@ -27,7 +27,7 @@ pub(super) struct History {
     /// busy, the diagram shows the details of this client's last record.
     pub last_active: Option<NodeId>,
     /// The frames in the network capture of a secured cluster.
-    pub captured: super::access::Captured,
+    pub captured: super::gate::Captured,
 }
 
 impl History {

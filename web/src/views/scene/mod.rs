@@ -12,7 +12,7 @@ mod links;
 mod producers;
 mod widgets;
 
-mod access;
+mod gate;
 mod dashboard;
 mod flow;
 mod group;
@@ -156,7 +156,7 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     match cx.subject.scene {
         Scene::Replication if cx.subject.is_overview => overview::draw(cx, canvas),
         Scene::Replication => replication::draw(cx, canvas),
-        Scene::Flow if let Some(security) = &cx.view.security => access::draw(cx, canvas, security),
+        Scene::Flow if let Some(security) = &cx.view.security => gate::draw(cx, canvas, security),
         Scene::Flow => flow::draw(cx, canvas),
         Scene::Group => group::draw(cx, canvas),
         Scene::Quorum => quorum::draw(cx, canvas),

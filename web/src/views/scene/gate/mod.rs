@@ -1,6 +1,6 @@
 //! The flow scene of a secured cluster: each client's connection to the brokers, and the ACLs and quotas that govern it.
 //!
-//! Errors, principals and ACLs are text of any length, so CSS lays this scene out (`static/css/access.css`).
+//! Errors, principals and ACLs are text of any length, so CSS lays this scene out (`static/css/gate.css`).
 
 mod capture;
 mod client;
