@@ -44,12 +44,12 @@ fn main() {
             let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
             let is_incident = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
-            let terms = lesson.get("terms").and_then(Value::as_array).into_iter().flatten();
-            let terms: Vec<&str> = terms.filter_map(Value::as_str).collect();
+            let lesson = Value::Table(lesson);
+            let (terms, problems) = (strings(&lesson, "terms"), strings(&lesson, "problems"));
             let introduces = strong_in_steps(&words);
             writeln!(
                 list,
-                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {is_incident}, terms: &{terms:?}, introduces: &{introduces:?} }},"
+                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {is_incident}, terms: &{terms:?}, introduces: &{introduces:?}, problems: &{problems:?} }},"
             )
             .expect("a string accepts writes");
         }

@@ -3,14 +3,16 @@
 //! - the initial state does not meet the goals;
 //! - the right scripts meet the goals, and each wrong script fails at the goal that it names;
 //! - each question is correct whenever it can be asked;
+//! - each wrong or random move gets a reply, and each prediction has evidence;
 //! - each text is shown at some point;
 //! - each term is introduced before use.
 //!
 //! See `introduced` and `terms` (terminology), `scripts` (actions), `moments` (points at which a question may be
-//! asked), `questions`, `sentences` and `what_if`.
+//! asked), `moves`, `questions`, `sentences` and `what_if`.
 
 mod introduced;
 mod moments;
+mod moves;
 mod questions;
 mod scripts;
 mod sentences;
@@ -99,6 +101,9 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
                 }
                 check.search_pinned_cases(scenario.clone(), seed);
             }
+            if moments > 0 {
+                check.moves(scenario, seeds.min(MAX_RANDOM_MOVES));
+            }
             check.report_missing_pinned_cases(seeds.max(PINNED_SEEDS));
             if seeds > 0 {
                 check.report_unshown_sentences();
@@ -117,6 +122,8 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
 /// state in which Apache Kafka's real answer to a quiz question was recorded. Equals the default of `lesson check
 /// --seeds`.
 const PINNED_SEEDS: u64 = 20;
+/// The most random moves that are tried in one step. Each seed adds one.
+const MAX_RANDOM_MOVES: u64 = 6;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
 struct Check<'a> {

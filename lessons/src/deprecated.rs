@@ -10,9 +10,14 @@ impl Variables {
 }
 
 impl Lesson {
-    #[deprecated(since = "0.3.0", note = "renamed to `max_actions`")]
+    #[deprecated(since = "0.3.0", note = "an incident is solved with any number of moves")]
     pub fn most_acts(&self) -> usize {
-        self.max_actions()
+        2 * self.par()
+    }
+
+    #[deprecated(since = "0.4.0", note = "an incident is solved with any number of moves")]
+    pub fn max_actions(&self) -> usize {
+        2 * self.par()
     }
 }
 

@@ -133,6 +133,19 @@ pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     step.and_then(|step| step.scene.as_ref()).map_or(Scene::Replication, |step| step.scene)
 }
 
+/// The number of questions in the test by which a learner can skip a lesson.
+const TEST_QUESTIONS: usize = 3;
+
+/// Returns the questions that test a learner out of `lesson`: its predictions, and then its other questions in order.
+/// Questions that the learner scores are left out.
+pub fn test_questions(lesson: &Lesson) -> Vec<&Template> {
+    let is_predicted = |name: &String| lesson.steps.iter().any(|step| step.kind == StepKind::Predict(name.clone()));
+    let mut questions: Vec<_> = lesson.quizzes.iter().filter(|template| template.kind != Kind::Words).collect();
+    questions.sort_by_key(|template| !is_predicted(&template.name));
+    questions.truncate(TEST_QUESTIONS);
+    questions
+}
+
 impl Round {
     /// Returns the name of the lesson that the first question comes from, and then that of the follow-up, if there is
     /// one.

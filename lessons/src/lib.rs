@@ -4,7 +4,8 @@
 //!
 //! - Loading: `course` (lesson order), `library` (lesson files), `raw` (file formats), `model` (validated lessons),
 //!   `scene` and `what_if` (additions for the scene view), `exercise` (`exercise.toml`, commands for a real cluster).
-//! - Running: `progress` (a learner's state in a lesson), `glossary` (terms).
+//! - Running: `progress` (a learner's state in a lesson), `changes` and `outlook` (the reply to a move), `glossary`
+//!   (terms).
 //! - Questions: `quiz` (computed from a cluster), `cause` (the event that decided an answer), `reply` (answer formats),
 //!   `output` (the output of Kafka's tools), `stand_in` (questions about a cluster that cannot be forked).
 //! - Interviews: `interview` (questions across lessons), `answers` (model answers), `coverage` (how much of them the
@@ -17,6 +18,7 @@
 pub mod alert;
 pub mod answers;
 pub mod cause;
+mod changes;
 pub mod check;
 pub mod course;
 pub mod coverage;
@@ -32,6 +34,7 @@ mod library;
 mod line;
 mod model;
 mod moment;
+mod outlook;
 mod output;
 mod progress;
 pub mod quiz;
@@ -42,11 +45,13 @@ mod stand_in;
 pub mod what_if;
 mod words;
 
+pub use changes::{Change, Changes};
 pub use diagnostic::Diagnostic;
 pub use fill::Variables;
 pub use library::{Entry, FOLDERS, LIST, LessonFiles, is_loaded, lesson, lessons, register};
 pub use line::{Line, read as read_line};
 pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
+pub use outlook::Outlook;
 pub use progress::{GoalState, Progress};
 pub use reply::{Kind, Reply};
 pub use scene::{Part, SCENE_VERBS, Scene, SceneStep, Snippet};

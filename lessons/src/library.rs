@@ -34,6 +34,8 @@ pub struct Entry {
     /// The glossary terms that this lesson introduces. A step introduces a term by writing it in bold, or by linking it
     /// to an element of the diagram.
     pub introduces: &'static [&'static str],
+    /// The problems that the lesson solves, as a learner would type them into search.
+    pub problems: &'static [&'static str],
 }
 
 include!(concat!(env!("OUT_DIR"), "/library.rs"));

@@ -34,12 +34,13 @@ pub struct Lesson {
     pub module: String,
     pub minutes: u32,
     pub native: bool,
-    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module. Solving it in few actions
-    /// shows mastery of the module.
+    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module.
     pub boss: bool,
     pub sources: Vec<String>,
     /// The standard Kafka terms that the lesson teaches, such as "leader election".
     pub terms: Vec<String>,
+    /// The text to show for a processor or an application, by its text or name in the scenario.
+    pub labels: BTreeMap<String, String>,
     pub scenario: String,
     pub seed: u64,
     pub begins_at: Time,
@@ -133,6 +134,8 @@ pub struct Template {
     /// question again on a cluster with that setting.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
+    /// The observations at the end of `lines` that support the answer.
+    pub(crate) evidence: Vec<Expr>,
     /// An expression for the answer that the question's author expects, and that the written explanation assumes. If
     /// the simulation computes a different answer, generating the question fails.
     pub expects: Option<Expr>,
@@ -207,12 +210,6 @@ impl Lesson {
     pub fn par(&self) -> usize {
         let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()
-    }
-
-    /// Returns the most actions that a learner may use to pass an incident (a module's final challenge): twice as many
-    /// as the shortest solution.
-    pub fn max_actions(&self) -> usize {
-        2 * self.par()
     }
 
     pub(crate) fn diagnostic(&self, of: &str, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {

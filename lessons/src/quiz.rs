@@ -33,6 +33,9 @@ pub struct Question {
     pub source: Option<String>,
     pub options: Vec<AnswerOption>,
     pub reveal: Reveal,
+    /// The sentences that support the answer, of which the simulation confirmed each. The first link in a sentence
+    /// names the part of the scene that shows it.
+    pub evidence: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -73,6 +76,22 @@ impl From<String> for QuestionError {
 /// be asked. `quiz` is the question's name.
 pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
+}
+
+pub(crate) fn evidence_key(quiz: &str) -> String {
+    format!("quiz.{quiz}.evidence")
+}
+
+/// Returns the sentence of each evidence expression that is neither `false` nor `none` in `after`. The sentence can
+/// use the expression's result as `{value}`.
+fn evidence(lesson: &Lesson, template: &Template, variables: &Variables, after: &Evidence) -> Vec<String> {
+    let sentence = |(expr, text): (&Expr, &String)| {
+        let value = expr.eval(&variables.scope(after)).ok().filter(|value| *value != Value::Bool(false))?;
+        let mut variables = variables.clone();
+        variables.0.insert("value".into(), Some(value).filter(|value| !value.is_none())?);
+        variables.knows(text).then(|| variables.fill(text))
+    };
+    template.evidence.iter().zip(lesson.words.items(&evidence_key(&template.name))).filter_map(sentence).collect()
 }
 
 /// Checks the precondition of the quiz question `template`. Returns `None` if the question can be asked now, and
@@ -141,6 +160,7 @@ pub(crate) fn ask_with_variables(
         },
         options: offers,
         reveal,
+        evidence: evidence(lesson, template, &variables, &after),
     };
     question.is_clear()?;
     if question.kind == Kind::Order && question.is_right(&Reply::Options((0..question.options.len()).collect())) {

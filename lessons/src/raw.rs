@@ -30,6 +30,12 @@ pub(crate) struct RawLesson {
     /// The standard terms that the lesson teaches, for the course page and for search.
     #[serde(default)]
     pub terms: Vec<String>,
+    /// The problems that the lesson solves, as a learner would type them into search. `build.rs` reads them.
+    #[serde(default, rename = "problems")]
+    _problems: Vec<String>,
+    /// The text to show for a processor or an application, by its text or name in the scenario.
+    #[serde(default)]
+    pub labels: BTreeMap<String, String>,
     pub start: RawStart,
     pub former: Option<RawFormer>,
     /// The names of the web page's panels, such as `timeline`, that are visible from the start of the lesson.
@@ -133,6 +139,8 @@ pub(crate) struct RawStep {
     /// quote text that occurs on exactly one line of the snippet. That line is highlighted.
     pub code: Option<Text>,
     pub line: Option<Text>,
+    /// The section `diagram.NAME` of `en.md` that is drawn beside the scene.
+    pub diagram: Option<Text>,
 }
 
 #[derive(Deserialize)]
@@ -235,6 +243,9 @@ pub(crate) struct RawQuiz {
     /// A changed cluster setting, such as `rf=2` (replication factor 2), with which a practice interview asks this
     /// question a second time. The lesson's text describes the change in its section `quiz.NAME.follow`.
     pub follow: Option<Text>,
+    /// The observations that support the answer. The section `quiz.NAME.evidence` has a sentence for each.
+    #[serde(default)]
+    pub evidence: Vec<Text>,
     /// An expression for the correct answer, evaluated after the question's commands have run on a copy of the
     /// simulation.
     ///

@@ -2,11 +2,13 @@
 
 use std::fmt;
 
+use crate::{Inline, inline};
+
 /// The kind of diagram that illustrates a lesson step. Each shows one aspect of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
     /// Shows records moving from a producer, through the partitioner and the logs, to a consumer. In a cluster with
-    /// security settings, it shows the clients' connections, the ACLs and the quotas instead.
+    /// security settings, it stands for [`Self::Gate`].
     Flow,
     /// Shows the replicas of one partition on their brokers, with the ISR and the high watermark.
     Replication,
@@ -20,11 +22,30 @@ pub enum Scene {
     Pipeline,
     /// Shows charts of the cluster's metrics over time, and nothing else about it.
     Dashboard,
+    /// Shows an application's windows on an axis of event time, with stream time and the grace period.
+    Windows,
+    /// Shows the inside of a partition's leader: its threads, sockets, page cache and disk.
+    Machine,
+    /// Shows where each broker keeps its replica of a partition: in the page cache or on its disk.
+    Storage,
+    /// Shows the checks on each client's requests: TLS, authentication, ACLs and quotas.
+    Gate,
 }
 
 impl Scene {
-    pub const ALL: [Self; 7] =
-        [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline, Self::Dashboard];
+    pub const ALL: [Self; 11] = [
+        Self::Flow,
+        Self::Replication,
+        Self::Group,
+        Self::Quorum,
+        Self::Log,
+        Self::Pipeline,
+        Self::Dashboard,
+        Self::Windows,
+        Self::Machine,
+        Self::Storage,
+        Self::Gate,
+    ];
 
     /// Returns the name by which `lesson.toml` selects this kind of diagram, such as `replication`.
     pub fn name(self) -> &'static str {
@@ -36,6 +57,10 @@ impl Scene {
             Self::Log => "log",
             Self::Pipeline => "pipeline",
             Self::Dashboard => "dashboard",
+            Self::Windows => "windows",
+            Self::Machine => "machine",
+            Self::Storage => "storage",
+            Self::Gate => "gate",
         }
     }
 
@@ -93,6 +118,7 @@ impl Scene {
                 "in-flight",
                 "lock",
                 "delivery-count",
+                "heartbeat",
             ],
             Self::Quorum => {
                 &["quorum", "controller", "election-timer", "votes", "epoch", "metadata-log", "broker", "link"]
@@ -126,6 +152,25 @@ impl Scene {
                 "registry",
             ],
             Self::Dashboard => &["chart"],
+            Self::Windows => &["topic", "application", "window", "grace", "stream-time", "store", "dropped", "key"],
+            Self::Machine => &[
+                "producer",
+                "consumer",
+                "broker",
+                "network-threads",
+                "request-queue",
+                "handlers",
+                "tls",
+                "socket",
+                "zero-copy",
+                "page-cache",
+                "disk",
+                "key",
+            ],
+            Self::Storage => &["producer", "broker", "isr", "page-cache", "disk", "key"],
+            Self::Gate => {
+                &["client", "listener", "tls", "authentication", "acls", "topic", "quotas", "buffer", "capture"]
+            }
         }
     }
 }
@@ -142,6 +187,14 @@ impl Part {
     pub fn parse(text: &str) -> Self {
         let (kind, name) = text.split_once(':').map_or((text, None), |(kind, name)| (kind, Some(name.to_owned())));
         Self { kind: kind.to_owned(), name }
+    }
+
+    /// Returns the part that the first link in a lesson's `text` names.
+    pub fn first_in(text: &str) -> Option<Self> {
+        inline(text).into_iter().find_map(|piece| match piece {
+            Inline::Tie { part, .. } => Some(Self::parse(&part)),
+            _ => None,
+        })
     }
 
     /// Whether `self` and `other` can refer to the same diagram element. A reference without a name matches every
@@ -177,6 +230,8 @@ pub struct SceneStep {
     /// message in flight.
     pub speed: u32,
     pub code: Option<Snippet>,
+    /// The key of the section in `en.md` that describes a model, which is drawn beside the scene.
+    pub diagram: Option<String>,
     /// The source text of the step's `done` expression, which becomes true when the step is complete.
     pub(crate) until: Option<String>,
 }
@@ -199,6 +254,7 @@ impl SceneStep {
         lines: Vec::new(),
         speed: 1,
         code: None,
+        diagram: None,
         until: None,
     };
 

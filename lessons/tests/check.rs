@@ -284,3 +284,14 @@ fn a_follow_up_that_changes_nothing_is_found() {
     let all = check::check(&lesson, once(1)).troubles.join("\n");
     assert!(all.contains("the follow-up has the same text"), "{all}");
 }
+
+#[test]
+fn a_move_without_a_reply_and_false_evidence_are_found() {
+    let problems = |folder: LessonFiles| check(&folder, Effort { seeds: 1, moments: 1 }).troubles.join("\n");
+    let words = leak(folder("acls").words.replacen("- reply: ", "- aside: ", 1).replacen("- unmet: ", "- aside: ", 1));
+    let found = problems(LessonFiles { words, ..folder("acls") });
+    assert!(found.contains("is wrong, but has no reply") && found.contains("cannot say what is unmet"), "{found}");
+    let quiz = leak(folder("acls").quiz.replacen("evidence = [\n    '", "evidence = [\n    'false && ", 1));
+    let found = problems(LessonFiles { quiz, ..folder("acls") });
+    assert!(found.contains("some evidence is false"), "{found}");
+}

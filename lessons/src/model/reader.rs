@@ -154,6 +154,7 @@ impl<'a> Reader<'a> {
             place(format!("quiz.{}", quiz.name.get_ref()), &self.quiz, &quiz.name);
             templates.extend(self.template(quiz, &scenario, &names, &quiz_names));
         }
+        self.check_evidence_parts(&steps);
         if let Some(turn) = &raw.turn {
             self.section(source, turn, "turn", &names);
             if let Err(error) = Scenario::parse(&format!("{scenario},{}", turn.get_ref())) {
@@ -193,6 +194,7 @@ impl<'a> Reader<'a> {
             boss: raw.is_incident,
             sources: raw.sources,
             terms: raw.terms,
+            labels: raw.labels,
             scenario,
             seed: raw.start.seed,
             begins_at,

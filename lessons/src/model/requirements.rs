@@ -4,7 +4,13 @@
 use std::collections::BTreeSet;
 
 use super::{Goal, Script, Step, Template, reader::Reader};
-use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
+use crate::{
+    diagnostic::Source,
+    fill::placeholders,
+    interview::follow_key,
+    quiz::{evidence_key, when_key},
+    raw::Text,
+};
 
 /// The keys of the two sections of `en.md` that are shown as notes below a lesson's summary. `simplified` says what the
 /// simulation simplifies, and `for-real` how to try the lesson on a real cluster.
@@ -65,6 +71,8 @@ impl Reader<'_> {
         known.extend(templates.iter().map(|t| format!("quiz.{}", t.name)));
         known.extend(templates.iter().filter(|t| t.follow.is_some()).map(|t| follow_key(&t.name)));
         known.extend(templates.iter().filter(|t| t.when.is_some()).map(|t| when_key(&t.name)));
+        known.extend(templates.iter().filter(|t| !t.evidence.is_empty()).map(|t| evidence_key(&t.name)));
+        known.extend(steps.iter().filter_map(|step| step.scene.as_ref()?.diagram.clone()));
         let keys: Vec<String> = self.words.keys().map(String::from).collect();
         for key in keys {
             if !known.contains(&key) && self.troubles.is_empty() {

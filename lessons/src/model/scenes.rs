@@ -11,12 +11,17 @@ use crate::{
     Inline, Part, SCENE_VERBS, Scene, SceneStep, Snippet,
     alert::{Rule, Task, Trial},
     inline, line,
+    quiz::evidence_key,
     raw::{RawAlert, RawFigure, RawLesson, RawRun, RawStep, RawWhatIf, Text},
     what_if::{Better, Figure, Run, WhatIf},
 };
 
 /// The labels allowed in a lesson step's `- label: text` list items in `en.md`.
-const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
+const LABELS: [&str; 8] = ["instruction", "button", "result", "hint", "aside", "offer", "reply", "unmet"];
+/// The labels of the lines in a diagram's section.
+const DIAGRAM_LABELS: [&str; 3] = ["box", "down", "up"];
+/// The parts that stand beside any scene.
+const SIDE_PARTS: [&str; 2] = ["box", "properties"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
 /// The script command that automatic playthroughs run after each lesson step. The web page also waits there, so that
@@ -62,7 +67,8 @@ impl Reader<'_> {
         let read = |step: &RawStep| {
             scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
             let code = self.snippet(step, &lesson.code);
-            Some(SceneStep { code, ..self.scene_step(step, scene, names, lesson.is_incident) })
+            let diagram = step.diagram.as_ref().map(|name| self.diagram(name, names));
+            Some(SceneStep { code, diagram, ..self.scene_step(step, scene, names, lesson.is_incident) })
         };
         steps.iter().map(read).collect()
     }
@@ -79,6 +85,32 @@ impl Reader<'_> {
             );
         }
         scene
+    }
+
+    /// Checks the section of the diagram `name`, and returns its key.
+    fn diagram(&mut self, name: &Text, names: &[String]) -> String {
+        let key = format!("diagram.{}", name.get_ref());
+        self.section(self.lesson, name, &key, names);
+        let mut found = self.label_mistakes(&key, &DIAGRAM_LABELS, &["box"]);
+        let malformed = self.words.labels(&key, "box").filter(|text| text.split(" | ").count() != 3);
+        let cure = "write \"- box: name | Title | Detail\"";
+        found.extend(malformed.map(|text| (format!("the box {text:?} does not have three fields"), cure.into())));
+        self.report_words(&key, found);
+        key
+    }
+
+    /// Checks that each sentence of a prediction's evidence links to a part of the step's scene.
+    pub(super) fn check_evidence_parts(&mut self, steps: &[Step]) {
+        for step in steps {
+            let (StepKind::Predict(quiz), Some(scene)) = (&step.kind, &step.scene) else { continue };
+            let key = evidence_key(quiz);
+            let mistake = |text: &String| match Part::first_in(text) {
+                Some(part) => unknown_part(scene.scene, &part.kind),
+                None => Some((format!("{text:?} points to nothing"), "link a word to a part: [ISR](isr)".into())),
+            };
+            let found = self.words.items(&key).iter().filter_map(mistake).collect();
+            self.report_words(&key, found);
+        }
     }
 
     fn snippet(&mut self, step: &RawStep, snippets: &BTreeMap<String, Text>) -> Option<Snippet> {
@@ -148,7 +180,8 @@ impl Reader<'_> {
         self.step_words(step, scene);
         let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
         let until = step.done.as_ref().map(|done| done.get_ref().clone());
-        SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
+        let (highlight, lines) = (texts(&step.highlight), texts(&step.lines));
+        SceneStep { scene, until, highlight, lines, speed, code: None, diagram: None }
     }
 
     /// Reports problems in a lesson step's English text (`en.md`). List items must start with a known label, such as
@@ -210,8 +243,6 @@ impl Reader<'_> {
         Some(WhatIf { runs, figures })
     }
 
-    /// Validates one of the two runs that a lesson's summary compares. The returned `Run` has its own commands,
-    /// followed by the `shared` ones. `names` lists the variables that the commands may use.
     /// Reads the `[alert]` table. The section `alert` of `en.md` has a label for each trial.
     pub(super) fn alert(&mut self, raw: &RawAlert) -> Task {
         self.section(self.lesson, &raw.draft, "alert", &[]);
@@ -268,7 +299,8 @@ impl Reader<'_> {
 fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     let kind = Part::parse(text).kind;
     let problem = || format!("the {} scene has no part {kind:?}", scene.name());
-    (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
+    let is_known = scene.parts().iter().chain(&SIDE_PARTS).any(|part| *part == kind);
+    (!is_known).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
 /// Returns the script commands that perform a lesson step, such as `kill 1`. If the step has a completion condition,

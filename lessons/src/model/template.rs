@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use lab_core::sim::Scenario;
+use lab_core::{goal::Expr, sim::Scenario};
 use toml::Spanned;
 
 use super::{AnsweredBy, Choice, Pinned, Template, reader::Reader};
@@ -10,7 +10,7 @@ use crate::{
     Kind, coverage,
     interview::follow_key,
     output::Command,
-    quiz::when_key,
+    quiz::{evidence_key, when_key},
     raw::{RawOption, RawPinned, RawQuiz},
 };
 
@@ -47,6 +47,7 @@ impl Reader<'_> {
         let mut with_value = names.clone();
         with_value.push("value".into());
         self.section(source, &raw.name, &key, &with_value);
+        let evidence = self.evidence(&raw, &names, &with_value);
         let mut options = Vec::new();
         let mut labels: Vec<&str> = raw.options.iter().map(|o| o.name.get_ref().as_str()).collect();
         if raw.answer.is_some() {
@@ -132,6 +133,7 @@ impl Reader<'_> {
             lines: raw.lines.into_iter().map(Spanned::into_inner).collect(),
             follow: raw.follow.map(Spanned::into_inner),
             answer,
+            evidence,
             expects,
             kind,
             among,
@@ -140,6 +142,18 @@ impl Reader<'_> {
             options,
             answered_by,
         })
+    }
+
+    fn evidence(&mut self, raw: &RawQuiz, names: &[String], placeholders: &[String]) -> Vec<Expr> {
+        if let Some(first) = raw.evidence.first() {
+            let key = evidence_key(raw.name.get_ref());
+            self.section(self.quiz, first, &key, placeholders);
+            if self.words.has(&key) && self.words.items(&key).len() != raw.evidence.len() {
+                let cure = format!("write one \"- sentence\" for each under ## {key}");
+                self.report(self.quiz, first, "the evidence and its sentences differ in number", cure);
+            }
+        }
+        raw.evidence.iter().filter_map(|text| self.expr(self.quiz, text, names)).collect()
     }
 
     /// Reads a quiz question's `[quiz.pinned]` table: a condition on the cluster's state, and real Apache Kafka's

@@ -1,0 +1,122 @@
+//! Judges a learner's position after a move: what is still unmet, and whether the lesson can be finished from there.
+
+use lab_core::sim::World;
+
+use crate::{
+    Lesson, Progress, SceneStep, Step, StepKind,
+    fork::{self, Reveal},
+    line,
+    model::step_lines,
+};
+
+/// What a copy of the cluster showed when the rest of the lesson was played on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outlook {
+    /// The step completes without another move, and the remaining steps work.
+    Completes,
+    /// The step needs another move, and its solution still works.
+    NeedsMove,
+    /// Neither waiting nor the step's solution leads to the lesson's goals.
+    Lost,
+}
+
+impl Step {
+    /// Whether `offer` is the step's solution or, if no single offer is, a part of it.
+    pub fn is_solution(&self, offer: &str) -> bool {
+        let lines = self.scene.as_ref().map_or(&[][..], |scene| &scene.lines);
+        let (whole, offered) = (lines.join("; "), offer.split("; ").collect::<Vec<_>>());
+        if self.offer.contains(&whole) { offer == whole } else { lines.windows(offered.len()).any(|it| it == offered) }
+    }
+}
+
+impl Lesson {
+    /// Returns the `- reply:` line that follows the offer with this index in the step's text.
+    pub fn offer_reply(&self, step: &Step, offer: usize) -> Option<&str> {
+        let items = self.words.items(&format!("step.{}", step.name));
+        let (at, _) = items.iter().enumerate().filter(|(_, item)| item.starts_with("offer: ")).nth(offer)?;
+        items.get(at + 1)?.strip_prefix("reply: ")
+    }
+}
+
+impl Progress {
+    /// Describes the first clause of the step's `done` condition that is false. Without a text for that clause, as in
+    /// an incident, it names the first unmet goal.
+    pub fn unmet(&self, lesson: &Lesson) -> Option<String> {
+        let (step, variables) = (lesson.steps.get(self.step)?, self.variables(lesson));
+        let clauses = step.done.as_ref()?.clauses();
+        let clause = clauses.iter().position(|clause| !self.facts.holds(clause, &self.evidence));
+        let text = clause.and_then(|clause| lesson.words.labels(&format!("step.{}", step.name), "unmet").nth(clause));
+        if let Some(text) = text {
+            return Some(variables.fill_known_sentences(text));
+        }
+        let goals = self.goals(lesson);
+        let unmet = || goals.iter().filter(|goal| !goal.met && (lesson.boss || clause.is_some()));
+        let goal = unmet().find(|goal| goal.broken).or_else(|| unmet().next())?;
+        let label = variables.fill(lesson.words.heading(&format!("goal.{}", goal.name)));
+        Some(format!("{}: {label}.", if goal.broken { "Missed goal" } else { "Still to do" }))
+    }
+
+    /// Whether a goal's `broken` condition says that it can no longer be met.
+    pub fn has_missed_goal(&self, lesson: &Lesson) -> bool {
+        !self.passed && self.goals(lesson).iter().any(|goal| goal.broken && !goal.met)
+    }
+
+    /// Plays the rest of the lesson on copies of `world`. `can_act` says whether the current step's lines can still be
+    /// performed. An incident has no such lines, so only its goals' `broken` conditions decide.
+    pub fn outlook(&self, lesson: &Lesson, world: &World, can_act: bool) -> Outlook {
+        let finishes = |acts| Rehearsal::new(lesson, self, world).finishes(acts);
+        match () {
+            () if self.has_missed_goal(lesson) => Outlook::Lost,
+            () if lesson.boss || !lesson.has_scenes() => Outlook::NeedsMove,
+            () if finishes(false) => Outlook::Completes,
+            () if can_act && finishes(true) => Outlook::NeedsMove,
+            () => Outlook::Lost,
+        }
+    }
+}
+
+/// A lesson that is played on a copy of the cluster.
+#[derive(Clone)]
+pub(crate) struct Rehearsal<'a> {
+    lesson: &'a Lesson,
+    pub progress: Progress,
+    pub world: World,
+}
+
+impl<'a> Rehearsal<'a> {
+    pub(crate) fn new(lesson: &'a Lesson, progress: &Progress, world: &World) -> Self {
+        let (mut world, progress) = (world.clone(), progress.clone());
+        world.set_checking(false);
+        Self { lesson, progress, world }
+    }
+
+    /// Runs one line. As on the page, an action that fails is skipped. Returns `false` if a wait timed out.
+    pub(crate) fn run(&mut self, text: &str) -> bool {
+        let (variables, evidence) = (self.progress.variables(self.lesson), &mut self.progress.evidence);
+        let result = fork::run(&[text.into()], &variables, &mut self.world, evidence, &mut Reveal::default(), None);
+        self.progress.passed |= self.progress.goals(self.lesson).iter().all(|goal| goal.met);
+        result.is_ok() || line::is_action(text)
+    }
+
+    /// Completes the current step and opens the next. Without `acts`, it only waits. Returns `false` if the step stalls.
+    pub(crate) fn complete_step(&mut self, acts: bool) -> bool {
+        let step = &self.lesson.steps[self.progress.step];
+        self.progress.step += 1;
+        if let StepKind::Predict(quiz) = &step.kind {
+            self.progress.answered(quiz, "", true);
+        }
+        if step.scene.as_ref().is_some_and(SceneStep::has_alert) {
+            self.progress.answered("alert", "", true);
+            return true;
+        }
+        let skipped = step.scene.as_ref().filter(|_| !acts).map_or(0, |scene| scene.lines.len());
+        step_lines(step).iter().skip(skipped).all(|line| self.run(line))
+    }
+
+    fn finishes(mut self, acts: bool) -> bool {
+        let current = self.progress.step;
+        (current..self.lesson.steps.len()).all(|step| self.complete_step(acts || step > current))
+            && self.run("wait 0s")
+            && self.progress.passed
+    }
+}
