@@ -72,8 +72,8 @@ pub(crate) fn process_state(process: ProcessState) -> (&'static str, bool) {
     }
 }
 
-/// Returns a label with an application's input followed by its processing steps, such as `orders → parse → insert
-/// invoices`.
+/// Returns a label with an application's input followed by its processing steps, such as "orders → Insert into
+/// invoices".
 pub(crate) fn flow(topology: &TopologyView) -> String {
     let inputs = topology.inputs.join(", ");
     let source = match topology.source {
@@ -82,7 +82,7 @@ pub(crate) fn flow(topology: &TopologyView) -> String {
         SourceKind::Queue => format!("queue {inputs}"),
         SourceKind::Requests => "requests".into(),
     };
-    topology.steps.iter().filter(|step| !step.is_empty()).fold(source, |flow, step| format!("{flow} → {step}"))
+    topology.step_labels.iter().fold(source, |flow, step| format!("{flow} → {step}"))
 }
 
 /// Returns a label with an application's counters since it last started, such as `12 processed, 1 failed attempt, 4

@@ -3,7 +3,7 @@
 use lab_core::{
     id::NodeId,
     trace::{Event, EventKind, SecurityEvent},
-    view::{AccessView, AclView, ClientView, ClusterView, ProcessState, QuotaView},
+    view::{AccessView, AclView, ClientView, ClusterView, ProcessState, QuotaView, SecurityView},
     wire::api::ApiKey,
 };
 
@@ -50,6 +50,19 @@ pub(crate) fn byte_rate(view: &ClusterView, events: &[Event], client: NodeId) ->
         (end == client && frame.records > 0).then_some(u64::from(frame.bytes))
     });
     bytes.sum::<u64>() * 1000 / RATE_WINDOW_MS
+}
+
+/// Returns the byte-rate quota that applies to a client: the most specific one (`ClientQuotaManager`).
+pub(crate) fn quota(security: &SecurityView, client: &ClientView) -> Option<u64> {
+    let key = if matches!(client, ClientView::Consumer(_)) { "consumer_byte_rate" } else { "producer_byte_rate" };
+    let user = principal(access(client)).trim_start_matches("User:");
+    let clients = [client.who().name, "<default>"].map(|id| format!("clients/{id}"));
+    let of_user =
+        |user| clients.iter().map(move |client| format!("users/{user}/{client}")).chain([format!("users/{user}")]);
+    let mut entities = of_user(user).chain(of_user("<default>")).chain(clients.clone());
+    entities
+        .find_map(|entity| security.quotas.iter().find(|it| it.entity == entity && it.key == key))
+        .map(|it| it.value as u64)
 }
 
 pub(crate) fn rate_text(bytes_per_second: u64) -> String {

@@ -20,15 +20,13 @@ pub(crate) struct Subject {
     /// Whether to draw the home page's simplified replication diagram, which shows a producer, the replicas and a
     /// consumer.
     pub is_overview: bool,
-    /// Whether this is the flow scene of a cluster with security settings, whose messages do not slow the playback.
-    pub is_secured: bool,
     /// Whether this is a replication scene that also shows which replica a consumer fetches from.
     pub shows_reads: bool,
 }
 
 impl Subject {
     pub(crate) fn new(scene: Scene, partition: TopicPartition) -> Self {
-        Self { scene, partition, is_overview: false, is_secured: false, shows_reads: false }
+        Self { scene, partition, is_overview: false, shows_reads: false }
     }
 
     /// Returns the kinds of message that this diagram animates, grouped into stages. The stages play in order, such as
@@ -37,20 +35,20 @@ impl Subject {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
             Scene::Replication if self.shows_reads => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack, Hop::Consume]],
-            Scene::Replication => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
-            Scene::Flow => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],
+            Scene::Replication | Scene::Storage => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
+            Scene::Flow | Scene::Gate | Scene::Machine => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],
             Scene::Group => &[&[Hop::Consume, Hop::Membership, Hop::Acknowledge]],
             Scene::Quorum => &[&[Hop::Metadata, Hop::Election]],
             Scene::Log => &[&[Hop::Produce], &[Hop::Consume]],
             Scene::Pipeline => &[&[Hop::Produce, Hop::Commit, Hop::External], &[Hop::Consume]],
-            Scene::Dashboard => &[],
+            Scene::Dashboard | Scene::Windows => &[],
         }
     }
 
     pub(crate) fn shows(&self, partition: &TopicPartition) -> bool {
         match self.scene {
-            Scene::Replication | Scene::Log => *partition == self.partition,
-            Scene::Flow | Scene::Group => partition.topic == self.partition.topic,
+            Scene::Replication | Scene::Log | Scene::Machine | Scene::Storage => *partition == self.partition,
+            Scene::Flow | Scene::Group | Scene::Gate | Scene::Windows => partition.topic == self.partition.topic,
             Scene::Quorum => partition.topic == METADATA_TOPIC,
             Scene::Pipeline => !partition.topic.starts_with("__"),
             Scene::Dashboard => false,
@@ -67,7 +65,7 @@ impl Subject {
     }
 
     pub(crate) fn is_slowed(&self, hop: Hop) -> bool {
-        !self.is_secured && !matches!((self.scene, hop), (Scene::Group, Hop::Consume | Hop::Acknowledge))
+        !matches!((self.scene, hop), (Scene::Gate, _) | (Scene::Group, Hop::Consume | Hop::Acknowledge))
     }
 
     /// Whether playback of the simulation must slow down while the message `frame` is in flight, so that this diagram
@@ -81,7 +79,8 @@ impl Subject {
     pub(crate) fn hop_ms(&self) -> f64 {
         match self.scene {
             // Two hops in one: through the partitioner, and on to the log.
-            Scene::Flow if !self.is_secured => 1000.0,
+            Scene::Flow => 1000.0,
+            Scene::Machine => 1800.0,
             Scene::Log => 450.0,
             _ => 600.0,
         }

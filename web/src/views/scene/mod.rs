@@ -12,16 +12,19 @@ mod links;
 mod producers;
 mod widgets;
 
-mod gate;
 mod dashboard;
 mod flow;
+mod gate;
 mod group;
 mod log;
+mod machine;
 mod overview;
 mod pipeline;
 mod quorum;
 mod replicas;
 mod replication;
+mod storage;
+mod windows;
 
 use std::{cell::OnceCell, rc::Rc};
 
@@ -84,11 +87,13 @@ pub(crate) struct SceneViewProps {
 pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let (lab, marked, area) = (use_lab(), use_marked(), use_node_ref());
     let (SceneViewProps { snapshot, subject, .. }, size) = (props, use_size(&area));
-    let is_secured = subject.scene == Scene::Flow && snapshot.view.security.is_some();
+    // Lessons of 0.3.0 name the flow scene for a secured cluster.
+    let scene =
+        if subject.scene == Scene::Flow && snapshot.view.security.is_some() { Scene::Gate } else { subject.scene };
     let shows_reads = subject.scene == Scene::Replication
         && props.highlights.iter().any(|part| part.kind == "consumer")
         && snapshot.view.nodes.iter().any(|node| node.rack.is_some());
-    let subject = &Subject { is_secured, shows_reads, ..subject.clone() };
+    let subject = &Subject { scene, shows_reads, ..subject.clone() };
     use_effect_with((lab.clone(), subject.clone()), |(lab, subject)| {
         lab.pace_for(Some(subject.clone()));
         let lab = lab.clone();
@@ -156,7 +161,11 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     match cx.subject.scene {
         Scene::Replication if cx.subject.is_overview => overview::draw(cx, canvas),
         Scene::Replication => replication::draw(cx, canvas),
-        Scene::Flow if let Some(security) = &cx.view.security => gate::draw(cx, canvas, security),
+        Scene::Gate if let Some(security) = &cx.view.security => gate::draw(cx, canvas, security),
+        Scene::Gate => empty(cx, canvas, "This scene needs a cluster with listeners or quotas."),
+        Scene::Windows => windows::draw(cx, canvas),
+        Scene::Machine => machine::draw(cx, canvas),
+        Scene::Storage => storage::draw(cx, canvas),
         Scene::Flow => flow::draw(cx, canvas),
         Scene::Group => group::draw(cx, canvas),
         Scene::Quorum => quorum::draw(cx, canvas),

@@ -58,6 +58,8 @@ pub(super) fn log(
         axis.offsets().contains(&record.offset) && !cx.is_arriving(node, &replica.name, record.offset)
     };
     let shown: Vec<&RecordView> = replica.tail.iter().filter(is_shown).collect();
+    // Outside a lesson, the leader's records stand for their replicas, which keeps the Sandbox's controls few.
+    let can_inspect = replica.is_leader || cx.lab.lesson().is_some();
     let place = |record: &RecordView| (record.offset, axis.slot(record.offset));
     let records = shown.iter().map(|record| (*record, place(record).1, style(record, marked(cx, replica, record))));
     let cut = replica.cut.iter().filter(|record| axis.offsets().contains(&record.offset));
@@ -65,17 +67,21 @@ pub(super) fn log(
         let chip = Chip { look: Look::Truncated, ..Chip::of(record) };
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
     });
-    html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
+    html! { <><div>{ for cut }</div>{ tiles(cx, &replica.name, records.collect(), can_inspect) }</> }
 }
 
 /// Renders a partition's records as small boxes (tiles). Each entry of `records` holds a record, its position and its
 /// tile. Clicking a tile shows the record's details in the inspector panel, except on the home page.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
+    tiles(cx, partition, records, true)
+}
+
+fn tiles(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>, can_inspect: bool) -> Html {
     let last = records.last().map(|(record, ..)| record.offset);
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
         let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
         let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
-        let id = Some(id).filter(|_| !cx.subject.is_overview);
+        let id = Some(id).filter(|_| can_inspect && !cx.subject.is_overview);
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
     };
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }

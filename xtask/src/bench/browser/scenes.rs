@@ -13,13 +13,17 @@ use crate::{
 };
 
 /// The animated scenes to benchmark, as (scene name, name of a lesson that shows it).
-const SCENES: [(&str, &str); 6] = [
+const SCENES: [(&str, &str); 10] = [
     ("flow", "keys"),
     ("replication", "kill-the-leader"),
     ("group", "stop-the-world"),
     ("quorum", "kill-the-controller"),
     ("log", "last-value"),
     ("pipeline", "paid-twice"),
+    ("windows", "streams-windows"),
+    ("machine", "why-kafka-is-fast&step=read"),
+    ("storage", "disk-failure"),
+    ("gate", "quotas&step=limit"),
 ];
 const QUESTIONS: [&str; 4] =
     ["kill-the-leader/next-leader", "kill-the-leader/returns", "followers-pull/steps", "min-insync/printed"];

@@ -1,8 +1,12 @@
-//! A client of a secured cluster: its principal, its progress or error, and its connection.
+//! One client's row: its card, and how far its requests get through the checks.
 
-use lab_core::view::ClientView;
+use lab_core::{
+    trace::{EventKind, SecurityEvent},
+    view::{ClientView, ProcessState, SecurityView},
+};
 use yew::prelude::*;
 
+use super::CHECKS;
 use crate::{
     base::icon::Glyph,
     state::model::{security, subject::Hop},
@@ -12,12 +16,25 @@ use crate::{
     },
 };
 
-/// Renders the card and the connection of `client`. With `full_rate`, the card has a meter that is full at that rate.
-pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, full_rate: Option<u64>) -> Html {
+/// The result of one check, and a few words on it.
+type Stop = (Outcome, String);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    Passed,
+    Failed,
+    Delayed,
+    /// The cluster or the client does not use this check.
+    Off,
+    /// No request has come this far.
+    Unreached,
+}
+
+pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, row: usize) -> Html {
     let (who, access) = (client.who(), security::access(client));
     let (glyph, kind, class, progress) = match client {
         ClientView::Producer(p) => {
-            let progress = format!("{} acknowledged, {} waiting, {} failed", p.acked, p.waiting, p.failed);
+            let progress = format!("{} acked, {} waiting, {} failed", p.acked, p.waiting, p.failed);
             ("producer", "Producer", widgets::process_class(p.process), progress)
         }
         ClientView::Consumer(c) => {
@@ -31,51 +48,100 @@ pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, full_rate: Option<u64>) -> 
     };
     let (name, part) = (format!("{kind} {}", who.name), format!("client:{}", who.name));
     let error = security::error(cx.events, client);
-    let principal = html! { <code data-word="principal">{ security::principal(access) }</code> };
+    let stops = stops(cx, client, security, error.is_some());
     html! {
-        <>
-            <section class={classes!("sc-card", "sc-party", class, cx.lit(&part))} data-part={part.clone()} data-node={who.id.to_string()} role="group" aria-label={name.clone()}>
-                { widgets::title(glyph, name, principal) }
+        <section class="sc-passage" style={format!("--row:{}", 2 * row + 3)} role="group" aria-label={name.clone()}>
+            <div class={classes!("sc-card", "sc-party", class, cx.lit(&part))} data-part={part.clone()} data-node={who.id.to_string()}>
+                { widgets::title(glyph, name, Html::default()) }
+                <code data-word="principal">{ security::principal(access) }</code>
                 <small>{ progress }</small>
-                if let Some(full_rate) = full_rate { { meter(cx, client, full_rate) } }
-                if let Some(error) = &error { <p class="sc-error"><Glyph name="alert" /><span>{ error }</span></p> }
                 { controls::process(cx, who.id, &format!("{} {}", kind.to_lowercase(), who.name), who.process) }
-            </section>
-            { connection(cx, client, error.is_some()) }
-        </>
+            </div>
+            { for stops.iter().zip(CHECKS).enumerate().map(|(index, (it, (.., title, _)))| stop(index, title, it)) }
+            <div class="sc-travel" aria-hidden="true">{ flights(cx, client) }</div>
+            if let Some(error) = &error { <p class="sc-error"><Glyph name="alert" /><span>{ error }</span></p> }
+        </section>
     }
 }
 
-/// Returns a sentence for the status line if the client is rejected or throttled.
-pub(super) fn status(cx: &Cx<'_>, client: &ClientView) -> Option<String> {
-    let state = match security::error(cx.events, client) {
-        Some(_) if security::access(client).is_denied => "not authorized",
-        Some(_) => "unable to connect",
-        None if security::access(client).throttle_ms > 0 => "throttled",
-        None => return None,
-    };
-    Some(format!("Client {} is {state}.", client.who().name))
-}
-
-fn meter(cx: &Cx<'_>, client: &ClientView, full_rate: u64) -> Html {
-    let (rate, access) = (security::byte_rate(cx.view, cx.events, client.who().id), security::access(client));
-    let delay = match (access.throttle_ms, access.throttled_ms) {
-        (0, 0) => html! { <small>{ "Never throttled" }</small> },
-        (0, _) => html! { <small>{ "Not throttled now" }</small> },
-        (ms, _) => html! { <span class="sc-warning">{ format!("Throttled for {ms} ms") }</span> },
+fn stop(index: usize, title: &'static str, (outcome, text): &Stop) -> Html {
+    let (class, glyph) = match outcome {
+        Outcome::Passed => ("is-passed", "check"),
+        Outcome::Failed => ("is-failed", "x"),
+        Outcome::Delayed => ("is-delayed", "pause"),
+        Outcome::Off => ("is-off", "arrow"),
+        Outcome::Unreached => ("is-unreached", "dot"),
     };
     html! {
-        <div class="sc-rate">
-            <b>{ security::rate_text(rate) }</b>{ delay }
-            <i aria-hidden="true" style={format!("--share:{}%", 100 * rate / full_rate.max(1))}></i>
+        <div class={classes!("sc-stop", class)} style={format!("--column:{}", index + 2)}>
+            <Glyph name={glyph} /><span class="hide">{ title }{ if text.is_empty() { ": not reached" } else { ": " } }</span><small>{ text }</small>
         </div>
     }
 }
 
-/// Renders the connection's protocol and mechanism, and the records that travel on it.
-fn connection(cx: &Cx<'_>, client: &ClientView, has_error: bool) -> Html {
-    let (id, access) = (client.who().id, security::access(client));
-    let is_encrypted = access.protocol.uses_tls();
+/// Returns the result of each of `CHECKS`, from the client's state and the brokers' events since it started.
+fn stops(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, has_error: bool) -> [Stop; 5] {
+    let (who, access) = (client.who(), security::access(client));
+    let since_start =
+        || cx.events.iter().rev().take_while(|event| event.node != who.id || event.kind != EventKind::Started);
+    let decisions =
+        || since_start().filter_map(|event| if let EventKind::Security(it) = &event.kind { Some(&**it) } else { None });
+    let has_logged_in =
+        decisions().any(|it| matches!(it, SecurityEvent::Authenticated { client, .. } if client == who.name));
+    let denied = decisions().find_map(|it| match it {
+        SecurityEvent::Denied { client, operation, resource, .. } if client == who.name => {
+            Some(format!("No {operation} on {resource}"))
+        }
+        _ => None,
+    });
+    let (served, verb) = match client {
+        ClientView::Producer(producer) => (producer.acked, "written"),
+        ClientView::Consumer(consumer) => (consumer.read, "read"),
+        ClientView::Application(application) => (application.consumer.read, "read"),
+    };
+    let is_fetching = matches!(client, ClientView::Consumer(consumer) if !consumer.positions.is_empty());
+    let stop = |outcome, text: &str| (outcome, text.to_owned());
+    let unreached = || stop(Outcome::Unreached, "");
+    let mut stops = [
+        match access.protocol.uses_tls() {
+            _ if has_error && access.error.is_none() => stop(Outcome::Failed, "Handshake failed"),
+            true => stop(Outcome::Passed, cx.pick("Encrypted (a model)", "On")),
+            false => stop(Outcome::Off, cx.pick("Not encrypted", "None")),
+        },
+        match access.mechanism.as_str() {
+            _ if access.error.is_some() && !access.is_denied => {
+                stop(Outcome::Failed, cx.pick("Login rejected", "Rejected"))
+            }
+            "" => stop(Outcome::Off, cx.pick("Anonymous", "None")),
+            mechanism if has_logged_in || served > 0 || access.is_denied => stop(Outcome::Passed, mechanism),
+            _ => unreached(),
+        },
+        match () {
+            () if !security.authorizer => stop(Outcome::Off, cx.pick("No authorizer", "None")),
+            () if access.is_denied => {
+                (Outcome::Failed, denied.filter(|_| !cx.is_narrow()).unwrap_or_else(|| "Denied".into()))
+            }
+            () if served > 0 || is_fetching => stop(Outcome::Passed, "Allowed"),
+            () => unreached(),
+        },
+        if served > 0 { (Outcome::Passed, format!("{served} {verb}")) } else { unreached() },
+        match security::quota(security, client) {
+            _ if access.throttle_ms > 0 => {
+                (Outcome::Delayed, format!("{}{} ms", cx.pick("Throttled for ", ""), access.throttle_ms))
+            }
+            Some(_) => stop(Outcome::Passed, cx.pick("Under its quota", "Under")),
+            None => stop(Outcome::Off, cx.pick("No quota", "None")),
+        },
+    ];
+    let end = stops.iter().position(|(outcome, _)| matches!(outcome, Outcome::Failed | Outcome::Unreached));
+    let reached = if who.process == ProcessState::Down { 0 } else { end.map_or(stops.len(), |index| index + 1) };
+    stops[reached..].fill_with(unreached);
+    stops
+}
+
+/// Renders the records that travel between the client and the log.
+fn flights(cx: &Cx<'_>, client: &ClientView) -> Html {
+    let id = client.who().id;
     let flights = cx.flights.iter().filter(|flight| cx.has_motion && flight.progress >= 0.0).filter_map(|flight| {
         let share = match flight.hop {
             Hop::Produce if flight.frame.from == id => flight.progress,
@@ -86,14 +152,7 @@ fn connection(cx: &Cx<'_>, client: &ClientView, has_error: bool) -> Html {
             Some(chip) if !flight.frame.encrypted => chip.inline(Shape::Letter),
             _ => html! { <Glyph name="lock" /> },
         };
-        Some(html! { <span style={format!("left:{}%", (share * 100.0) as i32)}>{ cargo }</span> })
+        Some(html! { <span style={format!("left:{}%", (share * 88.0) as i32)}>{ cargo }</span> })
     });
-    html! {
-        <div class={classes!("sc-connection", is_encrypted.then_some("is-encrypted"), has_error.then_some("is-broken"))}
-            role="group" aria-label={format!("Connection of {}", client.who().name)}>
-            <b><Glyph name={if is_encrypted { "lock" } else { "unlock" }} />{ if is_encrypted { "TLS (model)" } else { "Not encrypted" } }</b>
-            <div aria-hidden="true">{ for flights }</div>
-            <small>{ &access.mechanism }</small>
-        </div>
-    }
+    flights.collect()
 }

@@ -1,26 +1,31 @@
-//! The flow scene of a secured cluster: each client's connection to the brokers, and the ACLs and quotas that govern it.
+//! The gate scene: the checks that each client's requests pass, and the ACLs and quotas behind them.
 //!
 //! Errors, principals and ACLs are text of any length, so CSS lays this scene out (`static/css/gate.css`).
 
 mod capture;
 mod client;
+mod quota;
 
 use lab_core::{
     trace::{EventKind, SecurityEvent},
-    view::{ClientView, ListenerView, SecurityView},
+    view::{AclView, ClientView, ListenerView, SecurityView},
 };
 use yew::prelude::*;
 
 pub(super) use self::capture::Captured;
 use super::{canvas::Canvas, context::Cx, widgets};
-use crate::{
-    base::icon::Glyph,
-    state::model::{self, security},
-    views::widgets::log::record::Shape,
-};
+use crate::{base::icon::Glyph, state::model::security};
 
 const MAX_CLIENTS: usize = 4;
 const MAX_RULES: usize = 12;
+/// The checks in the order in which a broker makes them, as (part, icon, title, title on a phone).
+const CHECKS: [(&str, &str, &str, &str); 5] = [
+    ("tls", "lock", "TLS", "TLS"),
+    ("authentication", "badge", "Authentication", "Login"),
+    ("acls", "shield", "ACL check", "ACLs"),
+    ("topic", "log", "Log", "Log"),
+    ("quotas", "sliders", "Quota", "Quota"),
+];
 
 /// Draws the scene, and returns a nominal height. The style sheet lets the content decide the actual height.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView) -> f64 {
@@ -33,18 +38,32 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, security: &SecurityView) ->
         Some(_) => clients.first(),
         None => clients.iter().find(is_exposed).filter(|_| cx.highlights.is_empty()),
     };
-    let rates = clients.iter().map(|client| security::byte_rate(cx.view, cx.events, client.who().id));
-    let full_rate = has_quotas.then(|| rates.max().unwrap_or_default());
-    canvas.event = clients.iter().find_map(|client| client::status(cx, client));
+    let column = |(index, (part, glyph, title, short)): (
+        usize,
+        (&'static str, &'static str, &'static str, &'static str),
+    )| {
+        html! {
+            <div class={classes!("sc-card", "sc-column", cx.lit(part))} data-part={part} style={format!("--column:{}", index + 2)} aria-hidden="true">
+                <b><Glyph name={glyph} />{ cx.pick(title, short) }</b>
+            </div>
+        }
+    };
     canvas.custom(html! {
-        <div key="access" class="sc-access" style={format!("--rows:{}", clients.len() + 1)}>
-            { for clients.iter().map(|client| client::draw(cx, client, full_rate)) }
+        <div key="gate" class="sc-access">
+            <div class="sc-gate" style={format!("--rows:{}", 2 * clients.len() + 1)}>
+                <small class="sc-phase is-connection">{ "Once per connection" }</small><small class="sc-phase is-request">{ "On every request" }</small>
+                { for CHECKS.into_iter().enumerate().map(column) }
+                { for clients.iter().enumerate().map(|(row, client)| client::draw(cx, client, security, row)) }
+            </div>
             if more > 0 { <small class="sc-more">{ format!("and {more} more, listed in the inspector") }</small> }
-            { brokers(cx, security) }
             <div class="sc-panels">
                 { tapped.map(|client| capture::draw(cx, client.who())) }
                 if security.authorizer { { acls(cx, security) } }
-                if has_quotas { { quotas(cx, security) } }
+                if has_quotas { { quota::draw(cx, &clients, security) } }
+                if !security.authorizer && !has_quotas || cx.highlight("listener").is_some() { { listeners(cx, security) } }
+                if let Some((line, age_ms)) = last_rejection(cx) {
+                    { panel(cx, "rejection", "broker", "In the broker's log".into(), html! { <p class="sc-logged">{ format!("{} s ago: {line}", age_ms / 1000) }</p> }) }
+                }
             </div>
         </div>
     });
@@ -60,7 +79,7 @@ fn panel(cx: &Cx<'_>, part: &'static str, glyph: &'static str, title: String, co
     }
 }
 
-fn brokers(cx: &Cx<'_>, security: &SecurityView) -> Html {
+fn listeners(cx: &Cx<'_>, security: &SecurityView) -> Html {
     let listener = |listener: &ListenerView| {
         let part = format!("listener:{}", listener.name);
         html! {
@@ -70,26 +89,8 @@ fn brokers(cx: &Cx<'_>, security: &SecurityView) -> Html {
             </li>
         }
     };
-    let name = &cx.subject.partition;
-    let tail = cx.log(name).map_or(&[][..], |log| &log.tail);
-    let newest = &tail[tail.len().saturating_sub(cx.pick(3, 2))..];
-    let chips = newest.iter().filter_map(|record| cx.chip_at(name, record.offset));
-    let stored = model::health::count(cx.extent(name, 0).1.saturating_sub(cx.incoming(name)) as usize, "record");
-    let ids: Vec<_> = model::brokers(cx.view).map(|(node, _)| node.id).collect();
-    let title = if let [only] = ids[..] { format!("Broker {only}") } else { format!("{} brokers", ids.len()) };
-    html! {
-        <section class="sc-card sc-servers" role="group" aria-label="Listeners and log">
-            { widgets::title("broker", title, Html::default()) }
-            <ul class="sc-listeners" aria-label="Listeners">{ for security.listeners.iter().map(listener) }</ul>
-            <div class={classes!("sc-stored", cx.lit("topic"))} data-part={format!("topic:{}", name.topic)}>
-                <small><b>{ name.to_string() }</b>{ format!(", {stored} written") }</small>
-                <div>{ for chips.map(|chip| chip.inline(Shape::Row)) }</div>
-            </div>
-            if let Some((line, age_ms)) = last_rejection(cx) {
-                <div><small>{ format!("Latest rejection in the log, {} s ago", age_ms / 1000) }</small><p class="sc-logged">{ line }</p></div>
-            }
-        </section>
-    }
+    let list = html! { <ul class="sc-listeners">{ for security.listeners.iter().map(listener) }</ul> };
+    panel(cx, "listeners", "broker", "Listeners".into(), list)
 }
 
 /// Returns the newest failed handshake, failed login or denied request that a server logged, and its age in milliseconds.
@@ -107,24 +108,21 @@ fn last_rejection(cx: &Cx<'_>) -> Option<(String, u64)> {
 }
 
 fn acls(cx: &Cx<'_>, security: &SecurityView) -> Html {
-    let rows = security.acls.iter().map(|acl| {
+    let row = |(index, acl): (usize, &AclView)| {
         let [permission, principal, operation, resource] = security::acl_cells(acl);
         html! {
-            <li><span class={if acl.allow { "sc-good" } else { "sc-warning" }}>{ permission }</span>
+            <li><i>{ index + 1 }</i><span class={if acl.allow { "sc-good" } else { "sc-warning" }}>{ permission }</span>
                 <code>{ principal }</code><b>{ operation }</b><span>{ resource }</span></li>
         }
-    });
-    let content = html! { <>{ rules(rows, "No ACL exists.") }{ last_command(cx, "kafka-acls") }</> };
+    };
+    let content = html! {
+        <>
+            { rules(security.acls.iter().enumerate().map(row), "No ACL exists.") }
+            if !cx.is_narrow() { <small>{ "Rules have no order. A matching Deny wins." }</small> }
+            { last_command(cx, "kafka-acls") }
+        </>
+    };
     panel(cx, "acls", "shield", "ACLs".into(), content)
-}
-
-fn quotas(cx: &Cx<'_>, security: &SecurityView) -> Html {
-    let rows = security.quotas.iter().map(|quota| {
-        let [entity, limit] = security::quota_cells(quota);
-        html! { <li><b>{ entity }</b><code>{ limit }</code></li> }
-    });
-    let content = html! { <>{ rules(rows, "No quota is set.") }{ last_command(cx, "_rate=") }</> };
-    panel(cx, "quotas", "sliders", "Quotas".into(), content)
 }
 
 fn rules(rows: impl ExactSizeIterator<Item = Html>, if_empty: &'static str) -> Html {

@@ -1,14 +1,14 @@
 //! The group scene's right side: the group and a card for each member.
 
 use lab_core::{
-    id::TopicPartition,
+    id::{NodeId, TopicPartition},
     trace::FrameDetail,
     view::{ConsumerView, GroupState, GroupType, GroupView, MemberView, ProcessState},
     wire::{api::ApiKey, error::ErrorCode},
 };
 use yew::prelude::*;
 
-use super::column::GroupBox;
+use super::{column::GroupBox, heartbeat};
 use crate::{
     base::{icon::Glyph, pace},
     state::model::{
@@ -190,7 +190,7 @@ impl Member<'_> {
         (html! { if is_static && !cx.is_narrow() { <small>{ "static" }</small> } }, String::new())
     }
 
-    fn draw(&self, cx: &Cx<'_>, group: Option<&GroupView>, origin: Rect) -> Html {
+    fn draw(&self, cx: &Cx<'_>, group: Option<&GroupView>, origin: Rect, beats: &[(NodeId, u64)]) -> Html {
         let (consumer, (glyph, status, class)) = (self.consumer, self.status(cx, group));
         let (name, part) = (format!("Consumer {}", consumer.name), format!("consumer:{}", consumer.name));
         let lines = self.lines(cx).into_iter().flat_map(|first| {
@@ -200,7 +200,10 @@ impl Member<'_> {
             })
         });
         let (label, detail) = self.label(cx, group);
-        let is_short = cx.is_narrow() || !self.summary.group_type.is_classic() && self.card.w < 260.0;
+        let beat = beats.iter().find(|(id, _)| *id == consumer.id).map(|(_, age_ms)| *age_ms);
+        let has_beat = cx.highlight("heartbeat").is_some();
+        let label = if has_beat { heartbeat::label(cx, &consumer.name, beat) } else { label };
+        let is_short = has_beat || cx.is_narrow() || !self.summary.group_type.is_classic() && self.card.w < 260.0;
         // Without rows, the status stands for the target assignment.
         let target =
             self.reconciled(group).filter(|_| self.lines(cx).is_none()).map(|_| format!("target:{}", consumer.name));
@@ -228,6 +231,7 @@ fn capitalized(text: &str) -> String {
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);
+    let beats = heartbeat::recent(cx);
     let label = add_label(summary, has_others);
     let progress = match group.map(|group| &group.committed[..]) {
         _ if !has_others || cx.is_narrow() => None,
@@ -238,7 +242,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
     canvas.custom(labelled(summary, html! {
         <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()}>
             <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { if summary.group_type == GroupType::Share { "Share group " } else { "Group " } } } }<b>{ &summary.id }</b><small>{ progress }{ status }</small></div>
-            <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
+            <ul>{ for members.iter().map(|member| member.draw(cx, group, area, &beats)) }</ul>
             { controls::add_consumer(cx, add.clone(), label) }
         </div>
     }));

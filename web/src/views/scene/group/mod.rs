@@ -3,6 +3,7 @@
 
 mod column;
 mod epochs;
+mod heartbeat;
 mod members;
 mod phases;
 mod share;

@@ -73,6 +73,11 @@ impl Chip {
     pub(crate) fn new(key: Option<&str>, value: Option<&str>) -> Self {
         let short = |text: &str| text.chars().take(MAX_CHARS).collect();
         let value = value.unwrap_or("null");
+        // A generated load pads each record's number to the record's size.
+        let number =
+            value.strip_suffix("xxxxxxxx").map(|it| it.trim_end_matches('x')).filter(|it| it.parse::<u64>().is_ok());
+        let numbered = number.map(|number| format!("no. {number}"));
+        let value = numbered.as_deref().unwrap_or(value);
         let value = schema_id(value).map_or_else(|| short(value), |id| format!("schema {id}"));
         Self { key: key.map(short), value, ..Self::default() }
     }

@@ -40,7 +40,7 @@ const LINE: f64 = 22.0;
 
 /// Whether all of a client's processors fit side by side in a box of this width.
 fn fits_one_line(client: &Client<'_>, width: f64) -> bool {
-    client.topology.steps.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum::<f64>() <= width - 24.0
+    client.labels.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum::<f64>() <= width - 24.0
 }
 
 /// Returns the number of lines that one processor takes in a box of this width: two if its text has to wrap.
@@ -52,14 +52,13 @@ fn step_lines(step: &str, width: f64) -> usize {
 /// Returns a processor's text, or only its first word if a box of this width can neither fit nor wrap the text.
 fn shortened(step: &str, width: f64) -> &str {
     let is_too_long = width < ABBREVIATE_BELOW && step.len() as f64 * 6.3 > width - 30.0;
-    // The word "to" says nothing without its topic.
-    step.split_once(' ').filter(|(name, _)| is_too_long && *name != "to").map_or(step, |(name, _)| name)
+    step.split_once(' ').filter(|_| is_too_long).map_or(step, |(verb, _)| verb)
 }
 
 /// Returns the height, in pixels, that the box of an application or a consumer needs when it is `width` pixels wide and
 /// lists at most `max_lines` lines of processing steps. `is_narrow` selects the layout for narrow screens.
 pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool, max_lines: usize) -> f64 {
-    let steps = client.topology.steps.iter();
+    let steps = client.labels.iter();
     let lines =
         if fits_one_line(client, width) { steps.len().min(1) } else { steps.map(|it| step_lines(it, width)).sum() };
     let footer = if width < ONE_LINE_FROM { 42.0 } else { 30.0 };
@@ -110,6 +109,7 @@ pub(super) fn draw<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, ca
     let (view, (state, tone)) = (client.consumer, state(client));
     let is_slim = card.w / (client.stages() as f64) < SLIM_BELOW;
     let group = view.group_id.clone().or_else(|| cx.lab.declared_group(&view.name)).filter(|it| *it != view.name);
+    let group = client.title.clone().or(group);
     let position = client.topology.position.filter(|_| client.phase().is_some() && !is_slim);
     let status = match (client.lag, position) {
         (Some(lag), _) if card.w < ABBREVIATE_BELOW && client.phase().is_some() => format!("Lag {lag}"),
@@ -195,7 +195,7 @@ fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Ht
 /// Renders the list of an application's processing steps, in order, for the box `card`. If the steps do not all fit,
 /// the running step is among those shown. If none fits, the list is present only for screen readers.
 fn processors(cx: &Cx<'_>, client: &Client<'_>, card: Rect) -> Html {
-    let (steps, record) = (&client.topology.steps, current(client));
+    let (steps, record) = (&client.labels, current(client));
     let (running, is_line) = (record.and_then(|record| record.step), fits_one_line(client, card.w));
     let room = ((card.h - height(client, card.w, cx.is_narrow(), 0)) / LINE) as usize;
     let lines = |step: &String| if is_line { 0 } else { step_lines(step, card.w).min(room) };

@@ -232,8 +232,14 @@ mod tests {
 
     fn layout(topologies: &[TopologyView], (width, height): (f64, f64)) -> Layout {
         let consumer = ConsumerView::default();
-        let client =
-            |topology| Client { consumer: &consumer, application: None, topology: Cow::Borrowed(topology), lag: None };
+        let client = |topology| Client {
+            consumer: &consumer,
+            application: None,
+            topology: Cow::Borrowed(topology),
+            labels: topology.steps.clone(),
+            title: None,
+            lag: None,
+        };
         let (is_narrow, code) = (width < 700.0, Some((460.0, 250.0)));
         let space = Space { width, height, is_narrow, is_crowded: false, code, record: Need::Required };
         Layout::new(&Plan::linking(topologies.iter().map(client).collect()), &space)

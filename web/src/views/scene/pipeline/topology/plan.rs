@@ -37,6 +37,9 @@ pub(super) struct Client<'a> {
     /// the input and output topics are filled in.
     pub topology: Cow<'a, TopologyView>,
     /// The consumer lag of the client's partitions, or `None` if no record is waiting for it.
+    /// The text for each processor, and for the client itself if the lesson names it.
+    pub labels: Vec<String>,
+    pub title: Option<String>,
     pub lag: Option<i64>,
 }
 
@@ -133,7 +136,18 @@ impl<'a> Client<'a> {
             Cow::Owned(TopologyView { inputs, outputs, ..TopologyView::default() })
         };
         let topology = application.and_then(|it| it.topology.as_deref()).map_or_else(inferred, Cow::Borrowed);
-        Self { consumer, application, topology, lag: lag::of(cx, groups, consumer) }
+        let lesson = cx.lab.lesson();
+        let authored = |key: &String| lesson.as_ref()?.labels.get(key).cloned();
+        let steps = topology.steps.iter().zip(&topology.step_labels);
+        let labels = steps.map(|(step, label)| authored(step).unwrap_or_else(|| label.clone())).collect();
+        Self {
+            consumer,
+            application,
+            topology,
+            labels,
+            title: authored(&consumer.name),
+            lag: lag::of(cx, groups, consumer),
+        }
     }
 
     /// Returns the number of columns in this client's box. One column shows the processing of its input, and one more
