@@ -2,7 +2,11 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use lab_core::{metrics::LagHistory, seam::Time, view::ClusterView};
+use lab_core::{
+    metrics::{LagHistory, LagStatus},
+    seam::Time,
+    view::ClusterView,
+};
 
 use super::Lab;
 use crate::state::{
@@ -47,6 +51,15 @@ impl Lab {
             let monitor = state.timeline.monitor.borrow();
             groups.iter_mut().for_each(|group| group.status = monitor.lag.status(&group.id, now));
         });
+    }
+
+    /// Returns the lag status of each group in `view` that has one.
+    pub(crate) fn lag_statuses(&self, view: &ClusterView) -> Vec<(String, LagStatus)> {
+        self.read(|state| {
+            let monitor = state.timeline.monitor.borrow();
+            let groups = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.groups);
+            groups.filter_map(|group| Some((group.id.clone(), monitor.lag.status(&group.id, view.at)?))).collect()
+        })
     }
 
     /// Returns the dashboard's samples up to `view`, oldest first. A simulation is replayed for those that are missing.

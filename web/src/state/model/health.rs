@@ -2,11 +2,12 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
+    metrics::LagStatus,
     trace::Names,
     view::{ClusterView, GroupState, GroupType, GroupView, MemberView, NodeView, PartitionView, ProcessState},
 };
 
-use super::{application, brokers, controllers, headlines, is_internal, reconciliation, share};
+use super::{application, brokers, client_health, controllers, headlines, is_internal, reconciliation, share};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Level {
@@ -35,12 +36,13 @@ pub(crate) struct Health {
 impl Health {
     /// Returns the cluster's most serious problem, or a healthy status if it has none. The partition on screen,
     /// `focus`, has priority: its outage outranks other problems, and it is named first when several partitions are
-    /// affected.
-    pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
+    /// affected. `lag` has the lag status of each group that has one.
+    pub(crate) fn with_lag(view: &ClusterView, focus: Option<&TopicPartition>, lag: &[(String, LagStatus)]) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");
         }
-        let mut partitions: Vec<PartitionView> = headlines(view).into_iter().map(|h| h.partition).collect();
+        let headlines = headlines(view);
+        let mut partitions: Vec<PartitionView> = headlines.iter().map(|h| h.partition.clone()).collect();
         partitions.retain(|partition| !is_internal(partition));
         partitions.sort_by_key(|partition| Some(&partition.name) != focus);
         let cluster = Cluster { view, partitions };
@@ -65,10 +67,19 @@ impl Health {
         // An outage of the partition on screen comes before a worse one elsewhere.
         let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
         let found = || checks.iter().filter_map(|check| check(&cluster));
-        focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next()).unwrap_or_else(|| {
+        let of_cluster = focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next());
+        // A problem of the cluster explains those of its clients, so they are named only if there is none.
+        let (problem, note) = of_cluster
+            .map_or((None, None), |it| if it.level == Level::Healthy { (None, Some(it)) } else { (Some(it), None) });
+        problem.or_else(|| client_health::problem(view, &headlines, lag)).or(note).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
             Self::new(Level::Healthy, "Healthy", cause)
         })
+    }
+
+    #[cfg(test)]
+    pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
+        Self::with_lag(view, focus, &[])
     }
 
     pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {

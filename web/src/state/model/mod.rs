@@ -3,6 +3,7 @@
 
 mod api;
 pub(crate) mod application;
+mod client_health;
 pub mod group;
 pub(crate) mod health;
 pub(crate) mod key;

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     base::{icon::Glyph, pace},
     state::{
-        context::use_choose,
+        context::{use_choose, use_lab},
         lab::Snapshot,
         model::health::{Health, Level},
         ui::{Selection, Tab, UiAction},
@@ -37,14 +37,14 @@ pub(crate) struct HealthLineProps {
 
 #[component]
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
-    let (snapshot, choose) = (&props.snapshot, use_choose());
+    let (snapshot, choose, lab) = (&props.snapshot, use_choose(), use_lab());
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
     if snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
         return html! {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
     }
-    let mut health = Health::of(&snapshot.view, Some(&props.focus));
+    let mut health = Health::with_lag(&snapshot.view, Some(&props.focus), &lab.lag_statuses(&snapshot.view));
     if snapshot.view.nodes.is_empty()
         && let Some(error) = snapshot.live.as_ref().and_then(|live| live.error.as_deref())
     {
@@ -59,9 +59,9 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     };
     // In an incident, finding the cause is the exercise.
     let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
-    if is_exercise && health.level == Level::Healthy && !snapshot.view.externals.is_empty() {
-        // An application can hang without any sign that the health checks detect.
-        health.symptom = "Kafka is healthy".into();
+    if is_exercise && health.level == Level::Healthy {
+        // A client can fail without any sign that these checks detect.
+        health.symptom = "Brokers are healthy".into();
     }
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
     let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
