@@ -1,4 +1,5 @@
-//! The articles on errors: every protocol error code with its Java exception, and common client-side exceptions.
+//! The articles on errors: every protocol error code with its Java exception, and common client-side exceptions. The
+//! common ones also have a cause and a remedy.
 
 use lab_core::wire::error::ErrorCode;
 
@@ -24,7 +25,14 @@ pub(super) fn articles() -> Vec<Article> {
         definitions: vec![Definition { label: format!("Raised by the {client}"), default: None, text: text.into() }],
         lessons: lessons_naming(&[name]),
     });
-    protocol.chain(client).collect()
+    let mut articles: Vec<Article> = protocol.chain(client).collect();
+    for [name, cause, remedy] in rows(include_str!("remedies.txt")) {
+        let article = articles.iter_mut().find(|article| article.name == name).expect("a remedy is for a known error");
+        let definition =
+            |(label, text): (&str, &str)| Definition { label: label.into(), default: None, text: text.into() };
+        article.definitions.extend([("Cause", cause), ("What to do", remedy)].map(definition));
+    }
+    articles
 }
 
 /// Derives the Java exception's name from an error's name: `NOT_COORDINATOR` becomes `NotCoordinatorException`.

@@ -64,6 +64,8 @@ pub(super) enum Source {
     /// Another name under which search finds the item: a key term that a lesson teaches, or an alias of a glossary
     /// term, setting or error.
     Term = 85,
+    /// A problem that a lesson solves, in a learner's words.
+    Problem = 55,
     Keyword = 50,
     /// Text that describes a search result without naming it, such as a setting's description or the name of a lesson's
     /// course module. A match in such text has the lowest weight.
@@ -134,6 +136,7 @@ fn lesson(lesson: &Entry) -> Item {
     // An incident's key terms would reveal its cause.
     let terms = if lesson.boss { &["troubleshooting"] } else { lesson.terms };
     item.with(Source::Term, terms.iter().copied())
+        .with(Source::Problem, lesson.problems.iter().copied())
         .with(Source::Keyword, errors.flat_map(|error| &error.aliases))
         .with(Source::Keyword, introduced.copied().chain(lesson.keywords()))
         .with(Source::Context, [lesson.module])

@@ -1,5 +1,5 @@
 //! Search ranking. Typos in the query are corrected, and synonyms produce variants of it. An item matches if it
-//! contains every word of one variant.
+//! contains every word of one variant. If hardly any does, a longer query also matches with one word missing.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -14,6 +14,9 @@ use crate::pages::site::reference::rows;
 
 const MAX_HITS: usize = 10;
 const MAX_HITS_PER_KIND: usize = 4;
+/// The number of full matches below which partial ones are added, and the lengths of query that can match partly.
+const FEW_HITS: usize = 3;
+const PARTIAL_WORDS: std::ops::RangeInclusive<usize> = 3..=8;
 /// A search result is dropped if its score is less than this percentage of the best result's score.
 const CUTOFF_PERCENT: u32 = 30;
 /// The minimum word length for typo correction. Shorter words are one edit away from too many unrelated words.
@@ -48,11 +51,14 @@ impl Index {
     pub(super) fn search(&self, query: &str) -> Vec<Hit<'_>> {
         let query: String = query.chars().take(MAX_QUERY_CHARS).collect();
         let variants = self.variants(&tokens(&query));
-        let best_variant = |item| {
-            let scored = variants.iter().filter_map(|variant| Some((score(item, variant)?, variant)));
-            scored.max_by_key(|(score, _)| *score).map(|(score, tokens)| Hit { item, tokens: tokens.clone(), score })
-        };
-        let mut ranked: Vec<Hit> = self.items.iter().filter_map(best_variant).collect();
+        let mut ranked = self.matches(&variants);
+        if ranked.len() < FEW_HITS {
+            let partial =
+                self.matches(&shortened(&variants)).into_iter().map(|hit| Hit { score: hit.score / 2, ..hit });
+            let partial: Vec<Hit> =
+                partial.filter(|hit| ranked.iter().all(|it| !std::ptr::eq(it.item, hit.item))).collect();
+            ranked.extend(partial);
+        }
         ranked.sort_by_key(|hit| Reverse(hit.score));
         let cutoff = ranked.first().map_or(0, |best| best.score * CUTOFF_PERCENT / 100);
         let mut hits: Vec<Hit> = Vec::new();
@@ -63,6 +69,15 @@ impl Index {
             }
         }
         hits
+    }
+
+    /// Returns the items that match any of `variants`, each with its best score.
+    fn matches(&self, variants: &[Vec<Token>]) -> Vec<Hit<'_>> {
+        let best_variant = |item| {
+            let scored = variants.iter().filter_map(|variant| Some((score(item, variant)?, variant)));
+            scored.max_by_key(|(score, _)| *score).map(|(score, tokens)| Hit { item, tokens: tokens.clone(), score })
+        };
+        self.items.iter().filter_map(best_variant).collect()
     }
 
     /// Returns the queries to search for when the user has entered `typed`. The first is the input with typos
@@ -107,6 +122,12 @@ impl Index {
     }
 }
 
+/// Returns each query of a few words with each of its words left out in turn.
+fn shortened(queries: &[Vec<Token>]) -> Vec<Vec<Token>> {
+    let queries = queries.iter().filter(|query| PARTIAL_WORDS.contains(&query.len()));
+    queries.flat_map(|query| (0..query.len()).map(|index| [&query[..index], &query[index + 1..]].concat())).collect()
+}
+
 impl Hit<'_> {
     /// Returns the line shown under a search result's title, normally the item's description. If the query matched one
     /// of the item's aliases or keywords but not its title, the line also shows which one.
@@ -117,6 +138,7 @@ impl Hit<'_> {
             (Kind::Lesson, Some((Source::Term | Source::Keyword, text))) => {
                 format!("Covers {text} ·{}", detail.rsplit('·').next().unwrap_or_default())
             }
+            (_, Some((Source::Problem, text))) => format!("Answers “{text}”"),
             (_, Some((Source::Term, text))) => format!("{} · {detail}", text.trim()),
             _ => detail.clone(),
         }
@@ -187,6 +209,19 @@ mod tests {
             ("RabbitMQ", "#lesson=queue-or-log"),
             ("schema registry", "#lesson=schema-registry"),
             ("Avro", "#lesson=schema-registry"),
+        ]);
+    }
+
+    #[test]
+    fn problems_find_their_lesson() {
+        assert_in_top_two(&[
+            ("why is my consumer slow", "#lesson=lag"),
+            ("how do I read a topic from the beginning", "#lesson=where-a-group-begins"),
+            ("what is kafka", "#lesson=first-record"),
+            ("my messages are out of order", "#lesson=partitions"),
+            ("consumer keeps getting kicked out of the group", "#lesson=poll-loop"),
+            ("cannot connect to the broker in docker", "#lesson=server-properties"),
+            ("why is my consumer slow today", "#lesson=lag"),
         ]);
     }
 
