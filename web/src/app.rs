@@ -21,6 +21,7 @@ use crate::{
         interview::InterviewPage,
         keys,
         phone::Phone,
+        sandbox::Sandbox,
         shell::{Announcer, Dialogs, Message, OneTab, TopBar, WordCard},
         site::{DocumentPage, DocumentProps},
     },
@@ -28,7 +29,7 @@ use crate::{
         context::{Handles, Marked, use_choose, use_lab},
         lab::{Lab, Notification, Snapshot},
         library,
-        memory::Memory,
+        memory::{Memory, run},
         model,
         settings::Settings,
         ui::{Layout, Selection, Ui, UiAction, UiHandle},
@@ -128,7 +129,7 @@ struct ClusterProps {
 fn Cluster(props: &ClusterProps) -> Html {
     let (notification, is_home) = (use_notification(), Section::of(&props.address) == Section::Home);
     let (lab, snapshot) = use_cluster(&props.address, &notification);
-    let ui = use_ui(&snapshot);
+    let ui = use_ui(&snapshot, &lab);
     use_effect_with(ui.settings.clone(), |settings| {
         settings.apply();
         settings.store();
@@ -166,6 +167,8 @@ fn Cluster(props: &ClusterProps) -> Html {
                 <InterviewPage snapshot={snapshot.clone()} ui={state.clone()} />
             } else if snapshot.course.is_some() {
                 <Frame snapshot={snapshot.clone()} ui={state.clone()} />
+            } else if snapshot.live.is_none() && !state.inspecting {
+                <Sandbox snapshot={snapshot.clone()} ui={state.clone()} />
             } else if narrow {
                 <Phone snapshot={snapshot.clone()} ui={state.clone()} />
             } else {
@@ -183,10 +186,17 @@ fn Cluster(props: &ClusterProps) -> Html {
 /// A hook that holds the page's UI state, such as the layout and the partition shown in detail. It switches to another
 /// partition when a topic is created, when a lesson step calls for it, or when the shown one is gone.
 #[hook]
-fn use_ui(snapshot: &Snapshot) -> UiHandle {
+fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
+    let is_sandbox = lab.workspace().address.is_some();
     let first = opening_partition(snapshot);
     let ui = use_reducer(|| {
-        Ui::new(first.clone().unwrap_or_else(|| TopicPartition::new("orders", 0)), opening_layout(snapshot))
+        let ui = Ui::new(first.clone().unwrap_or_else(|| TopicPartition::new("orders", 0)), opening_layout(snapshot));
+        Ui { inspecting: is_sandbox && run::are_tools_open(), ..ui }
+    });
+    use_effect_with(ui.inspecting, move |is_open| {
+        if is_sandbox {
+            run::set_tools_open(*is_open);
+        }
     });
     {
         // The focused partition may not exist in a newly connected cluster or on another branch.

@@ -5,7 +5,7 @@ use lab_core::{
     trace::Event,
     view::{Action, ClusterView},
 };
-use lab_lessons::{Lesson, Line, Progress, Step, StepKind, lesson};
+use lab_lessons::{Lesson, Line, Part, Progress, Step, StepKind, lesson};
 use serde_json::{Value, json};
 
 use crate::page::Page;
@@ -61,6 +61,7 @@ impl<'a> Learner<'a> {
                     Some(_) => page.press("1").await,
                     None => {}
                 }
+                set_speed(page, 16.0).await;
                 page.press_button("Lock in").await;
             }
             StepKind::Act => self.act(step).await,
@@ -179,6 +180,7 @@ impl<'a> Learner<'a> {
         page.screenshot(&format!("scene-{place}")).await;
         let illegible = page.eval(&format!("({})({})", include_str!("legible.js"), self.width)).await;
         found.extend(serde_json::from_value::<Vec<String>>(illegible).expect("a list of texts"));
+        found.extend(self.missing_parts(index).await);
         let now = bounds(page, PRIMARY).await;
         if now != self.primary_box {
             found.push(format!("the primary button moved from {} to {now}", self.primary_box));
@@ -188,6 +190,25 @@ impl<'a> Learner<'a> {
             found.extend(page.axe_violations_in_both_themes().await);
         }
         found.iter().map(|problem| format!("{place}: {problem}")).collect()
+    }
+
+    /// Returns a message for each kind of part that the step highlights or that its evidence points to, but that the
+    /// stage does not show. A phone has no room for every part.
+    async fn missing_parts(&self, index: usize) -> Vec<String> {
+        let Some(scene) = self.lesson.steps[index].scene.as_ref().filter(|_| self.width > 600) else {
+            return Vec::new();
+        };
+        let parts = "[...document.querySelectorAll('#cluster [data-part]')].map(it => it.dataset.part.split(':')[0])";
+        let drawn: Vec<String> = serde_json::from_value(self.page.eval(parts).await).expect("a list of parts");
+        let kinds = scene.highlight.iter().map(|part| Part::parse(part).kind);
+        // A timer or a broken link is gone once the step has played.
+        let is_missing = |kind: &String| !drawn.contains(kind) && !kind.ends_with("-timer") && kind != "link";
+        let mut found: Vec<String> = kinds.filter(is_missing).map(|kind| format!("{kind} is not drawn")).collect();
+        let unmarked = "[...document.querySelectorAll('[aria-label=Evidence] li')].filter((_, i) => \
+            ![...document.querySelectorAll('.ls-marks b')].some(b => b.textContent == i + 1)).map(li => li.innerText)";
+        let unmarked: Vec<String> = serde_json::from_value(self.page.eval(unmarked).await).expect("a list of texts");
+        found.extend(unmarked.iter().map(|text| format!("no mark on the stage for: {text}")));
+        found
     }
 
     /// Completes every step of the lesson, and returns a message for each display problem found on any of its screens.

@@ -14,6 +14,7 @@ mod console;
 mod contract;
 mod course;
 mod design;
+mod feedback;
 mod fit;
 mod groups;
 mod handbook;

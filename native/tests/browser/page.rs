@@ -37,6 +37,10 @@ const ACTIVITY: &str = "(async () => { const seen = [], frame = requestAnimation
     for (let i = 0; i < 30; i++) await new Promise(next => frame(next)); \
     return seen.join(); })()";
 
+/// Makes the Sandbox open with all its tools, which most tests use. A test of the first view removes `kafka-lab.tools`.
+const OPEN_TOOLS: &str =
+    "try { if (!sessionStorage.tested) sessionStorage.tested = sessionStorage['kafka-lab.tools'] = 'open'; } catch {}";
+
 pub struct Page {
     client: Client,
     _driver: Driver,
@@ -99,6 +103,7 @@ impl Page {
         let page = Self { client, _driver: driver, _profile: profile };
         let seed: u32 = std::env::var("PAGE_SEED").map_or(1, |seed| seed.parse().expect("PAGE_SEED is a number"));
         page.before_each_load(&format!("({})({seed})", include_str!("steady.js"))).await;
+        page.before_each_load(OPEN_TOOLS).await;
         let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         page.cdp("Emulation.setDeviceMetricsOverride", size).await;
         page.goto(url).await;

@@ -146,3 +146,32 @@ async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
+
+#[tokio::test]
+async fn the_sandbox_opens_calmly_with_its_tools_one_click_away() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    for (width, height) in [(1440, 900), (390, 844)] {
+        page.eval("sessionStorage.removeItem('kafka-lab.tools')").await;
+        page.emulate_display(width, height, &[]).await;
+        page.goto(&server.url("/#scenario=sandbox")).await;
+        page.find("status", "Cluster health").await;
+        assert!(page.try_find("complementary", "Inspector").await.is_none());
+        assert!(page.is_fully_visible(".ls-playback").await);
+        assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+        page.goto(&server.url("/#course")).await;
+    }
+    page.emulate_display(1440, 900, &[]).await;
+    page.goto(&server.url("/#sandbox")).await;
+    page.press_button("Produce").await;
+    page.until("the record", "JSON.stringify(lab.view()).includes('no. 1')", |found| found == true).await;
+    page.press_button("Kill broker 2").await;
+    page.press_button("Inspect").await;
+    page.find("complementary", "Inspector").await;
+    page.find("button", "Start broker 2").await;
+    page.reload().await;
+    page.press_button("Simple view").await;
+    page.find("button", "Inspect").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}

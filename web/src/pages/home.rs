@@ -13,18 +13,18 @@ use yew::prelude::*;
 
 use crate::{
     base::{icon::Glyph, route::Section},
-    pages::site::SiteHeader,
+    pages::site::{SiteHeader, path_place},
     state::{
         context::use_lab,
         lab::Snapshot,
+        memory::{Memory, use_memory},
         model::{self, health::runs, subject::Subject},
     },
     views::{scene::SceneView, widgets::health::HealthLine},
 };
 
 const COMMAND: &str = "kafka-lab up";
-const WAYS: [(&str, &str, &str, &str); 3] = [
-    ("#course", "book", "Learn", "Short, hands-on lessons, from topics to transactions."),
+const WAYS: [(&str, &str, &str, &str); 2] = [
     ("#interview", "talk", "Interview practice", "Answer common questions, then see the cluster prove the answer."),
     ("#sandbox", "sliders", "Sandbox", "Build your own cluster and inspect every request."),
 ];
@@ -89,7 +89,7 @@ fn Invitation(props: &InvitationProps) -> Html {
 
 #[component]
 fn Ways() -> Html {
-    let outcome = use_state_eq(|| "");
+    let (outcome, memory) = (use_state_eq(|| ""), use_memory());
     let copy = Callback::from({
         let outcome = outcome.setter();
         move |_: MouseEvent| {
@@ -113,7 +113,7 @@ fn Ways() -> Html {
     };
     html! {
         <div class="ui-page">
-            <nav class="hm-ways" aria-label="Lessons">{ for WAYS.into_iter().map(way) }</nav>
+            <nav class="hm-ways" aria-label="Lessons">{ next_step(&memory) }{ for WAYS.into_iter().map(way) }</nav>
             <section class="hm-real" aria-labelledby="real-cluster">
                 <h2 id="real-cluster">{ "Run it as a real cluster" }</h2>
                 <span class="hm-command"><code>{ COMMAND }</code><button class="ui-icon" aria-label="Copy the command" onclick={copy}><Glyph name="copy" /></button></span>
@@ -121,4 +121,18 @@ fn Ways() -> Html {
             </section>
         </div>
     }
+}
+
+/// Renders the card of the lesson that the learner should take next.
+fn next_step(memory: &Memory) -> Html {
+    let (href, title, text) = match memory.next_lesson(&memory.course()) {
+        Some(lesson) => {
+            let title = if memory.lessons.is_empty() { "Start the course" } else { "Continue the course" };
+            let place = memory.learning_path().and_then(|path| path_place(path, lesson.name));
+            let detail = place.unwrap_or_else(|| format!("{} min", lesson.minutes));
+            (format!("#lesson={}", lesson.name), title, format!("{} · {detail}", lesson.title))
+        }
+        None => ("#course".into(), "Choose what to learn next", "You have finished your lessons.".into()),
+    };
+    html! { <a class="ui-card is-next" {href}><span class="ui-badge"><Glyph name="book" /></span><div><h2>{ title }</h2><p>{ text }</p></div><Glyph name="right" /></a> }
 }

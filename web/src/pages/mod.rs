@@ -7,5 +7,6 @@ pub(crate) mod home;
 pub(crate) mod interview;
 pub(crate) mod keys;
 pub(crate) mod phone;
+pub(crate) mod sandbox;
 pub(crate) mod shell;
 pub(crate) mod site;

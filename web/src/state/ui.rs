@@ -195,7 +195,13 @@ impl Reducible for Ui {
         let mut ui = (*self).clone();
         ui.inspecting |= matches!(
             action,
-            UiAction::Select(_) | UiAction::Tab(_) | UiAction::Frame(_) | UiAction::Why(_) | UiAction::Dock(Some(_))
+            UiAction::Select(_)
+                | UiAction::Tab(_)
+                | UiAction::Frame(_)
+                | UiAction::Why(_)
+                | UiAction::Dock(Some(_))
+                | UiAction::Layout(_)
+                | UiAction::Wide(true)
         );
         match action {
             UiAction::Inspect(inspecting) => ui.inspecting = inspecting,

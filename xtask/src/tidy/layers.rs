@@ -11,7 +11,7 @@ const ORDERS: [(&str, &str); 2] = [
          state/lab state/context \
          views/widgets views/charts views/scene views/stage views/timeline views/console views/inspector views/quiz \
          views/lesson views/build \
-         pages/design pages/site pages/home pages/interview pages/frame pages/keys pages/shell pages/phone pages/bridge \
+         pages/design pages/site pages/home pages/interview pages/frame pages/sandbox pages/keys pages/shell pages/phone pages/bridge \
          app main",
     ),
     (

@@ -1,17 +1,20 @@
-//! The action bar at the bottom of the lesson pane: the instruction, the primary button, and the Back and Hint buttons.
+//! The action bar at the bottom of the lesson pane: the instruction, the reply to a move, the offers, the primary
+//! button, and the Back and Hint buttons.
 
 use std::rc::Rc;
 
-use lab_lessons::{LIST, Lesson, StepKind};
+use lab_lessons::{Lesson, StepKind};
+use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
+use super::reply::reply;
 use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
-        lab::{CourseView, Lab, StepPhase},
-        memory::SavedPosition,
+        lab::{CourseView, Lab, StepPhase, Verdict},
+        memory::{Memory, SavedPosition},
     },
     views::widgets::text::filled,
 };
@@ -34,6 +37,10 @@ enum Primary {
     LockIn,
     Next,
     BackToMyRun,
+    /// Resumes the simulation of a question's outcome.
+    Watch,
+    Undo,
+    Replay,
     /// The button opens another page of the site. Holds the button's label and the URL fragment to open.
     Go(String, String),
     Restart,
@@ -53,8 +60,21 @@ impl Primary {
             .as_ref()
             .filter(|active| !active.locked)
             .and_then(|active| Some((active, active.question.as_ref().ok()?)));
+        let is_watching = course.active.as_ref().is_some_and(|active| active.is_watching());
+        let setback = scene
+            .reply
+            .as_ref()
+            .filter(|it| it.verdict == Verdict::Lost || it.verdict == Verdict::Wrong && it.can_undo);
         match (&step.kind, scene.phase) {
+            _ if is_watching && props.playing => Self::Pause,
+            _ if is_watching => Self::Watch,
+            (StepKind::Predict(_), _) if course.showing => Self::Next,
             _ if course.showing => Self::BackToMyRun,
+            _ if let Some(setback) = setback => match () {
+                () if setback.can_undo => Self::Undo,
+                () if scene.can_replay => Self::Replay,
+                () => Self::Restart,
+            },
             _ if let Some((active, question)) = open => {
                 if active.draft.reply(question.kind).is_some() {
                     Self::LockIn
@@ -79,14 +99,10 @@ impl Primary {
     }
 
     /// Returns what the primary button does on the summary shown at the end of a lesson. If the learner did not pass,
-    /// the button restarts the lesson. Otherwise it opens the next lesson or, after the last lesson, the job interview
-    /// practice.
+    /// the button restarts the lesson. Otherwise it leads on along the learner's path.
     fn after(course: &CourseView) -> Self {
-        match LIST.iter().find(|entry| entry.number > course.number) {
-            _ if !course.passed => Self::Restart,
-            Some(next) => Self::Go(format!("Next: {}", next.title), format!("lesson={}", next.name)),
-            None => Self::Go("Practise for an interview".into(), "interview".into()),
-        }
+        let (label, address) = Memory::load().after(&course.name);
+        if course.passed { Self::Go(label, address) } else { Self::Restart }
     }
 
     fn content(&self) -> Html {
@@ -96,6 +112,9 @@ impl Primary {
             Self::LockIn => html! { { "Lock in" } },
             Self::Next => html! { <>{ "Next" }<Glyph name="arrow" /></> },
             Self::BackToMyRun => html! { { "Back to my run" } },
+            Self::Watch => html! { <><Glyph name="play" />{ "Continue" }</> },
+            Self::Undo => html! { <><Glyph name="replay" />{ "Undo this move" }</> },
+            Self::Replay => html! { <><Glyph name="replay" />{ "Try the step again" }</> },
             Self::Go(label, _) => html! { <>{ label }<Glyph name="arrow" /></> },
             Self::Restart => html! { <><Glyph name="replay" />{ "Restart the lesson" }</> },
             Self::Wait(label) => html! { { *label } },
@@ -111,13 +130,22 @@ impl Primary {
             Self::BackToMyRun => lab.back_to_my_run(),
             Self::Go(_, address) => drop(gloo::utils::window().location().set_hash(address)),
             Self::Restart => restart(lab),
-            Self::Wait(_) => {}
+            Self::Watch => lab.play(true),
+            Self::Undo => lab.undo_move(),
+            Self::Replay => lab.replay_step(),
+            // The choices may be out of view.
+            Self::Wait(_) => focus("form.question :is(input, textarea), .ls-offers button, .sc-act"),
         }
     }
 }
 
+fn focus(selector: &str) {
+    let found = gloo::utils::document().query_selector(selector).ok().flatten();
+    found.and_then(|it| it.dyn_into::<HtmlElement>().ok()).into_iter().for_each(|it| drop(it.focus()));
+}
+
 /// Restarts the current lesson by deleting the learner's saved position in it and reloading the page.
-fn restart(lab: &Lab) {
+pub(super) fn restart(lab: &Lab) {
     lab.lesson().iter().for_each(|lesson| SavedPosition::remove(&lesson.name));
     let _ = gloo::utils::window().location().reload();
 }
@@ -127,7 +155,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let (lab, course, button) = (use_lab(), &props.course, use_node_ref());
     let hinted = use_state_eq(|| None::<usize>);
     let phase = course.scene.phase;
-    use_focus_when_lost(&button, (course.step, phase));
+    let verdict = course.scene.reply.as_ref().map(|reply| reply.verdict);
+    use_focus_when_lost(&button, (course.step, phase, verdict, course.active.as_ref().map(|it| it.locked)));
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let key = lesson.steps.get(course.step).map(|step| format!("step.{}", step.name)).unwrap_or_default();
     let text = |label| {
@@ -140,19 +169,22 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let hint = text("hint").filter(|_| phase != StepPhase::Done);
     let is_hinted = hint.is_some() && *hinted == Some(course.step);
     let (line, glyph, class) = match phase {
+        _ if verdict == Some(Verdict::Lost) && !is_hinted => (None, "", ""),
         StepPhase::Done => (text("result"), "done", "is-result"),
         _ if is_hinted => (hint.clone(), "bulb", ""),
         _ => (text("instruction"), "arrow", ""),
     };
     let primary = Primary::of(props, &lesson, lab.is_live());
-    let (step, can_replay) = (course.step, course.scene.can_replay);
+    let step = course.step;
     let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
         let lab = lab.clone();
         html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }
     };
+    let watch = course.active.as_ref().and_then(|active| active.watch.as_ref());
     let help = match () {
+        () if watch.is_some_and(|watch| watch.is_over) => quiet("replay", "Show me", Box::new(Lab::show_me)),
+        () if watch.is_some() => quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration)),
         () if props.is_summary && course.passed => quiet("replay", "Restart", Box::new(restart)),
-        () if can_replay => quiet("replay", "Replay step", Box::new(Lab::replay_step)),
         () if is_hinted => quiet("bolt", "Do it for me", Box::new(Lab::solve_step)),
         () if hint.is_some() => quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step)))),
         () => Html::default(),
@@ -164,6 +196,10 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     html! {
         <div class="ls-action">
             <p class={classes!("ls-instruction", class)} role="status">if let Some(line) = line { <Glyph name={glyph} /><span>{ filled(&line) }</span> }</p>
+            <div class="ls-moves">
+                { course.scene.reply.as_ref().filter(|_| !props.is_summary).map(|it| reply(&lab, it)) }
+                if !course.is_incident && verdict != Some(Verdict::Lost) { { offers(&lab, course) } }
+            </div>
             <button class="ui-button is-primary" ref={button} {onclick} aria-disabled={matches!(primary, Primary::Wait(_)).then_some("true")}>{ primary.content() }</button>
             <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
             <span class="ls-help">{ help }</span>
@@ -171,10 +207,21 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
+/// Renders the buttons for those moves that have no button in the scene.
+pub(super) fn offers(lab: &Lab, course: &CourseView) -> Html {
+    let (offers, latest) = (&course.scene.offers, course.scene.reply.as_ref());
+    let button = |(index, label): &(usize, String)| {
+        let (lab, index) = (lab.clone(), *index);
+        let is_wrong = latest.is_some_and(|it| it.offer == Some(index) && it.verdict == Verdict::Wrong);
+        html! { <button key={index} class={classes!("ui-button", is_wrong.then_some("is-wrong"))} onclick={move |_| lab.take_offer(index)}><span>{ filled(label) }</span></button> }
+    };
+    html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
+}
+
 /// A hook that focuses `button` if no element has the keyboard focus, for example because the focused element
 /// disappeared. It checks whenever the lesson step or its phase (`place`) changes.
 #[hook]
-fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
+fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase, Option<Verdict>, Option<bool>)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));
     use_effect_with(place, move |_| {
         let document = gloo::utils::document();

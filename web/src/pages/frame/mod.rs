@@ -3,12 +3,15 @@
 
 mod action;
 mod alert;
+mod evidence;
 pub(crate) mod exercise;
 mod inspect;
 mod pane;
 mod picker;
-mod playback;
+pub(crate) mod playback;
 mod prose;
+mod reply;
+mod side;
 mod snippet;
 mod summary;
 mod what_if;
@@ -56,6 +59,9 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     };
     let chosen = group.iter().map(|name| Part { kind: "group".into(), name: Some(name.clone()) });
     let highlights: Vec<Part> = chosen.chain(step.highlights.clone()).filter(|_| snapshot.watching.is_none()).collect();
+    let evidence = course.active.iter().flat_map(|active| active.evidence()).map(|(_, part)| part);
+    let evidence: Vec<Option<Part>> = evidence.filter(|_| !snapshot.playing).collect();
+    let side = lab.lesson().map(|lesson| side::panel(&lesson, course, &snapshot.view, pointed.as_ref()));
     let code = lab.lesson().and_then(|lesson| lesson.steps.get(course.step)?.scene.as_ref()?.code.clone());
     let ongroup = Callback::from({
         let group = group.setter();
@@ -69,6 +75,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
                 if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                 <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
                     verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
+                { side }
+                if !evidence.is_empty() { <evidence::Marks key={snapshot.now.0} parts={evidence} /> }
                 <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
             </main>
             if is_inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }

@@ -6,12 +6,21 @@ use lab_lessons::{Lesson, Part, SceneStep, StepKind};
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::{action::ActionBar, alert::AlertForm, prose::Prose, snippet::snippet, summary::Summary};
+use super::{
+    action::{ActionBar, offers, restart},
+    alert::AlertForm,
+    evidence,
+    prose::Prose,
+    snippet::snippet,
+    summary::Summary,
+};
 use crate::{
     base::icon::Glyph,
+    pages::site::path_place,
     state::{
         context::use_lab,
         lab::{CourseView, Lab, StepPhase},
+        memory::Memory,
     },
     views::{quiz::QuestionForm, widgets::text::filled},
 };
@@ -29,7 +38,14 @@ pub(super) struct PaneProps {
 #[component]
 pub(super) fn Pane(props: &PaneProps) -> Html {
     let (lab, course, body) = (use_lab(), &props.course, use_node_ref());
-    use_effect_with((course.step, body.clone()), |(_, body)| {
+    let path = use_memo(course.name.clone(), |name| {
+        Memory::load()
+            .learning_path()
+            .and_then(|path| Some((format!("#course={}", path.name), path_place(path, name)?)))
+    });
+    let (back, section) = (*path).clone().unwrap_or_else(|| ("#course".into(), course.module.clone()));
+    let is_locked = course.active.as_ref().is_some_and(|active| active.locked && course.step + 1 < course.steps);
+    use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
         body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
         // On a phone the whole page scrolls, and the scene is at its top.
         gloo::utils::document_element().set_scroll_top(0);
@@ -45,7 +61,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     html! {
         <aside class="ls-pane" aria-label="Lesson">
             <div class="ls-place">
-                <nav aria-label="Lessons"><a class="ui-quiet" href="#course"><Glyph name="left" />{ &course.module }</a><span>{ place(course) }</span></nav>
+                <nav aria-label="Lessons"><a class="ui-quiet" href={back}><Glyph name="left" />{ section }</a><span>{ place(course) }</span></nav>
                 <h1>{ &course.title }</h1>
                 <div class="ui-steps" aria-hidden="true">{ for (0..course.steps).map(|index| html! { <i class={segment(index)}></i> }) }</div>
             </div>
@@ -54,9 +70,10 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                     <Summary course={course.clone()} watching={props.watching} />
                 } else {
                     { step(&lesson, course, props.pointed.as_ref()) }
-                    { offers(&lab, course) }
+                    if course.is_incident { { offers(&lab, course) } }
                 }
                 { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
+                if !is_summary && !course.showing { { more(&lab, &lesson, course) } }
             </div>
             <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
         </aside>
@@ -75,6 +92,10 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
         (format!("step.{}", step.name), &lesson.words, Prose::new(&course.variables, pointed));
     let is_done = course.scene.phase == StepPhase::Done;
     let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    if let Some(active) = course.active.as_ref().filter(|active| active.watch.is_some()) {
+        let heading = if active.is_watching() { "Watch what happens" } else { "The result" };
+        return html! { <><h2 aria-live="polite">{ heading }</h2><QuestionForm active={active.clone()} is_framed=true />{ evidence::list(active, &mut prose) }</> };
+    }
     let text = prose.paragraphs(words.paragraphs(&key));
     html! {
         <>
@@ -89,15 +110,20 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     }
 }
 
-/// Renders buttons for those actions of the current lesson step that have no button in the diagram. Pressing one runs
-/// its commands on the cluster.
-fn offers(lab: &Lab, course: &CourseView) -> Html {
-    let offers = &course.scene.offers;
-    let button = |(label, lines): &(String, String)| {
-        let (lab, lines) = (lab.clone(), lines.clone());
-        html! { <button key={label.as_str()} class="ui-button" onclick={move |_| lab.take_offer(&lines)}><span>{ filled(label) }</span></button> }
+/// Renders the ways out of a step: testing out of a lesson that has just begun, and later replaying or restarting.
+fn more(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
+    let button = |label: &'static str, press: fn(&Lab)| {
+        let lab = lab.clone();
+        html! { <button class="ui-quiet" onclick={move |_| press(&lab)}>{ label }</button> }
     };
-    html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
+    let is_new = course.step == 0 && course.scene.phase == StepPhase::Ready;
+    html! {
+        <p class="ls-more">
+            if course.scene.can_replay { { button("Replay step", Lab::replay_step) } }
+            if !is_new { { button("Restart", restart) } }
+            else if !lesson.quizzes.is_empty() { <a class="ui-quiet" href={format!("#question={}", lesson.name)}>{ "Know this already? Test out" }</a> }
+        </p>
+    }
 }
 
 /// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present

@@ -33,12 +33,13 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     for id in view.consumers().filter_map(|consumer| consumer.group_id.as_ref()) {
         groups.extend((!groups.contains(id)).then(|| id.clone()));
     }
-    // A phone has no room for a tab for the dashboard.
-    let is_offered = |scene: &Scene| *scene != Scene::Dashboard && (*scene != Scene::Group || !groups.is_empty());
-    let scenes = Scene::ALL.into_iter().filter(is_offered);
+    // A phone has room for six tabs.
+    let first = if view.security.is_some() { Scene::Gate } else { Scene::Flow };
+    let scenes = [first, Scene::Replication, Scene::Group, Scene::Quorum, Scene::Log, Scene::Pipeline];
+    let scenes = scenes.into_iter().filter(|scene| *scene != Scene::Group || !groups.is_empty());
     let partitions = model::headlines(view).into_iter().map(|headline| headline.partition);
     let mut partitions: Vec<_> = partitions.filter(|it| !model::is_internal(it)).map(|it| it.name).collect();
-    let is_topic = matches!(subject.scene, Scene::Flow | Scene::Group);
+    let is_topic = matches!(subject.scene, Scene::Flow | Scene::Group | Scene::Gate);
     partitions.retain(|name| !is_topic || name.partition == 0);
     let names = partitions.iter().map(|name| if is_topic { name.topic.clone() } else { name.to_string() }).collect();
     let shown = if is_topic { subject.partition.topic.clone() } else { subject.partition.to_string() };

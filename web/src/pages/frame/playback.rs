@@ -20,7 +20,7 @@ use crate::{
 const MAX_MARKS: usize = 12;
 
 #[derive(Properties, PartialEq)]
-pub(super) struct PlaybackProps {
+pub(crate) struct PlaybackProps {
     pub snapshot: Rc<Snapshot>,
     /// Whether the Inspect overlay covers the playback bar. A covered bar is empty but keeps its space, so that the
     /// diagram above it does not move.
@@ -28,7 +28,7 @@ pub(super) struct PlaybackProps {
 }
 
 #[component]
-pub(super) fn Playback(props: &PlaybackProps) -> Html {
+pub(crate) fn Playback(props: &PlaybackProps) -> Html {
     let (lab, snapshot, inspect) = (use_lab(), &props.snapshot, use_click(|| UiAction::Inspect(true)));
     if props.is_covered {
         return html! { <div class="ls-playback"></div> };

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use super::{
+    evidence,
     exercise::{self, ExerciseNote},
     prose::Prose,
     what_if::WhatIfTable,
@@ -53,7 +54,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
         <div class="ls-summary">
             <h2 aria-live="polite"><Glyph name="done" />{ if course.is_incident { "Incident solved" } else { words.heading(&key) } }</h2>
             if !course.is_incident { { prose.paragraphs(words.paragraphs(&key)) } }
-            else if let Some((moves, _)) = course.acts { <p>{ credit(&lesson, moves) }</p> }
+            else if let Some((moves, fewest)) = course.acts { <p>{ score(moves, fewest) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
                 <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>
                 { for takeaway.map(|text| html! { <p>{ text }</p> }) }
@@ -62,7 +63,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             if !course.questions.is_empty() {
                 <details><summary>{ "Check your understanding" }</summary>
                     <Questions questions={course.questions.clone()} active={course.active.as_ref().map(|active| active.name.clone())} />
-                    if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true /> }
+                    if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true />{ evidence::list(active, &mut prose) } }
                 </details>
             }
             { notes }
@@ -71,14 +72,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
 }
 
-/// Returns the message for a troubleshooting lesson that was solved in `moves` actions. It says whether that was few
-/// enough for the learner to skip the rest of the course module.
-fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
-    let (solved, most) =
-        (format!("Solved in {}", crate::state::model::health::count(moves, "move")), lesson.max_actions());
-    match moves {
-        _ if moves > most => format!("{solved}. Solve it in {most} or fewer to test out of {}.", lesson.module),
-        _ if moves <= lesson.par() => format!("{solved}, the minimum. You have tested out of {}.", lesson.module),
-        _ => format!("{solved}. You have tested out of {}.", lesson.module),
-    }
+fn score(moves: usize, fewest: usize) -> String {
+    let solved = format!("Solved in {}", crate::state::model::health::count(moves, "move"));
+    if moves <= fewest { format!("{solved}, the minimum.") } else { format!("{solved}. It can be done in {fewest}.") }
 }

@@ -8,7 +8,7 @@ use crate::{
     base::{hooks::use_heading, icon::Glyph},
     state::{
         context::use_lab,
-        memory::{InterviewAttempt, Memory, Outcome},
+        memory::{InterviewAttempt, Memory, Outcome, Status},
     },
     views::widgets::text::filled,
 };
@@ -52,6 +52,7 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
     // A confident mistake is the most urgent to correct.
     missed.sort_by_key(|outcome| !outcome.was_sure);
     let answered = attempt.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
+    let tested = LIST.iter().find(|entry| Some(entry.name) == interview.tests.as_deref());
     let list = |title: &'static str, outcomes: &[&Outcome]| {
         html! {
             if !outcomes.is_empty() {
@@ -73,6 +74,8 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
                     </div>
                     if interview.is_kept {
                         <button class="ui-button is-primary" onclick={move |_| lab.show_interview_setup(true)}>{ "Start a new interview" }</button>
+                    } else if let Some(lesson) = tested {
+                        { after_test(lesson) }
                     } else {
                         <a class="ui-button is-primary" href="#interview">{ "Go to interview practice" }</a>
                     }
@@ -83,6 +86,19 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
             <div class="iv-side">{ review(&attempt.outcomes, usize::MAX, interview.is_kept) }</div>
         </div>
     }
+}
+
+/// Says whether the learner has tested out of `lesson`, and links to the next step.
+fn after_test(lesson: &Entry) -> Html {
+    let memory = Memory::load();
+    let (text, (label, href)) = match memory.status(lesson) {
+        Status::TestedOut | Status::Done => (format!("You can skip “{}”.", lesson.title), memory.after(lesson.name)),
+        _ => (
+            "To test out, every question must be right at the first attempt.".to_owned(),
+            ("Take the lesson".to_owned(), format!("#lesson={}", lesson.name)),
+        ),
+    };
+    html! { <div class="iv-tested"><p role="status">{ text }</p><a class="ui-button is-primary" {href}>{ label }</a></div> }
 }
 
 /// Renders one question of the results page as a collapsible entry, with the learner's answer and the expected one. It

@@ -11,7 +11,7 @@ use crate::{
     },
     pages::site::SiteHeader,
     state::{
-        context::{use_choose, use_lab},
+        context::{use_choose, use_click, use_lab},
         lab::{Snapshot, link::share},
         ui::{Dialog, UiAction},
     },
@@ -38,6 +38,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
         let choose = choose.clone();
         Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(dialog))))
     };
+    let close = use_click(|| UiAction::Inspect(false));
     let has_run = lab.workspace().address.is_some();
     let primary = html! {
         <>
@@ -50,6 +51,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
     };
     let secondary = html! {
         <>
+            if has_run { { tool("Simple view", html! { <Glyph name="x" /> }, close) } }
             if has_run { { tool("Reset", html! { <Glyph name="replay" /> }, open(Dialog::Reset)) } }
             if let Some((is_open, set_open)) = props.guide.clone() {
                 <button class="sb-tool" aria-label="Guide" title="Show or hide the guide" aria-expanded={is_open.to_string()}

@@ -4,6 +4,7 @@ use lab_lessons::{
     Entry, LIST,
     course::{LearningPath, paths},
 };
+use web_sys::Element;
 use yew::prelude::*;
 
 use super::{counted, lesson_address, search::SearchField, show_top};
@@ -20,7 +21,8 @@ pub(super) struct CourseProps {
 
 #[component]
 pub(super) fn CoursePage(props: &CourseProps) -> Html {
-    let (memory, heading) = (use_memory(), use_node_ref());
+    let (mut memory, heading) = (use_memory(), use_node_ref());
+    memory.path = Memory::load().path;
     use_effect_with((props.path.clone(), heading.clone()), |(_, heading)| show_top(heading));
     let path = paths().iter().find(|path| path.name == props.path);
     let lessons = path.map_or_else(|| LIST.iter().collect(), LearningPath::entries);
@@ -28,9 +30,21 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
         Some(_) => size(&lessons),
         None => format!("{} in {}", counted(lessons.len(), "lesson"), counted(modules().count(), "module")),
     };
-    let next = memory.next_lesson(&lessons);
+    // The overview continues the path that the learner follows.
+    let (followed, redraw) = (path.or(memory.learning_path()), use_force_update());
+    let followed_lessons = followed.map_or_else(|| lessons.clone(), LearningPath::entries);
+    let next = memory.next_lesson(&followed_lessons);
+    // Opening a lesson from a path's page chooses that path.
+    let choose = move |event: MouseEvent| {
+        let link = event.target_dyn_into::<Element>().and_then(|it| it.closest("a[href^='#lesson=']").ok()?);
+        path.filter(|_| link.is_some()).into_iter().for_each(|path| Memory::follow(Some(path.name)));
+    };
+    let leave = move |_| {
+        Memory::follow(None);
+        redraw.force_update();
+    };
     html! {
-        <main class="ui-page co-page">
+        <main class="ui-page co-page" onclick={choose}>
             <div class="co-intro">
                 <div>
                     <div class="co-title">
@@ -38,7 +52,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                     </div>
                     <SearchField is_large=true />
                 </div>
-                { resume_card(next, &lessons, &memory) }
+                { resume_card(next, followed, &followed_lessons, &memory) }
             </div>
             if let Some(path) = path {
                 { path_lessons(path, &lessons, next, &memory) }
@@ -47,7 +61,9 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
                     <p class="co-notice" role="alert">{ "This link names a learning path that does not exist. Choose one below." }</p>
                 }
                 if !paths().is_empty() {
-                    <div class="co-section"><h2>{ "Learning paths" }</h2></div>
+                    <div class="co-section"><h2>{ "Learning paths" }</h2>
+                        if let Some(path) = followed { <button class="ui-quiet" onclick={leave}>{ format!("Stop following “{}”", path.title) }</button> }
+                    </div>
                     <ul class="co-grid co-paths" aria-label="Learning paths">{ for paths().iter().map(|path| path_card(path, &memory)) }</ul>
                 }
                 <div class="co-section"><h2>{ "All modules" }</h2>{ legend() }</div>
@@ -64,7 +80,7 @@ fn modules() -> impl Iterator<Item = &'static [Entry]> {
     LIST.chunk_by(|a, b| a.module == b.module)
 }
 
-fn resume_card(next: Option<&Entry>, lessons: &[&Entry], memory: &Memory) -> Html {
+fn resume_card(next: Option<&Entry>, path: Option<&LearningPath>, lessons: &[&Entry], memory: &Memory) -> Html {
     let (label, title, steps, action, href) = match next {
         Some(lesson) => {
             let is_started = memory.status(lesson) == Status::InProgress;
@@ -78,10 +94,11 @@ fn resume_card(next: Option<&Entry>, lessons: &[&Entry], memory: &Memory) -> Htm
                 |i: usize| if i < step { Some("is-done") } else { (is_started && i == step).then_some("is-current") };
             let action = if is_new { "Start" } else { "Continue" };
             let steps = (0..lesson.steps).map(class).collect();
-            (format!("{} · {detail}", lesson.module), lesson.title, steps, action, lesson_address(lesson))
+            let place = path.and_then(|path| path_place(path, lesson.name)).unwrap_or_else(|| lesson.module.into());
+            (format!("{place} · {detail}"), lesson.title, steps, action, lesson_address(lesson))
         }
         None => (
-            progress(lessons, memory),
+            path.map_or_else(|| progress(lessons, memory), |path| format!("You have finished “{}”", path.title)),
             "Practise for an interview",
             vec![Some("is-done")],
             "Practise",
@@ -95,6 +112,12 @@ fn resume_card(next: Option<&Entry>, lessons: &[&Entry], memory: &Memory) -> Htm
             <a class="ui-button is-primary" {href} aria-describedby="co-next">{ action }<Glyph name="arrow" /></a>
         </section>
     }
+}
+
+/// Returns a lesson's place on a path, such as "Kafka in an hour, 2 of 8", or `None` if it is not on the path.
+pub(crate) fn path_place(path: &LearningPath, lesson: &str) -> Option<String> {
+    let index = path.lessons.iter().position(|name| *name == lesson)?;
+    Some(format!("{}, {} of {}", path.title, index + 1, path.lessons.len()))
 }
 
 /// Renders the decorative picture on the course page's "Up next" card: a leader's log above those of two followers.
@@ -165,7 +188,7 @@ fn lesson_row(lesson: &Entry, next: Option<&Entry>, memory: &Memory) -> Html {
     let status = memory.status(lesson);
     let subtitle = match (lesson.boss, status) {
         (true, Status::Done) => "Solved".into(),
-        (true, _) => "Solve it to test out of this module".into(),
+        (true, _) => "An incident to diagnose and fix".into(),
         (false, _) => lesson.terms.join(", "),
     };
     let is_current = status == Status::InProgress && next.is_some_and(|next| next.name == lesson.name);

@@ -10,6 +10,7 @@ mod search;
 use lab_lessons::Entry;
 use yew::prelude::*;
 
+pub(crate) use self::course::path_place;
 pub(crate) use articles::ArticleList;
 pub(crate) use header::SiteHeader;
 pub(crate) use reference::{Chapter, aliases};

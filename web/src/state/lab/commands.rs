@@ -8,7 +8,7 @@ use lab_lessons::{Lesson, StepKind, interview::InterviewOptions};
 use wasm_bindgen_futures::spawn_local;
 
 use super::{
-    Lab,
+    Lab, State,
     baseline::{MAX_BLOCKING_MS, check_setting},
     course::Course,
     draft::Draft,
@@ -19,6 +19,7 @@ use super::{
 };
 use crate::state::{
     backend::{Backend, Session, Sim, Step},
+    memory::Memory,
     model::subject::Subject,
 };
 
@@ -213,15 +214,19 @@ impl Lab {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
 
-    /// Performs the current lesson step's action for the learner (the "Do it for me" button).
+    /// Performs the current lesson step's action for the learner (the "Do it for me" button), after undoing the
+    /// learner's own moves.
     pub(crate) fn solve_step(&self) {
+        if self.read(|state| state.course.as_ref().is_some_and(|it| it.moves.has_any_in(it.progress.step))) {
+            self.replay_step();
+        }
         self.start_step(|_| true);
     }
 
     fn start_step(&self, performs: impl Fn(&StepKind) -> bool) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course {
-                course.start_step(performs);
+                course.start_step(state.backend.now(), performs);
             }
             state.playback.resume(&state.backend);
             state.run_due_actions()
@@ -229,9 +234,11 @@ impl Lab {
     }
 
     /// Handles a press of an action button in the lesson's text pane: runs the button's commands and resumes playback.
-    /// `lines` holds the commands, such as `kill 1`, separated by semicolons.
-    pub(crate) fn take_offer(&self, lines: &str) {
-        self.change_course(|course| course.queue_offer(lines));
+    pub(crate) fn take_offer(&self, offer: usize) {
+        let mut state = self.0.state.borrow_mut();
+        let State { course, backend, .. } = &mut *state;
+        course.iter_mut().for_each(|course| course.queue_offer(backend, offer));
+        drop(state);
         self.start_step(|_| false);
     }
 
@@ -255,9 +262,22 @@ impl Lab {
     /// Rewinds the cluster to the start of the current lesson step and pauses, so that the learner can try the step
     /// again. The previous attempt remains as a separate branch of the simulation's history.
     pub(crate) fn replay_step(&self) {
+        self.rewind(Course::replay_step);
+    }
+
+    pub(crate) fn undo_move(&self) {
+        self.rewind(Course::undo_move);
+    }
+
+    /// Lets the learner continue a lesson that was judged lost.
+    pub(crate) fn dismiss_review(&self) {
+        self.change_course(Course::dismiss_review);
+    }
+
+    fn rewind(&self, rewind: fn(&mut Course, &mut Backend) -> Result<bool, String>) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
-                && course.replay_step(&mut state.backend)?
+                && rewind(course, &mut state.backend)?
             {
                 state.playback.pause();
                 state.timeline.note_other_run();
@@ -314,15 +334,25 @@ impl Lab {
         });
     }
 
+    /// Submits the answer. In a lesson, the simulation then plays the outcome before the verdict is shown.
     pub fn lock_in(&self) {
-        self.change(|state| {
+        self.try_change(|state| {
             let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
-            if let Some(course) = state.course.as_mut().filter(|_| may_lock)
-                && let Some((text, right)) = course.lock_in()
-                && let Some(interview) = &mut state.interview
+            let Some(course) = state.course.as_mut().filter(|_| may_lock) else { return Ok(()) };
+            let Some((text, right)) = course.lock_in() else { return Ok(()) };
+            if let Some(active) =
+                course.active.as_ref().filter(|_| !state.interview.as_ref().is_some_and(Interview::is_follow_up))
             {
-                interview.answered(course, text, right);
+                Memory::note_first_answer(course.lesson(), &active.name, right);
             }
+            match &mut state.interview {
+                Some(interview) => interview.answered(course, text, right),
+                None => {
+                    course.save_position(&state.backend);
+                    state.demonstrate()?;
+                }
+            }
+            Ok(())
         });
         // Finding the event that decided the answer takes a moment, so render the verdict first.
         let lab = self.clone();
@@ -340,15 +370,15 @@ impl Lab {
     /// Handles "Show me" in a quiz: copies the simulation, performs the actions that the current question asks about on
     /// the copy, and starts playback.
     pub fn show_me(&self) {
-        self.try_change(|state| {
-            if let Some(course) = &mut state.course
-                && course.demonstrate(&mut state.backend)?
-            {
-                state.timeline.note_other_run();
-                state.playback.set_playing(true);
-                state.playback.draw_attention(state.backend.now());
-            }
-            Ok(())
+        self.try_change(State::demonstrate);
+    }
+
+    /// Jumps to the end of the outcome that is being played.
+    pub(crate) fn skip_demonstration(&self) {
+        self.change(|state| {
+            state.course.iter().for_each(|course| course.skip_demonstration(&mut state.backend));
+            state.playback.pause();
+            state.timeline.note_jump();
         });
     }
 

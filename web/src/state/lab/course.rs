@@ -12,6 +12,8 @@ use lab_core::{
 use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome};
 
 use super::{
+    demonstration::Demonstration,
+    moves::Moves,
     question::{ActiveQuestion, Offered},
     steps::{StepView, Stepper},
 };
@@ -49,6 +51,8 @@ pub struct Course {
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
     pub(super) stepper: Stepper,
+    pub(super) moves: Moves,
+    pub(super) demonstration: Option<Demonstration>,
     alert: Option<Rc<AlertTest>>,
 }
 
@@ -64,7 +68,7 @@ pub(crate) struct AlertTest {
 #[derive(Clone, PartialEq)]
 pub struct CourseView {
     pub title: String,
-    pub number: u32,
+    pub name: String,
     pub is_incident: bool,
     pub module: String,
     pub step: usize,
@@ -103,11 +107,17 @@ impl Course {
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
-        course.stepper = Stepper::resume(
-            course.progress.step,
-            backend.now(),
-            left.session.is_empty() || backend.action_count() == Some(0),
-        );
+        let is_fresh = left.session.is_empty() || backend.action_count() == Some(0);
+        let start =
+            left.step_start_us.map(Time).filter(|start| (course.lesson.begins_at..=backend.now()).contains(start));
+        course.stepper = Stepper::resume(course.progress.step, start.or(is_fresh.then(|| backend.now())));
+        let last_action = backend.world().and_then(|world| world.actions().last()).map(|(at, _)| *at);
+        if let Some(start) = start.filter(|start| last_action >= Some(*start)) {
+            match course.kind() {
+                Some(StepKind::Act) => course.note_earlier_moves(start),
+                _ => course.stepper.has_started = true,
+            }
+        }
         course.left = left;
         // Catch up on events first, because a question is about the cluster's current state.
         course.observe_own_run(backend, &backend.view());
@@ -131,6 +141,8 @@ impl Course {
             passed_with: None,
             left: SavedPosition::default(),
             stepper: Stepper::default(),
+            moves: Moves::default(),
+            demonstration: None,
             alert: None,
         }
     }
@@ -149,6 +161,7 @@ impl Course {
             session,
             step: self.progress.step,
             step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
+            step_start_us: self.stepper.starts.get(&self.progress.step).map(|start| start.0),
             stepped: learner.stepped,
             answers: learner.answers.clone(),
             passed: self.progress.passed,
@@ -181,6 +194,7 @@ impl Course {
     pub fn go_to_step(&mut self, backend: &Backend, step: usize) {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
         self.stepper.open(self.progress.step, backend.now());
+        self.moves.reset_review();
         self.predict(backend);
     }
 
@@ -198,14 +212,15 @@ impl Course {
     /// Ends the "Show me" playback of a quiz answer. Returns the (branch index, simulated time) at which the learner's
     /// own run resumes, or `None` if no answer was playing.
     pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
+        self.active.iter_mut().for_each(|active| active.watch = None);
+        self.demonstration = None;
         self.back_to.take()
     }
 
     /// Saves the lesson's progress to storage.
     fn save_progress(&mut self) {
-        let few_acts = self.passed_with.is_some_and(|acts| acts <= self.lesson.max_actions());
-        let passed = self.progress.passed && (few_acts || !self.lesson.boss);
-        let taken = LessonProgress { step: self.progress.step, passed };
+        let passed = self.progress.passed;
+        let taken = LessonProgress { step: self.progress.step, passed, is_only_solved: passed && self.lesson.boss };
         if self.remembered != Some(taken) {
             self.remembered = Some(taken);
             Memory::lesson(&self.lesson.name, taken);
@@ -230,6 +245,7 @@ impl Course {
     /// screen still applies. `playing` is whether playback is running.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         if self.back_to.is_some() {
+            self.follow_demonstration(backend, view);
             return self.observe_demonstration(backend, view);
         }
         self.aside = None;
@@ -272,7 +288,7 @@ impl Course {
         let events = backend.events_since(seen as usize);
         self.progress.observe(&self.lesson, view, &events);
         if self.progress.passed && self.passed_with.is_none() {
-            self.passed_with = backend.action_count();
+            self.passed_with = backend.action_count().map(|count| count + self.moves.undone);
         }
         if self.remembered.is_some() {
             self.save_progress();
@@ -284,9 +300,9 @@ impl Course {
         let evidence = self.aside.as_ref().map_or(&progress.evidence, |(_, evidence)| evidence);
         let variables = progress.variables(lesson);
         CourseView {
-            scene: self.step_view(&variables, backend.seed().is_some()),
+            scene: self.step_view(backend, &variables),
             title: lesson.words.title.clone(),
-            number: lesson.number,
+            name: lesson.name.clone(),
             is_incident: lesson.boss,
             module: lesson.module.clone(),
             step: progress.step,
@@ -301,7 +317,7 @@ impl Course {
             passed: progress.passed,
             active: self.active.clone(),
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
-            about: progress.about(lesson),
+            about: self.demonstrated_partition().or_else(|| progress.about(lesson)),
             anomalies: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
             variables,
             showing: self.back_to.is_some(),

@@ -31,6 +31,8 @@ pub struct Interview {
     is_choosing: bool,
     sure: Option<bool>,
     error: Option<String>,
+    /// The lesson that the questions can test the learner out of.
+    tests: Option<String>,
 }
 
 /// The state that the interview page renders.
@@ -40,6 +42,7 @@ pub struct InterviewView {
     pub attempt: InterviewAttempt,
     pub is_kept: bool,
     pub error: Option<String>,
+    pub tests: Option<String>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -102,7 +105,7 @@ impl Interview {
     /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
     /// question as `LESSON/NAME`.
     pub fn of_question(path: &str) -> Result<Self, String> {
-        let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
+        let Some((lesson, quiz)) = path.split_once('/') else { return Self::test_of(path) };
         let lesson = lab_lessons::lesson(lesson)?;
         let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
         let template =
@@ -110,6 +113,29 @@ impl Interview {
         let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
         let attempt = InterviewAttempt { rounds, level: template.level.clone(), ..InterviewAttempt::default() };
         Ok(Self { attempt, ..Self::default() })
+    }
+
+    /// Creates the test by which the learner can skip the lesson `name`.
+    fn test_of(name: &str) -> Result<Self, String> {
+        let lesson = lab_lessons::lesson(name)?;
+        let round = |template| {
+            Turn::Computed(Box::new(interview::Round {
+                second: None,
+                ..interview::Round::of(&lesson, template, lesson.seed)
+            }))
+        };
+        let questions = interview::test_questions(&lesson);
+        let level = questions.first().ok_or_else(|| format!("{name} has no questions"))?.level.clone();
+        let attempt = InterviewAttempt {
+            rounds: questions.into_iter().map(round).collect(),
+            level,
+            ..InterviewAttempt::default()
+        };
+        Ok(Self { attempt, tests: Some(lesson.name.clone()), ..Self::default() })
+    }
+
+    pub(super) fn is_follow_up(&self) -> bool {
+        self.attempt.second
     }
 
     /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
@@ -199,7 +225,13 @@ impl Interview {
             Some(Turn::Computed(_)) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
             None => Place::Done,
         };
-        InterviewView { place, attempt: self.attempt.clone(), is_kept: self.is_kept, error: self.error.clone() }
+        InterviewView {
+            place,
+            attempt: self.attempt.clone(),
+            is_kept: self.is_kept,
+            error: self.error.clone(),
+            tests: self.tests.clone(),
+        }
     }
 
     fn asking(&self, course: &Course) -> Option<Place> {

@@ -7,11 +7,13 @@ mod autosave;
 mod baseline;
 mod commands;
 mod course;
+mod demonstration;
 mod draft;
 mod interview;
 pub(crate) mod link;
 mod listeners;
 mod monitor;
+mod moves;
 mod mystery;
 mod open;
 mod question;
@@ -56,12 +58,18 @@ pub use self::{
     replay::replay,
     run_until::is_wait,
 };
-pub(crate) use self::{course::AlertTest, monitor::DASHBOARD_SECONDS, steps::StepPhase};
+pub(crate) use self::{
+    course::AlertTest,
+    monitor::DASHBOARD_SECONDS,
+    moves::{MoveReply, Verdict},
+    steps::StepPhase,
+};
 use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     history::EventHistory,
     memory::Memory,
     model,
+    settings::less_motion,
 };
 
 /// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
@@ -242,7 +250,18 @@ impl State {
         branches
     }
 
+    /// Performs an action of the user's, which a lesson counts as a move unless it only reads.
     fn act(&mut self, action: &Action) -> Result<(), String> {
+        let seen = self.backend.event_count();
+        self.perform(action)?;
+        let only_reads = matches!(action, Action::Type { line } if lab_core::tool::is_read_only(line));
+        if let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none() && !only_reads) {
+            course.note_action(action, self.backend.now(), seen);
+        }
+        Ok(())
+    }
+
+    fn perform(&mut self, action: &Action) -> Result<(), String> {
         let in_the_past = self.backend.now() < self.backend.head();
         self.backend.act(action)?;
         if in_the_past {
@@ -251,7 +270,6 @@ impl State {
         self.playback.draw_attention(self.backend.now());
         self.timeline.note_jump();
         self.requests.note(&self.backend, action);
-        self.course.iter_mut().for_each(Course::note_action);
         Ok(())
     }
 
@@ -265,8 +283,27 @@ impl State {
         if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
             self.playback.pause();
         }
+        if let Some(course) = self.course.as_mut().filter(|course| course.demonstration.is_some()) {
+            // An idle cluster is part of some outcomes.
+            self.playback.note_activity(self.backend.now());
+            if course.pace_demonstration(&mut self.backend, elapsed_ms * self.playback.speed()) {
+                self.playback.pause();
+            }
+            return result;
+        }
         self.playback.observe(&self.backend, &self.backend.events_since(before));
         result
+    }
+
+    fn demonstrate(&mut self) -> Result<(), String> {
+        let has_motion = !less_motion();
+        if let Some(course) = &mut self.course
+            && course.demonstrate(&mut self.backend, has_motion)?
+        {
+            self.timeline.note_other_run();
+            self.playback.press(has_motion, self.backend.now());
+        }
+        Ok(())
     }
 
     /// Returns the factor by which the current lesson step speeds up playback. Returns 1 outside a lesson, and while
@@ -284,7 +321,7 @@ impl State {
             self.course.as_mut().filter(|_| self.what_if.is_none()).and_then(|course| course.next_action(now))
         {
             let (action, is_optional) = next?;
-            let result = self.act(&action);
+            let result = self.perform(&action);
             if !is_optional {
                 result?;
             }
@@ -293,13 +330,14 @@ impl State {
     }
 
     /// Updates the current lesson's progress from the cluster's new events and its state, `view`. Pauses playback when
-    /// the current step is completed, unless fast-forwarding. While paused, also saves the learner's position in the
+    /// the current step is completed or needs the learner, unless fast-forwarding. While paused, also saves the learner's position in the
     /// lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
-        if course.complete_step(view.at, self.playback.is_playing(), is_flying) && !self.playback.is_fast_forwarding() {
+        let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
+        if (course.review(&self.backend) || is_complete) && !self.playback.is_fast_forwarding() {
             self.playback.pause();
         }
         if !self.playback.is_playing() {

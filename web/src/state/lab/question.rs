@@ -10,6 +10,7 @@ use lab_lessons::{
 
 use super::{
     course::{Course, current},
+    demonstration::Watch,
     draft::Draft,
 };
 use crate::state::backend::{Backend, StandInNote};
@@ -37,6 +38,8 @@ pub struct ActiveQuestion {
     /// Whether the actions that set up the question have been performed, so that the cluster on screen is in the
     /// situation that the question's text assumes.
     pub has_premise: bool,
+    /// The progress of the simulation that shows the outcome, while that is on screen.
+    pub(crate) watch: Option<Watch>,
 }
 
 /// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
@@ -72,8 +75,8 @@ pub struct Offered {
 /// and the number of events up to that time.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct HistoryPoint {
-    branch: usize,
-    at: Time,
+    pub(super) branch: usize,
+    pub(super) at: Time,
     events: usize,
 }
 
@@ -125,6 +128,7 @@ impl Course {
             about,
             of,
             has_premise: false,
+            watch: None,
         });
     }
 
@@ -134,7 +138,6 @@ impl Course {
         let Some(active) = &mut self.active else { return Ok(()) };
         if let Some(premise) = active.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
             perform(backend, &premise)?;
-            run_until(backend, backend.now().plus_ms(premise.then_ms));
             (active.of, active.has_premise) = (HistoryPoint::of(backend), true);
         }
         Ok(())
@@ -253,21 +256,6 @@ impl Course {
             active.cause = backend.world().and_then(find);
         }
     }
-
-    /// Demonstrates the answer to the current quiz question ("Show me"). Forks the simulation where the question was
-    /// asked, and performs the actions in question. Returns `false` if there is no question.
-    pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
-        let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.active else { return Ok(false) };
-        let here = (current(backend), backend.now());
-        if here.0 != of.branch {
-            backend.switch(of.branch)?;
-        }
-        backend.seek(of.at);
-        backend.fork()?;
-        self.back_to.get_or_insert(here);
-        perform(backend, &question.reveal)?;
-        Ok(true)
-    }
 }
 
 /// Returns the partition whose name appears in the question text `stem`, if any, so that the cluster diagram can
@@ -279,13 +267,14 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     })
 }
 
-/// Performs the actions that a quiz question asks about, which `reveal` lists. Before each action, advances the
-/// simulation by that action's delay. Returns the error of the first action that fails.
-fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
+/// Performs the actions of `reveal`, each after its delay, and waits until its end. Returns the error of the first
+/// action that fails.
+pub(super) fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     for (after_ms, action) in &reveal.actions {
         run_until(backend, backend.now().plus_ms(*after_ms));
         backend.act(action)?;
     }
+    run_until(backend, backend.now().plus_ms(reveal.then_ms));
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
-use super::course::Course;
+use super::{course::Course, moves::MoveReply};
 use crate::state::backend::Backend;
 
 /// How long playback continues after a lesson step's goal is met, in simulated milliseconds: (normally, while the
@@ -20,7 +20,7 @@ pub(super) struct Stepper {
     completed: usize,
     /// Whether the learner has started the current lesson step, by pressing one of its buttons or by acting on the
     /// cluster.
-    has_started: bool,
+    pub(super) has_started: bool,
     /// The current lesson step's commands, such as `kill 1` or `wait 5s`, that have not run yet, in order.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
@@ -28,15 +28,18 @@ pub(super) struct Stepper {
     /// `SETTLE_MS` later.
     met_at: Option<Time>,
     /// The simulated time at which each lesson step was first opened, by step index. Replaying a step rewinds to it.
-    starts: BTreeMap<usize, Time>,
+    pub(super) starts: BTreeMap<usize, Time>,
 }
 
 impl Stepper {
-    /// Resumes a lesson at the step with index `step`. Set `is_fresh` if the learner has done nothing yet, so that the
-    /// step starts at `now`. Otherwise its start time is unknown, and it cannot be replayed.
-    pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
-        let starts = is_fresh.then_some((step, now)).into_iter().collect();
-        Self { completed: step, starts, ..Self::default() }
+    /// Resumes a lesson at the step with index `step`, which began at `start`. Without a start, it cannot be replayed.
+    pub(super) fn resume(step: usize, start: Option<Time>) -> Self {
+        Self { completed: step, starts: start.map(|start| (step, start)).into_iter().collect(), ..Self::default() }
+    }
+
+    /// Whether queued actions are waiting for a fixed time to pass.
+    pub(super) fn is_performing(&self) -> bool {
+        self.wait_until.is_some()
     }
 
     pub(super) fn open(&mut self, step: usize, now: Time) {
@@ -68,14 +71,14 @@ pub(crate) struct StepView {
     /// The nodes that the lesson step's commands act on, such as broker 1 for `kill 1`. Every node of the same kind
     /// gets buttons in the diagram.
     pub targets: Vec<NodeId>,
-    /// The action buttons in the lesson's text pane, each as (label, commands that it runs). The commands are separated
-    /// by semicolons.
-    pub offers: Vec<(String, String)>,
+    /// The step's offers, as (index, label).
+    pub offers: Vec<(usize, String)>,
     /// Whether the learner may switch between diagrams and use every button in them. True in a troubleshooting lesson,
     /// and in a lesson whose steps specify no diagram.
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
+    pub reply: Option<MoveReply>,
 }
 
 impl Course {
@@ -83,13 +86,17 @@ impl Course {
         self.lesson.steps.get(self.progress.step).and_then(|step| step.scene.as_ref()).unwrap_or(SceneStep::PLAIN)
     }
 
-    fn kind(&self) -> Option<&StepKind> {
+    pub(super) fn is_step_open(&self) -> bool {
+        self.progress.step >= self.stepper.completed
+    }
+
+    pub(super) fn kind(&self) -> Option<&StepKind> {
         self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
     }
 
-    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> StepView {
+    pub(super) fn step_view(&self, backend: &Backend, variables: &Variables) -> StepView {
         let (scene, step, stepper) = (self.scene_step(), self.progress.step, &self.stepper);
-        // After a reload it is not known whether the learner has acted, so the step can be continued either way.
+        // A position of an earlier release does not say whether the learner has acted, so the step can be continued either way.
         let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
         let phase = match () {
             () if step < stepper.completed => StepPhase::Done,
@@ -105,6 +112,7 @@ impl Course {
         };
         let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
+        let can_rewind = backend.seed().is_some();
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
         StepView {
             scene: scene.scene,
@@ -115,20 +123,20 @@ impl Course {
             is_free,
             phase,
             can_replay,
+            reply: self.reply(backend, variables),
         }
     }
 
-    /// Returns the current lesson step's action buttons, each as (label, commands that it runs). Omits a button if its
-    /// label or commands use a lesson variable that has no value in `variables`.
-    fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
+    /// Returns the step's offers as (index, label), except those that use a variable without a value.
+    fn offers(&self, variables: &Variables) -> Vec<(usize, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
         let labels = self.lesson.words.items(&key).iter();
         let offers = labels
             .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))
             .zip(&step.offer);
-        let known = offers.filter(|(label, lines)| variables.knows(label) && variables.knows(lines));
-        known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
+        let known = offers.enumerate().filter(|(_, (label, lines))| variables.knows(label) && variables.knows(lines));
+        known.map(|(index, (label, _))| (index, variables.fill(label))).collect()
     }
 
     /// Completes the current lesson step if its goal is met and its queued commands have run. Returns whether this call
@@ -136,8 +144,8 @@ impl Course {
     ///
     /// During playback, completion is delayed briefly (`SETTLE_MS`), and for longer if the diagram shows a message in
     /// flight (`is_flying`).
-    pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
-        let step = self.progress.step;
+    pub(super) fn complete_step(&mut self, backend: &Backend, is_playing: bool, is_flying: bool) -> bool {
+        let (step, now) = (self.progress.step, backend.now());
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
         if !is_open || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
             return false;
@@ -146,6 +154,10 @@ impl Course {
         let has_settled = !is_playing || waited >= if is_flying { SETTLE_MS.1 } else { SETTLE_MS.0 };
         if has_settled {
             self.stepper.completed = step + 1;
+            // A move can complete its step and still spoil a later one.
+            if self.moves.has_any_in(step) && !self.progress.passed {
+                self.assess(backend);
+            }
         }
         has_settled
     }
@@ -179,25 +191,21 @@ impl Course {
         }
     }
 
-    /// Notes that the learner has performed an action. This marks the current lesson step as started if it is one in
-    /// which the learner has to act.
-    pub(super) fn note_action(&mut self) {
-        self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
-    }
-
     /// Marks the current lesson step as started. If `performs` accepts the step's kind, also queues its commands, such
     /// as `kill 1`. Only a `StepKind::Act` step can queue them again once started.
-    pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
+    pub(super) fn start_step(&mut self, now: Time, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();
         }
         self.stepper.has_started = true;
+        self.moves.watch(now);
     }
 
-    /// Queues the commands of an action button that the learner pressed in the lesson's text pane. `lines` holds the
-    /// commands, separated by semicolons.
-    pub(super) fn queue_offer(&mut self, lines: &str) {
+    /// Queues the commands of the step's offer with this index.
+    pub(super) fn queue_offer(&mut self, backend: &Backend, offer: usize) {
+        let Some(lines) = self.lesson.steps.get(self.progress.step).and_then(|it| it.offer.get(offer)) else { return };
         self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
+        self.note_offer(offer, backend.now(), backend.event_count());
     }
 
     /// Rewinds to the start of the current lesson step, so that the learner can try it again on a new branch of the
@@ -206,13 +214,20 @@ impl Course {
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
         let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };
-        // The step's first action happened exactly at its start, so fork just before that.
-        backend.seek(Time(start.0.saturating_sub(1)));
-        backend.fork()?;
-        backend.run_until(start);
-        self.stepper.starts.retain(|earlier, _| *earlier <= step);
-        self.stepper.completed = step;
-        self.stepper.open(step, start);
+        self.rewind(backend, step, start)?;
         Ok(true)
+    }
+
+    /// Continues in `step` on a new branch, without the actions from `at` on.
+    pub(super) fn rewind(&mut self, backend: &mut Backend, step: usize, at: Time) -> Result<(), String> {
+        backend.seek(Time(at.0.saturating_sub(1)));
+        backend.fork()?;
+        backend.run_until(at);
+        self.moves.take_back(at);
+        self.stepper.starts.retain(|earlier, _| *earlier <= step);
+        (self.progress.step, self.stepper.completed, self.active) = (step, step, None);
+        self.stepper.open(step, at);
+        self.stepper.has_started = self.moves.has_any_in(step);
+        Ok(())
     }
 }

@@ -90,17 +90,17 @@ mod tests {
 
     #[test]
     fn a_file_brings_back_what_was_written() {
-        let memory = memory("keys", LessonProgress { step: 2, passed: true }, 5.0);
+        let memory = memory("keys", LessonProgress { step: 2, passed: true, is_only_solved: false }, 5.0);
         assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory, Vec::new())));
     }
 
     #[test]
     fn what_is_known_here_stays() {
-        let mut here = memory("keys", LessonProgress { step: 3, passed: false }, 9.0);
-        let there = memory("keys", LessonProgress { step: 1, passed: true }, 5.0);
+        let mut here = memory("keys", LessonProgress { step: 3, passed: false, is_only_solved: false }, 9.0);
+        let there = memory("keys", LessonProgress { step: 1, passed: true, is_only_solved: false }, 5.0);
         here.add(there.clone());
         here.add(there);
-        assert_eq!(here.lessons["keys"], LessonProgress { step: 3, passed: true });
+        assert_eq!(here.lessons["keys"], LessonProgress { step: 3, passed: true, is_only_solved: false });
         assert_eq!(here.answers.iter().map(|a| a.at_ms).collect::<Vec<_>>(), [5.0, 9.0]);
         assert_eq!(here.places["keys"].at_ms, 9.0);
     }

@@ -8,7 +8,10 @@ mod recall;
 pub mod run;
 mod status;
 
-use std::{cell::Cell, collections::BTreeMap};
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use gloo::events::EventListener;
 use serde::{Deserialize, Serialize};
@@ -40,6 +43,15 @@ pub struct Memory {
     pub answers: Vec<Answer>,
     /// The saved position of each lesson, by lesson name.
     pub places: BTreeMap<String, SavedPosition>,
+    /// Whether the learner's first answer to a question was right, by `LESSON/NAME`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub first_answers: BTreeMap<String, bool>,
+    /// The lessons whose test the learner has passed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub tested_out: BTreeSet<String>,
+    /// The name of the learning path that the learner follows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
     /// The practice interview in progress, or else the last finished one with its results.
     #[serde(rename = "sitting")]
     pub attempt: Option<InterviewAttempt>,
@@ -69,6 +81,22 @@ pub struct LessonProgress {
     /// The 0-based index of the furthest step reached.
     pub step: usize,
     pub passed: bool,
+    /// Whether this is a solved incident that gives no other credit. Up to 0.3.0, solving one tested the learner out of
+    /// its module, and that credit stays.
+    #[serde(rename = "only_solved", skip_serializing_if = "std::ops::Not::not")]
+    pub is_only_solved: bool,
+}
+
+impl LessonProgress {
+    fn gives_credit(self) -> bool {
+        self.passed && !self.is_only_solved
+    }
+
+    fn merged(self, other: Self) -> Self {
+        let passed = self.passed || other.passed;
+        let is_only_solved = passed && !self.gives_credit() && !other.gives_credit();
+        Self { step: self.step.max(other.step), passed, is_only_solved }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -100,6 +128,9 @@ pub struct SavedPosition {
     /// only the step's index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
+    /// The simulated time at which that step began, in microseconds. Releases up to 0.3.0 did not store it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step_start_us: Option<u64>,
     pub stepped: i64,
     /// Maps each quiz question's name to the learner's answer and whether it was correct.
     pub answers: BTreeMap<String, (String, bool)>,
@@ -184,8 +215,13 @@ impl Memory {
     pub fn add(&mut self, other: Self) {
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();
-            *known = LessonProgress { step: known.step.max(taken.step), passed: known.passed || taken.passed };
+            *known = known.merged(taken);
         }
+        for (question, right) in other.first_answers {
+            self.first_answers.entry(question).or_insert(right);
+        }
+        self.tested_out.extend(other.tested_out);
+        self.path = self.path.take().or(other.path);
         let new: Vec<Answer> = other.answers.into_iter().filter(|answer| !self.answers.contains(answer)).collect();
         self.answers.extend(new);
         self.answers.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
@@ -225,7 +261,7 @@ impl Memory {
         let mut memory = Self::load();
         let taken = memory.lessons.entry(name.into()).or_default();
         let before = *taken;
-        *taken = LessonProgress { step: before.step.max(now.step), passed: before.passed || now.passed };
+        *taken = before.merged(now);
         if *taken != before || before == LessonProgress::default() {
             memory.store();
         }

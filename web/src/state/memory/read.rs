@@ -1,6 +1,6 @@
 //! Reading progress entry by entry, within the limits of `docs/limits.md`. An unreadable entry affects no other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::DeserializeOwned;
 
@@ -30,6 +30,15 @@ impl Memory {
                 ("lessons", text) => memory.lessons = reader.entries(&name, text, is_valid_taken),
                 ("places", text) => memory.places = reader.entries(&name, text, is_valid_place),
                 ("answers", text) => memory.answers = reader.answers(text),
+                ("first_answers", text) => {
+                    memory.first_answers =
+                        reader.whole(&name, text, |all: &BTreeMap<_, _>| all.len() <= MAX_ANSWERS).unwrap_or_default();
+                }
+                ("tested_out", text) => {
+                    memory.tested_out =
+                        reader.whole(&name, text, |all: &BTreeSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
+                }
+                ("path", text) => memory.path = reader.whole(&name, text, |path: &String| path.len() <= MAX_COUNT),
                 ("sitting", text) => memory.attempt = reader.whole(&name, text, is_valid_attempt),
                 // Earlier releases stored a single saved position under this key.
                 ("left", text) => left = reader.fields(&name, text, is_valid_place),

@@ -79,3 +79,14 @@ fn key(address: &str) -> String {
 fn own_key(address: &str) -> String {
     format!("kafka-lab.own-run {address}")
 }
+
+const TOOLS_KEY: &str = "kafka-lab.tools";
+
+/// Whether this tab last showed the Sandbox with all its tools.
+pub(crate) fn are_tools_open() -> bool {
+    Storage::Session.get(TOOLS_KEY).is_some_and(|it| it == "open")
+}
+
+pub(crate) fn set_tools_open(is_open: bool) {
+    Storage::Session.set(TOOLS_KEY, if is_open { "open" } else { "closed" }.into());
+}

@@ -1,6 +1,11 @@
-//! The state of each lesson, derived from stored progress. "Tested out" is not stored: it follows from a solved incident.
+//! The learner's place in the course, derived from stored progress: each lesson's state, the chosen learning path, and
+//! the lesson to take next.
 
-use lab_lessons::{Entry, LIST};
+use lab_lessons::{
+    Entry, LIST, Lesson,
+    course::{LearningPath, paths},
+    interview::test_questions,
+};
 
 use super::Memory;
 
@@ -8,21 +13,71 @@ use super::Memory;
 pub(crate) enum Status {
     NotStarted,
     InProgress,
-    /// The learner may skip this unfinished lesson, because they have passed the troubleshooting lesson of the same
-    /// course module.
+    /// The learner may skip this unfinished lesson, having answered its questions at the first attempt.
     TestedOut,
     Done,
 }
 
 impl Memory {
     pub(crate) fn status(&self, lesson: &Entry) -> Status {
-        let is_solved = |other: &Entry| other.boss && other.module == lesson.module && self.has_passed(other.name);
+        let credits_module = |other: &Entry| {
+            other.boss
+                && other.module == lesson.module
+                && self.lessons.get(other.name).is_some_and(|it| it.gives_credit())
+        };
         match self.lessons.get(lesson.name) {
             Some(taken) if taken.passed => Status::Done,
+            _ if self.tested_out.contains(lesson.name) => Status::TestedOut,
             Some(taken) if taken.step > 0 => Status::InProgress,
-            _ if LIST.iter().any(is_solved) => Status::TestedOut,
+            _ if LIST.iter().any(credits_module) => Status::TestedOut,
             Some(_) => Status::InProgress,
             None => Status::NotStarted,
+        }
+    }
+
+    /// Stores the learner's answer to a question if it is the first, and tests them out of the lesson if that completes
+    /// its test.
+    pub(crate) fn note_first_answer(lesson: &Lesson, quiz: &str, right: bool) {
+        let mut memory = Self::load();
+        memory.add_first_answer(lesson, quiz, right);
+        memory.store();
+    }
+
+    fn add_first_answer(&mut self, lesson: &Lesson, quiz: &str, right: bool) {
+        let key = |quiz: &str| format!("{}/{quiz}", lesson.name);
+        // Releases up to 0.3.0 stored only the answers of interviews.
+        let earlier = self.answers.iter().find(|it| it.lesson == lesson.name && it.quiz == quiz && !it.follow);
+        self.first_answers.entry(key(quiz)).or_insert(earlier.map_or(right, |it| it.right));
+        if test_questions(lesson).iter().all(|template| self.first_answers.get(&key(&template.name)) == Some(&true)) {
+            self.tested_out.insert(lesson.name.clone());
+        }
+    }
+
+    /// Stores the learning path that the learner follows. `None` is the whole course.
+    pub(crate) fn follow(path: Option<&str>) {
+        Self { path: path.map(String::from), ..Self::load() }.store();
+    }
+
+    pub(crate) fn learning_path(&self) -> Option<&'static LearningPath> {
+        paths().iter().find(|path| Some(path.name) == self.path.as_deref())
+    }
+
+    /// Returns the lessons of the chosen path, or else of the whole course.
+    pub(crate) fn course(&self) -> Vec<&'static Entry> {
+        self.learning_path().map_or_else(|| LIST.iter().collect(), LearningPath::entries)
+    }
+
+    /// Returns the label and the address of what follows the lesson `name`.
+    pub(crate) fn after(&self, name: &str) -> (String, String) {
+        let (lessons, path) = (self.course(), self.learning_path());
+        let is_open = |lesson: &&&Entry| {
+            lesson.name != name && matches!(self.status(lesson), Status::NotStarted | Status::InProgress)
+        };
+        let (earlier, later) = lessons.split_at(lessons.iter().position(|lesson| lesson.name == name).unwrap_or(0));
+        match (later.iter().chain(earlier).find(is_open), path) {
+            (Some(next), _) => (format!("Next: {}", next.title), format!("#lesson={}", next.name)),
+            (None, Some(path)) => (format!("Finish: {}", path.title), format!("#course={}", path.name)),
+            (None, None) => ("Practise for an interview".into(), "#interview".into()),
         }
     }
 
@@ -56,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_solved_incident_tests_out_of_its_module_only() {
+    fn the_credit_for_an_incident_of_an_earlier_release_stays() {
         let (memory, _) = Memory::read(
             r#"{"lessons": {"incident-order": {"passed": true}, "keys": {"step": 3, "passed": true},
                 "no-key": {"step": 1}, "partitions": {"step": 0}}}"#,
@@ -67,6 +122,47 @@ mod tests {
         assert_eq!(states.map(|name| status(&memory, name)), expected);
         let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
         assert_eq!(states.map(|name| status(&restored, name)), expected);
+    }
+
+    #[test]
+    fn a_solved_incident_is_only_solved() {
+        let (mut memory, _) = Memory::read(r#"{"lessons": {"incident-order": {"passed": true, "only_solved": true}}}"#);
+        assert_eq!(["incident-order", "keys"].map(|name| status(&memory, name)), [Status::Done, Status::NotStarted]);
+        memory.add(Memory::read(r#"{"lessons": {"incident-order": {"passed": true}}}"#).0);
+        assert_eq!(status(&memory, "keys"), Status::TestedOut);
+    }
+
+    #[test]
+    fn only_first_answers_test_out_of_a_lesson() {
+        let files = [
+            include_str!("../../../../lessons/keys/lesson.toml"),
+            include_str!("../../../../lessons/keys/en.md"),
+            include_str!("../../../../lessons/keys/quiz.toml"),
+        ];
+        lab_lessons::register("keys", files.map(String::from));
+        let lesson = lab_lessons::lesson("keys").expect("a lesson");
+        let questions = test_questions(&lesson);
+        for (first_try, expected) in [(true, Status::TestedOut), (false, Status::NotStarted)] {
+            let mut memory = Memory::default();
+            memory.add_first_answer(&lesson, &questions[0].name, first_try);
+            assert_eq!(status(&memory, "keys"), Status::NotStarted);
+            questions.iter().for_each(|it| memory.add_first_answer(&lesson, &it.name, true));
+            let (restored, _) = Memory::from_file(&memory.to_file()).expect("the file is readable");
+            assert_eq!(status(&restored, "keys"), expected);
+        }
+    }
+
+    #[test]
+    fn next_stays_on_the_chosen_path() {
+        for path in paths() {
+            let mut memory = Memory { path: Some(path.name.into()), ..Memory::default() };
+            for (index, name) in path.lessons.iter().enumerate() {
+                memory.lessons.entry((*name).into()).or_default().passed = true;
+                let expected =
+                    path.lessons.get(index + 1).map_or(format!("#course={}", path.name), |it| format!("#lesson={it}"));
+                assert_eq!(memory.after(name).1, expected);
+            }
+        }
     }
 
     #[test]

@@ -7,6 +7,7 @@ mod number;
 mod offered;
 mod order;
 mod stage;
+mod watching;
 mod words;
 
 use lab_lessons::{Kind, quiz::Question};
@@ -56,6 +57,9 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         Ok(question) => question.clone(),
         Err(waits) => return html! { <offered::Waiting name={active.name.clone()} waits={waits.clone()} {focus} /> },
     };
+    if props.is_framed && active.is_watching() {
+        return watching::watching(active, &question);
+    }
     let onsubmit = Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
         lab.lock_in();
@@ -67,9 +71,9 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         (crate::views::widgets::text::filled(&question.stem), question.output.clone(), question.code.clone());
     let answer = AnswerProps { active: active.clone(), question };
     html! {
-        <form class="question" aria-label="Question" {onsubmit}>
+        <form class={classes!("question", active.locked.then_some("is-locked"))} aria-label="Question" {onsubmit}>
             // The verdict goes on top, because the explanations below would push it out of view.
-            if active.locked { { verdict(&answer, next) } }
+            if active.locked { { verdict(&answer, next, props.is_framed) } }
             <fieldset class="choices">
                 <legend>{ stem }</legend>
                 if let Some(instead) = &active.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
@@ -153,7 +157,7 @@ fn use_subject(active: &ActiveQuestion) {
 /// the outcome, if it can be simulated.
 ///
 /// `next` marks where the keyboard focus goes: the button, or else the result text.
-fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
+fn verdict(answer: &AnswerProps, next: NodeRef, is_framed: bool) -> Html {
     let AnswerProps { active, question } = answer;
     let nothing_done = active.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
     let says = match (active.is_right(), active.instead.is_some()) {
@@ -180,14 +184,15 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let feedback = html! {
         <>
             <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p>
-            if let Some(source) = &question.source { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
+            if let Some(source) = &question.source { <details class="small dim" open={is_framed}><summary>{ "Source" }</summary>{ source }</details> }
         </>
     };
     match &active.instead {
         Some(instead) => {
             html! { <>{ feedback }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }
         }
-        None if nothing_done => feedback,
+        // A lesson has its button in the action bar.
+        None if nothing_done || is_framed => feedback,
         None => html! { <>{ feedback }<ShowMe button={next} /></> },
     }
 }

@@ -45,6 +45,7 @@ pub use process_buttons::ProcessButtons;
 pub use producers::ProduceForm;
 pub(crate) use rack::RackGroup;
 pub(crate) use reassign::{MoveForm, move_button};
+pub(crate) use scenes::SceneChoice;
 pub(crate) use status::StatusRow;
 
 use crate::{
@@ -73,7 +74,6 @@ use groups::GroupCard;
 use lanes::{Delays, Lanes, LanesProps};
 use partitions::Partitions;
 use producers::Producers;
-use scenes::SceneChoice;
 
 #[derive(Properties, PartialEq)]
 pub struct StageProps {
@@ -119,7 +119,7 @@ pub fn Stage(props: &StageProps) -> Html {
                                 if ui.layout.zoom(1) == l && ui.layout != l { <Hotkey name="V" /> }</button>
                         }) }
                     </span>
-                    <SceneChoice scene={ui.scene} {onchange} />
+                    <SceneChoice view={snapshot.view.clone()} scene={ui.scene} {onchange} />
                 </span>
             </header>
             <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />

@@ -1,17 +1,24 @@
 //! The stage's scene selector. A scene draws any cluster the way that lessons do.
 
+use std::rc::Rc;
+
+use lab_core::view::ClusterView;
 use lab_lessons::Scene;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 #[derive(Properties, PartialEq)]
-pub(super) struct SceneChoiceProps {
+pub(crate) struct SceneChoiceProps {
+    pub view: Rc<ClusterView>,
+    /// Whether the list omits "No scene".
+    #[prop_or_default]
+    pub is_required: bool,
     pub scene: Option<Scene>,
     pub onchange: Callback<Option<Scene>>,
 }
 
 #[component]
-pub(super) fn SceneChoice(props: &SceneChoiceProps) -> Html {
+pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
     let select = use_node_ref();
     // The `selected` attribute only sets the initial option.
     use_effect_with((select.clone(), props.scene), |(select, scene)| {
@@ -23,10 +30,17 @@ pub(super) fn SceneChoice(props: &SceneChoiceProps) -> Html {
         let (initial, rest) = scene.name().split_at(1);
         html! { <option value={scene.name()}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
     };
+    let applies = |scene: &Scene| match scene {
+        Scene::Gate => props.view.security.is_some(),
+        Scene::Windows => {
+            props.view.applications().filter_map(|it| it.topology.as_ref()).any(|it| it.window_ms.is_some())
+        }
+        _ => true,
+    };
     html! {
         <select class="field" aria-label="Scene" ref={select} {onchange}>
-            <option value="">{ "No scene" }</option>
-            { for Scene::ALL.into_iter().map(option) }
+            if !props.is_required { <option value="">{ "No scene" }</option> }
+            { for Scene::ALL.into_iter().filter(applies).map(option) }
         </select>
     }
 }

@@ -42,7 +42,8 @@ pub struct Chromium {
 
 impl Chromium {
     pub fn open(chromedriver: &Path, url: &str) -> Result<Self> {
-        Self::open_with(chromedriver, url, "")
+        // These benchmarks measure the Sandbox with all its tools.
+        Self::open_with(chromedriver, url, "sessionStorage['kafka-lab.tools'] = 'open'")
     }
 
     /// Opens `url` in a new browser, and runs `script` in each document before the page's own scripts.

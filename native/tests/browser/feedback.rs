@@ -1,0 +1,130 @@
+//! What a lesson says back: the verdict after a prediction has played, the reply to a wrong move, and the next step.
+
+use lab_lessons::course::paths;
+
+use crate::{
+    learner::{Learner, PLACE, set_speed},
+    page::Page,
+    server::Server,
+};
+
+const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary').innerText.trim()";
+const VERDICT: &str = "form[aria-label=Question] .result";
+const MARKS: &str = "[...document.querySelectorAll('.ls-marks b')].map(b => b.textContent).join()";
+const REPLY: &str = "[aria-label='Reply to your move']";
+
+#[tokio::test]
+async fn a_prediction_is_played_before_it_is_judged() {
+    let Some(server) = Server::serve() else { return };
+    let address = server.url("/#lesson=min-insync&step=predict");
+    let page = Page::open(&address, 1440, 900).await;
+    let wrong = "It stores the record and waits for a second replica";
+    let asked_at = page.eval("lab.view().at").await;
+    page.choose("radio", wrong).await;
+    set_speed(&page, 0.25).await;
+    page.press_button("Lock in").await;
+    page.press_button("Pause the step").await;
+    assert_eq!((page.text(VERDICT).await, page.eval(MARKS).await), (String::new(), "".into()));
+    assert!(page.text("form[aria-label=Question]").await.contains("Locked in"));
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
+
+    set_speed(&page, 16.0).await;
+    page.press_button("Continue").await;
+    page.until("the marks", MARKS, |marks| marks == "1,2,3").await;
+    assert!(page.text(VERDICT).await.starts_with("Not quite."));
+    assert!(page.text(".option.missed").await.contains("A new record is not stored at all."));
+    let evidence = page.text("[aria-label=Evidence]").await;
+    assert!(evidence.contains("NOT_ENOUGH_REPLICAS"), "{evidence}");
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+    page.press_button("Next").await;
+    assert_eq!(page.eval("lab.view().at").await, asked_at, "the lesson continues on the learner's own run");
+
+    // With reduced motion the same result appears immediately. On a phone, the choices are in view.
+    page.goto(&server.url("/#course")).await;
+    page.emulate_display(390, 844, &[("prefers-reduced-motion", "reduce")]).await;
+    page.goto(&address).await;
+    page.find("radio", wrong).await;
+    assert!(page.is_fully_visible("form[aria-label=Question] .option").await);
+    page.choose("radio", wrong).await;
+    page.press_button("Lock in").await;
+    assert_eq!((page.eval(PRIMARY).await, page.text("[aria-label=Evidence]").await), ("Next".into(), evidence));
+    page.until("the marks", MARKS, |marks| marks == "1,2,3").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_wrong_move_is_explained_and_undone_also_after_a_reload() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=acls&step=write"), 390, 844).await;
+    let acls = "lab.view().security.acls.map(acl => acl.principal).join()";
+    let wildcard = "Allow User:* All on every topic";
+    page.find("button", wildcard).await;
+    assert!(page.is_fully_visible(".ls-offers").await);
+    let spoil = async || {
+        set_speed(&page, 16.0).await;
+        page.press_button(wildcard).await;
+        page.until("the offer to undo", PRIMARY, |label| label == "Undo this move").await;
+    };
+    spoil().await;
+    let reply = page.text(REPLY).await;
+    assert!(reply.contains("out of reach") && reply.contains("User:*"), "{reply}");
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+    page.press_button("Undo this move").await;
+    assert_eq!((page.eval(acls).await, page.text(REPLY).await), ("".into(), String::new()));
+
+    spoil().await;
+    page.reload().await;
+    page.until("the offer to undo", PRIMARY, |label| label == "Undo this move").await;
+    set_speed(&page, 16.0).await;
+    page.press_button("Hint").await;
+    page.press_button("Do it for me").await;
+    page.until("the end of the step", PRIMARY, |label| label == "Next").await;
+    assert_eq!(page.eval(acls).await, "User:checkout");
+
+    // A move in the scene gets a reply too, and time stops.
+    page.goto(&server.url("/#lesson=kill-the-leader&step=kill")).await;
+    let leader = page.eval("+document.querySelector('[aria-label=\"Partition orders-0\"]').dataset.leader").await;
+    let follower = leader.as_i64().expect("a leader") % 3 + 1;
+    page.press_button(&format!("Kill broker {follower}")).await;
+    page.until("a pause", "steady.stands()", |stands| stands == true).await;
+    let reply = page.text(REPLY).await;
+    assert!(reply.contains(&format!("Broker {follower} was killed")), "{reply}");
+    assert!(page.text(".ls-unmet").await.contains(&leader.to_string()), "{reply}");
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn the_chosen_path_decides_what_comes_next() {
+    let Some(server) = Server::serve() else { return };
+    let path = paths().iter().find(|path| path.name == "hour").expect("the path");
+    let page = Page::open(&server.url("/#course=hour"), 1440, 900).await;
+    page.find("link", "Start").await.focus().await;
+    page.press("Enter").await;
+    let learner = Learner::begin(&page, path.lessons[0], 1440).await;
+    page.find("link", &format!("{}, 1 of {}", path.title, path.lessons.len())).await;
+    learner.go_to(path.entries()[0].steps - 1).await;
+    let second = path.entries()[1];
+    page.press_button(&format!("Next: {}", second.title)).await;
+    page.until("the next lesson", "location.hash", |hash| *hash == format!("#lesson={}", second.name)).await;
+    page.until("its first step", PLACE, |place| place.as_str().is_some_and(|it| it.starts_with("Step 1 "))).await;
+
+    page.goto(&server.url("/#")).await;
+    assert!(page.text(".hm-ways .is-next").await.contains(second.title));
+    page.goto(&server.url("/#course")).await;
+    assert!(page.text("[aria-label='Up next']").await.contains(&format!("{}, 2 of", path.title)));
+    page.press_button(&format!("Stop following “{}”", path.title)).await;
+    assert!(!page.text("[aria-label='Up next']").await.contains(path.title));
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_stalled_group_is_not_shown_as_healthy() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=incident-lag"), 1440, 900).await;
+    let health = "document.querySelector('[aria-label=\"Cluster health\"]').innerText";
+    assert_eq!(page.eval(health).await, "Brokers are healthy.");
+    page.run_until("the stall", health, |text| text == "Group billing is stalled.").await;
+    page.close().await;
+}

@@ -1,0 +1,43 @@
+//! The reply to the learner's latest move: what it changed, and what is still unmet.
+
+use yew::prelude::*;
+
+use crate::{
+    base::icon::Glyph,
+    state::lab::{Lab, MoveReply, Verdict},
+    views::widgets::text::filled,
+};
+
+pub(super) fn reply(lab: &Lab, reply: &MoveReply) -> Html {
+    let (class, glyph, title) = match reply.verdict {
+        Verdict::Open => ("", "info", "Your move"),
+        Verdict::NeedsMove => ("", "info", "Not there yet"),
+        Verdict::Wrong => ("is-wrong", "alert", "That did not solve it"),
+        Verdict::Lost => ("is-wrong", "alert", "The goal is out of reach"),
+    };
+    let button = |label: &'static str, press: fn(&Lab)| {
+        let lab = lab.clone();
+        html! { <button class="ui-quiet" onclick={move |_| press(&lab)}>{ label }</button> }
+    };
+    let changes = match &reply.changes[..] {
+        [] if reply.why.is_some() || !reply.can_undo => None,
+        [] => Some("No broker or client has reported a change yet.".to_owned()),
+        // The lesson's own explanation says the rest.
+        [first, ..] if reply.why.is_some() => Some(first.clone()),
+        changes => Some(changes.join(" ")),
+    };
+    html! {
+        <section class={classes!("ls-reply", class)} aria-label="Reply to your move" tabindex="0">
+            <header>
+                <h3><Glyph name={glyph} />{ title }</h3>
+                if reply.verdict == Verdict::Lost { { button("Continue anyway", Lab::dismiss_review) } }
+                else if reply.can_undo && reply.verdict != Verdict::Wrong { { button("Undo this move", Lab::undo_move) } }
+            </header>
+            <div role="status">
+                if let Some(changes) = changes { <p>{ changes }</p> }
+                if let Some(why) = &reply.why { <p>{ filled(why) }</p> }
+                if let Some(unmet) = &reply.unmet { <p class="ls-unmet"><Glyph name="todo" /><span>{ filled(unmet) }</span></p> }
+            </div>
+        </section>
+    }
+}

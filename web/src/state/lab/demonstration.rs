@@ -1,0 +1,121 @@
+//! Plays the outcome of a question on a branch of its own: after Lock in, before the verdict, and again for "Show me".
+
+use lab_core::{id::TopicPartition, seam::Time, view::ClusterView};
+use lab_lessons::{Change, Changes, interview};
+
+use super::{
+    course::{Course, current},
+    question::{ActiveQuestion, perform},
+};
+use crate::state::backend::Backend;
+
+/// The wall-clock time for which the first messages travel undisturbed, and the most that the rest may take.
+const OPENING_MS: f64 = 2500.0;
+const REST_MS: f64 = 8000.0;
+const MAX_CHANGES: usize = 4;
+
+pub(super) struct Demonstration {
+    from: Time,
+    to: Time,
+    played_ms: f64,
+    changes: Changes,
+    is_over: bool,
+}
+
+/// The progress of a demonstration.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Watch {
+    /// What has happened so far.
+    pub changes: Vec<Change>,
+    pub percent: u64,
+    pub is_over: bool,
+}
+
+impl ActiveQuestion {
+    /// Whether the answer is locked in, and its verdict waits for the simulation.
+    pub(crate) fn is_watching(&self) -> bool {
+        self.watch.as_ref().is_some_and(|watch| !watch.is_over)
+    }
+
+    /// Returns the numbered evidence for the verdict. Without sentences of its own, a question lists the events.
+    pub(crate) fn evidence(&self) -> Vec<(String, Option<lab_lessons::Part>)> {
+        let (Ok(question), Some(watch)) = (&self.question, self.watch.as_ref().filter(|it| it.is_over)) else {
+            return Vec::new();
+        };
+        if question.evidence.is_empty() {
+            return watch
+                .changes
+                .iter()
+                .map(|it| (it.text.clone(), Some(lab_lessons::Part::parse(&it.part))))
+                .collect();
+        }
+        question.evidence.iter().map(|text| (text.clone(), lab_lessons::Part::first_in(text))).collect()
+    }
+}
+
+impl Course {
+    /// Forks the simulation where the question was asked, and records its outcome there. With `has_motion`, the branch
+    /// is then rewound for playing. Returns `false` if there is nothing to play.
+    pub(super) fn demonstrate(&mut self, backend: &mut Backend, has_motion: bool) -> Result<bool, String> {
+        let Some(ActiveQuestion { question: Ok(question), of, instead: None, .. }) = &self.active else {
+            return Ok(false);
+        };
+        let mut reveal = question.reveal.clone();
+        if reveal.actions.is_empty() && reveal.then_ms == 0 {
+            return Ok(false);
+        }
+        let here = (current(backend), backend.now());
+        if here.0 != of.branch {
+            backend.switch(of.branch)?;
+        }
+        backend.seek(of.at);
+        backend.fork()?;
+        self.back_to.get_or_insert(here);
+        reveal.take_premise().map_or(Ok(()), |premise| perform(backend, &premise))?;
+        let (from, seen) = (backend.now(), backend.event_count());
+        perform(backend, &reveal)?;
+        let mut changes = Changes::since(from);
+        changes.observe(&backend.events_since(seen));
+        self.demonstration = Some(Demonstration { from, to: backend.now(), played_ms: 0.0, changes, is_over: false });
+        if has_motion {
+            backend.seek(from);
+        }
+        Ok(true)
+    }
+
+    /// Keeps a demonstration that has played for another `elapsed_ms` on schedule, so that a long one takes seconds.
+    /// Returns whether it has just reached its end.
+    pub(super) fn pace_demonstration(&mut self, backend: &mut Backend, elapsed_ms: f64) -> bool {
+        let Some(it) = self.demonstration.as_mut().filter(|it| !it.is_over) else { return false };
+        it.played_ms += elapsed_ms;
+        let share = ((it.played_ms - OPENING_MS) / REST_MS).clamp(0.0, 1.0);
+        let due = Time(it.from.0 + ((it.to.0 - it.from.0) as f64 * share) as u64);
+        if backend.now() < due {
+            backend.run_until(due);
+        }
+        if backend.now() > it.to {
+            backend.seek(it.to);
+        }
+        backend.now() == it.to
+    }
+
+    pub(super) fn skip_demonstration(&self, backend: &mut Backend) {
+        self.demonstration.iter().for_each(|it| backend.seek(it.to));
+    }
+
+    pub(super) fn follow_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
+        let (Some(it), Some(active)) = (&mut self.demonstration, &mut self.active) else { return };
+        if !it.is_over {
+            it.is_over = backend.now() >= it.to;
+            let percent = 100 * backend.now().ms_since(it.from) / it.to.ms_since(it.from).max(1);
+            active.watch = Some(Watch { changes: it.changes.list(view, MAX_CHANGES), percent, is_over: it.is_over });
+        }
+    }
+
+    /// Returns the partition that the demonstration is about, if the question names or creates one.
+    pub(super) fn demonstrated_partition(&self) -> Option<TopicPartition> {
+        let active = self.active.as_ref().filter(|_| self.demonstration.is_some())?;
+        let own = interview::own_topic(self.lesson.quiz(&active.name)?).map(|topic| TopicPartition::new(topic, 0));
+        own.or_else(|| active.about.clone())
+    }
+}

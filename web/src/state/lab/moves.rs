@@ -1,0 +1,207 @@
+//! The learner's moves in a lesson: the reply to each, the check that the goal is still within reach, and undo.
+
+use lab_core::{seam::Time, view::Action};
+use lab_lessons::{Changes, Line, Outlook, StepKind, Variables};
+
+use super::course::Course;
+use crate::state::backend::Backend;
+
+/// The simulated time from a move that is not in the step's solution to its review.
+const REVIEW_MS: u64 = 2000;
+/// The simulated time for which a step that needs another move plays before it pauses.
+const WAITING_MS: u64 = 20_000;
+/// The simulated time after which a step that should complete by itself is reviewed. A review takes a moment.
+const OVERDUE_MS: u64 = 65_000;
+const MAX_CHANGES: usize = 3;
+
+#[derive(Default)]
+pub(super) struct Moves {
+    done: Vec<Move>,
+    /// The number of moves that were undone or replayed.
+    pub(super) undone: usize,
+    review_at: Option<Time>,
+    outlook: Option<Outlook>,
+    /// Whether the learner has chosen to continue although the lesson was judged lost.
+    is_dismissed: bool,
+}
+
+struct Move {
+    step: usize,
+    at: Time,
+    offer: Option<usize>,
+    /// The number of the solution's actions that the move performs, or 0 if it is not part of the solution.
+    solves: usize,
+    changes: Changes,
+    /// The number of the cluster's events that `changes` has seen.
+    seen: usize,
+}
+
+/// The reply to the learner's latest move.
+#[derive(Clone, PartialEq)]
+pub(crate) struct MoveReply {
+    pub changes: Vec<String>,
+    /// The lesson's explanation of a wrong offer.
+    pub why: Option<String>,
+    pub unmet: Option<String>,
+    pub offer: Option<usize>,
+    pub verdict: Verdict,
+    pub can_undo: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// The move is right, or has not been reviewed yet.
+    Open,
+    NeedsMove,
+    /// The move is a wrong offer, but the step can still be solved.
+    Wrong,
+    Lost,
+}
+
+impl Moves {
+    /// Forgets the review of the step that is being left.
+    pub(super) fn reset_review(&mut self) {
+        (self.review_at, self.outlook, self.is_dismissed) = (None, None, false);
+    }
+
+    /// Drops the moves from `at` on, which a rewind has taken back.
+    pub(super) fn take_back(&mut self, at: Time) {
+        let before = self.done.len();
+        self.done.retain(|it| it.at < at);
+        self.undone += before - self.done.len();
+        self.reset_review();
+    }
+
+    pub(super) fn has_any_in(&self, step: usize) -> bool {
+        self.done.iter().any(|it| it.step == step)
+    }
+
+    /// Schedules a review in case the step that starts or resumes at `now` never completes.
+    pub(super) fn watch(&mut self, now: Time) {
+        self.review_at.get_or_insert(now.plus_ms(OVERDUE_MS));
+    }
+}
+
+impl Course {
+    fn solution(&self) -> Vec<Action> {
+        let action = |text: &String| match self.progress.read_line(&self.lesson, text)? {
+            Ok(Line::Act(action) | Line::Try(action)) => Some(action),
+            _ => None,
+        };
+        self.scene_step().lines.iter().filter_map(action).collect()
+    }
+
+    /// Notes that the learner performed `action`. `seen` is the number of events before it.
+    pub(super) fn note_action(&mut self, action: &Action, now: Time, seen: usize) {
+        self.note_move(now, seen, None, usize::from(self.solution().contains(action)));
+    }
+
+    /// Notes that the learner pressed the offer with this index.
+    pub(super) fn note_offer(&mut self, offer: usize, now: Time, seen: usize) {
+        let step = &self.lesson.steps[self.progress.step];
+        let solves = if step.is_solution(&step.offer[offer]) { step.offer[offer].split("; ").count() } else { 0 };
+        self.note_move(now, seen, Some(offer), solves);
+    }
+
+    /// Notes the moves that a reloaded step had since its start, as one move.
+    pub(super) fn note_earlier_moves(&mut self, start: Time) {
+        self.note_move(start, 0, None, 0);
+    }
+
+    fn note_move(&mut self, at: Time, seen: usize, offer: Option<usize>, solves: usize) {
+        if self.back_to.is_some() {
+            return;
+        }
+        let (step, needed) = (self.progress.step, self.solution().len());
+        self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
+        // A move in the past starts a branch on which the later moves never happened.
+        self.moves.take_back(Time(at.0 + 1));
+        self.moves.done.push(Move { step, at, offer, solves, changes: Changes::since(at), seen });
+        let own = || self.moves.done.iter().filter(|it| it.step == step);
+        let delay_ms = match () {
+            () if own().any(|it| it.solves == 0) => REVIEW_MS,
+            () if own().map(|it| it.solves).sum::<usize>() < needed => WAITING_MS,
+            () => OVERDUE_MS,
+        };
+        self.moves.review_at = Some(at.plus_ms(delay_ms));
+    }
+
+    /// Follows the latest move, and reviews the step if that is due. Returns whether playback should pause, because the
+    /// step cannot complete without the learner.
+    pub(super) fn review(&mut self, backend: &Backend) -> bool {
+        if self.back_to.is_some() {
+            return false;
+        }
+        if let Some(latest) = self.moves.done.last_mut().filter(|it| it.seen != backend.event_count()) {
+            latest.changes.observe(&backend.events_since(latest.seen.min(backend.event_count())));
+            latest.seen = backend.event_count();
+        }
+        let now = backend.now();
+        let (soon, is_judged) = (now.plus_ms(REVIEW_MS), self.moves.outlook == Some(Outlook::Lost));
+        let is_missed = !is_judged && self.progress.has_missed_goal(&self.lesson);
+        self.moves.review_at = match self.moves.review_at {
+            // The effects of the last queued action need their time too.
+            at if self.stepper.is_performing() => at.map(|at| at.max(soon)),
+            at if is_missed => Some(at.map_or(soon, |at| at.min(soon))),
+            at => at,
+        };
+        let is_due = self.moves.review_at.is_some_and(|at| at <= now) && (is_missed || self.is_step_open());
+        if !is_due || self.moves.is_dismissed {
+            return false;
+        }
+        match self.assess(backend) {
+            Some(Outlook::Lost) => true,
+            // An incident is investigated while it runs.
+            Some(Outlook::NeedsMove) => !self.lesson.boss,
+            Some(Outlook::Completes) | None => false,
+        }
+    }
+
+    /// Plays the rest of the lesson on a copy of the cluster. A live cluster cannot be copied.
+    pub(super) fn assess(&mut self, backend: &Backend) -> Option<Outlook> {
+        let can_act = self.kind() == Some(&StepKind::Act) || !self.stepper.has_started;
+        let is_missed = self.progress.has_missed_goal(&self.lesson).then_some(Outlook::Lost);
+        let outlook = backend.world().map(|world| self.progress.outlook(&self.lesson, world, can_act)).or(is_missed);
+        let delay_ms = if outlook == Some(Outlook::Completes) { OVERDUE_MS } else { WAITING_MS };
+        (self.moves.outlook, self.moves.review_at) = (outlook, Some(backend.now().plus_ms(delay_ms)));
+        outlook
+    }
+
+    pub(super) fn dismiss_review(&mut self) {
+        self.moves.is_dismissed = true;
+    }
+
+    pub(super) fn reply(&self, backend: &Backend, variables: &Variables) -> Option<MoveReply> {
+        let is_lost = self.moves.outlook == Some(Outlook::Lost) && !self.moves.is_dismissed && !self.progress.passed;
+        let past = self.moves.done.last().filter(|it| it.at <= backend.now());
+        // A lost lesson may be due to a move in an earlier step.
+        let latest = past.filter(|it| is_lost || it.step == self.progress.step && self.is_step_open());
+        if self.back_to.is_some() || latest.is_none() && !is_lost {
+            return None;
+        }
+        let why = latest.and_then(|it| self.lesson.offer_reply(&self.lesson.steps[it.step], it.offer?));
+        let is_reviewed = self.moves.outlook.is_some() || backend.world().is_none();
+        let verdict = match self.moves.outlook {
+            _ if is_lost => Verdict::Lost,
+            _ if why.is_some() && is_reviewed => Verdict::Wrong,
+            Some(Outlook::NeedsMove) if !self.lesson.boss => Verdict::NeedsMove,
+            _ => Verdict::Open,
+        };
+        let changes = latest.map(|it| it.changes.list(self.progress.evidence.view(), MAX_CHANGES)).unwrap_or_default();
+        Some(MoveReply {
+            changes: changes.into_iter().map(|change| change.text).collect(),
+            why: why.filter(|_| is_reviewed).map(|text| variables.fill_known_sentences(text)),
+            unmet: self.progress.unmet(&self.lesson),
+            offer: latest.filter(|it| it.step == self.progress.step).and_then(|it| it.offer),
+            verdict,
+            can_undo: latest.is_some() && backend.world().is_some(),
+        })
+    }
+
+    /// Rewinds to just before the latest move, and reopens its step. Returns `false` if there is no move.
+    pub(super) fn undo_move(&mut self, backend: &mut Backend) -> Result<bool, String> {
+        let Some((step, at)) = self.moves.done.last().map(|it| (it.step, it.at)) else { return Ok(false) };
+        self.rewind(backend, step, at)?;
+        Ok(true)
+    }
+}

@@ -1,0 +1,30 @@
+//! A locked-in answer while the simulation plays its outcome. Nothing here says whether it is right.
+
+use lab_lessons::{Reply, quiz::Question};
+use yew::prelude::*;
+
+use crate::{
+    base::{icon::Glyph, pace},
+    state::lab::ActiveQuestion,
+    views::widgets::text::filled,
+};
+
+pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
+    let Some(watch) = &active.watch else { return Html::default() };
+    let given = match active.draft.reply(question.kind) {
+        Some(Reply::Options(chosen)) => {
+            chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
+        }
+        _ => active.draft.typed.clone(),
+    };
+    let change = |change: &lab_lessons::Change| {
+        html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ pace::tenths(change.after_ms) }</small></li> }
+    };
+    html! {
+        <form class="question is-watching" aria-label="Question">
+            <p class="locked"><span>{ filled(&given) }</span><b><Glyph name="lock" />{ "Locked in" }</b></p>
+            <progress aria-label="Simulation" max="100" value={watch.percent.to_string()}></progress>
+            <ol class="happenings" aria-label="Events so far">{ for watch.changes.iter().map(change) }</ol>
+        </form>
+    }
+}
