@@ -3,7 +3,7 @@
 use std::mem::discriminant;
 
 use lab_core::{
-    id::NodeKind,
+    id::{NodeKind, TopicPartition},
     seam::Time,
     trace::{Event, EventKind, GroupEvent, Names, PipelineEvent},
     view::ClusterView,
@@ -13,6 +13,7 @@ use lab_core::{
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     since: Time,
+    about: Option<TopicPartition>,
     events: Vec<(Weight, Event)>,
 }
 
@@ -35,8 +36,9 @@ enum Weight {
 }
 
 impl Changes {
-    pub fn since(since: Time) -> Self {
-        Self { since, events: Vec::new() }
+    /// Of several events of one kind, the first about the partition `about` is preferred.
+    pub fn since(since: Time, about: Option<TopicPartition>) -> Self {
+        Self { since, about, events: Vec::new() }
     }
 
     /// Adds `events`. Those before the action, and those that were added already, are ignored.
@@ -46,6 +48,8 @@ impl Changes {
             let is_repeat = |(_, known): &(Weight, Event)| {
                 is_same_kind(&known.kind, &event.kind) && (weight != Weight::Action || known.node == event.node)
             };
+            let is_about = |event: &Event| self.about.is_some() && event.kind.partition() == self.about.as_ref();
+            self.events.retain(|known| !is_repeat(known) || is_about(&known.1) || !is_about(event));
             if !self.events.iter().any(is_repeat) {
                 self.events.push((weight, event.clone()));
             }

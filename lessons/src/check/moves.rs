@@ -65,6 +65,9 @@ impl Check<'_> {
         let (offer, key) = (&step.offer[index], format!("step.{}", step.name));
         let has_reply = self.lesson.offer_reply(step, index).is_some();
         let outlook = self.play(run, step, offer, has_reply);
+        if outlook == Outlook::Lost && step.scene.as_ref().is_some_and(|scene| scene.lines.join("; ") == *offer) {
+            self.report(&key, "", format!("the solution {offer:?} is judged lost"), "fix `done`, or a later step");
+        }
         let is_right = step.is_solution(offer) || outlook == Outlook::Completes;
         if !self.lesson.boss && is_right == has_reply {
             let (problem, cure) = match is_right {
@@ -78,7 +81,7 @@ impl Check<'_> {
     /// Makes a move on a copy of `run`, checks the reply, and returns the outlook.
     fn play(&mut self, run: &Rehearsal<'_>, step: &Step, lines: &str, has_reply: bool) -> Outlook {
         let (lesson, key, mut run) = (self.lesson, format!("step.{}", step.name), run.clone());
-        let (mut changes, seen) = (Changes::since(run.world.now()), run.world.events().len());
+        let (mut changes, seen) = (Changes::since(run.world.now(), None), run.world.events().len());
         lines.split("; ").chain([FIRST_REPLY]).for_each(|line| _ = run.run(line));
         changes.observe(run.world.events_since(seen));
         let on = format!("after {lines:?}");

@@ -13,7 +13,7 @@ use crate::{
     base::icon::Glyph,
     state::{
         context::use_lab,
-        lab::{CourseView, Lab, StepPhase, Verdict},
+        lab::{ActiveQuestion, CourseView, Lab, StepPhase, Verdict},
         memory::{Memory, SavedPosition},
     },
     views::widgets::text::filled,
@@ -182,8 +182,12 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     };
     let watch = course.active.as_ref().and_then(|active| active.watch.as_ref());
     let help = match () {
-        () if watch.is_some_and(|watch| watch.is_over) => quiet("replay", "Show me", Box::new(Lab::show_me)),
-        () if watch.is_some() => quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration)),
+        () if watch.is_some_and(|watch| !watch.is_over) => {
+            quiet("next", "Skip to the result", Box::new(Lab::skip_demonstration))
+        }
+        () if course.active.as_ref().is_some_and(ActiveQuestion::has_outcome) => {
+            quiet("replay", "Show me", Box::new(Lab::show_me))
+        }
         () if props.is_summary && course.passed => quiet("replay", "Restart", Box::new(restart)),
         () if is_hinted => quiet("bolt", "Do it for me", Box::new(Lab::solve_step)),
         () if hint.is_some() => quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step)))),

@@ -70,7 +70,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     html! {
         <div class="ui-site ls-frame" {onpointerover} {onfocusin}>
             <SiteHeader section={Section::Course} title={title} />
-            <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} pointed={(*pointed).clone()} />
+            <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} side={side.clone().unwrap_or_default()} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                 <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}

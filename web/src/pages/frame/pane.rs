@@ -33,6 +33,8 @@ pub(super) struct PaneProps {
     /// or 1) of the one that the learner is watching. `None` means the learner's own run.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
+    /// The panel that is beside the scene on a wide screen. On a phone, it follows the step's text.
+    pub side: Html,
 }
 
 #[component]
@@ -44,6 +46,9 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
             .and_then(|path| Some((format!("#course={}", path.name), path_place(path, name)?)))
     });
     let (back, section) = (*path).clone().unwrap_or_else(|| ("#course".into(), course.module.clone()));
+    let can_test_out = use_memo((course.name.clone(), course.step), |_| {
+        lab.lesson().is_some_and(|lesson| Memory::load().can_test_out(&lesson))
+    });
     let is_locked = course.active.as_ref().is_some_and(|active| active.locked && course.step + 1 < course.steps);
     use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
         body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
@@ -70,10 +75,11 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                     <Summary course={course.clone()} watching={props.watching} />
                 } else {
                     { step(&lesson, course, props.pointed.as_ref()) }
+                    { props.side.clone() }
                     if course.is_incident { { offers(&lab, course) } }
                 }
                 { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
-                if !is_summary && !course.showing { { more(&lab, &lesson, course) } }
+                if !is_summary && !course.showing { { more(&lab, &lesson, course, *can_test_out) } }
             </div>
             <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
         </aside>
@@ -111,7 +117,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
 }
 
 /// Renders the ways out of a step: testing out of a lesson that has just begun, and later replaying or restarting.
-fn more(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
+fn more(lab: &Lab, lesson: &Lesson, course: &CourseView, can_test_out: bool) -> Html {
     let button = |label: &'static str, press: fn(&Lab)| {
         let lab = lab.clone();
         html! { <button class="ui-quiet" onclick={move |_| press(&lab)}>{ label }</button> }
@@ -121,7 +127,7 @@ fn more(lab: &Lab, lesson: &Lesson, course: &CourseView) -> Html {
         <p class="ls-more">
             if course.scene.can_replay { { button("Replay step", Lab::replay_step) } }
             if !is_new { { button("Restart", restart) } }
-            else if !lesson.quizzes.is_empty() { <a class="ui-quiet" href={format!("#question={}", lesson.name)}>{ "Know this already? Test out" }</a> }
+            else if can_test_out { <a class="ui-quiet" href={format!("#question={}", lesson.name)}>{ "Know this already? Test out" }</a> }
         </p>
     }
 }

@@ -281,8 +281,13 @@ impl Backend {
     }
 
     pub fn branches(&self) -> Vec<Branch> {
+        self.named_branches(&|_| None)
+    }
+
+    /// Returns the branches, each named after its first action if `label` gives that a text.
+    pub(crate) fn named_branches(&self, label: &dyn Fn(&Action) -> Option<String>) -> Vec<Branch> {
         match self {
-            Self::Sim(sim) => sim.branches(),
+            Self::Sim(sim) => sim.branches(label),
             Self::Live(_) => Vec::new(),
         }
     }

@@ -272,19 +272,22 @@ impl Sim {
         shown.map(|(sent, frame)| (*sent, frame.arrives_at)).min_by_key(|(_, arrives)| *arrives)
     }
 
-    pub fn branches(&self) -> Vec<Branch> {
+    pub fn branches(&self, label: &dyn Fn(&Action) -> Option<String>) -> Vec<Branch> {
         let current = self.timeline.current_branch();
         let name = |i: usize, b: &sim::timeline::Branch| match b.parent {
             None => "first run".to_string(),
             Some(_) if b.setting.is_some() => format!("with {}", self.settings(i).join(", ")),
             Some((_, at)) => {
                 // The parent's actions precede the fork, so name the branch after the first action from the fork on.
-                let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| action_label(action));
-                let mut own = own.unwrap_or_else(|| "no actions yet".into());
+                let own = b.actions.iter().find(|(done, _)| *done >= at);
+                let place = format!("fork {i}, {}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000);
+                let Some(mut own) = own.map_or(Some("no actions yet".into()), |(_, action)| label(action)) else {
+                    return place;
+                };
                 if let Some((end, _)) = own.char_indices().nth(MAX_ACTION_CHARS) {
                     own.replace_range(end.., "…");
                 }
-                format!("fork {i}, {}.{:03} s: {own}", at.as_ms() / 1000, at.as_ms() % 1000)
+                format!("{place}: {own}")
             }
         };
         let branch = |(i, b): (usize, &sim::timeline::Branch)| Branch {
@@ -357,16 +360,6 @@ impl Sim {
     pub fn switch(&mut self, branch: usize) -> Result<(), String> {
         let at = self.timeline.branches().get(branch).map_or(Time::ZERO, |b| b.head);
         self.timeline.switch(branch, at)
-    }
-}
-
-/// Returns a short label for a user's action, such as `kill 1`. It is used to name the timeline branch that the action
-/// starts.
-fn action_label(action: &Action) -> String {
-    match action {
-        Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
-        Action::Produce { .. } => "produce".into(),
-        other => sim::print_action(other).replace(':', " "),
     }
 }
 

@@ -217,7 +217,9 @@ impl Lab {
     /// Performs the current lesson step's action for the learner (the "Do it for me" button), after undoing the
     /// learner's own moves.
     pub(crate) fn solve_step(&self) {
-        if self.read(|state| state.course.as_ref().is_some_and(|it| it.moves.has_any_in(it.progress.step))) {
+        let has_moved =
+            self.read(|state| state.course.as_ref().is_some_and(|it| it.moves.has_any_in(it.progress.step)));
+        if has_moved && !self.is_live() {
             self.replay_step();
         }
         self.start_step(|_| true);
@@ -336,6 +338,7 @@ impl Lab {
 
     /// Submits the answer. In a lesson, the simulation then plays the outcome before the verdict is shown.
     pub fn lock_in(&self) {
+        self.stop_watching();
         self.try_change(|state| {
             let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
             let Some(course) = state.course.as_mut().filter(|_| may_lock) else { return Ok(()) };

@@ -118,6 +118,7 @@ impl Course {
                 _ => course.stepper.has_started = true,
             }
         }
+        left.queued_lines.into_iter().for_each(|count| course.resume_lines(count));
         course.left = left;
         // Catch up on events first, because a question is about the cluster's current state.
         course.observe_own_run(backend, &backend.view());
@@ -162,6 +163,7 @@ impl Course {
             step: self.progress.step,
             step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
             step_start_us: self.stepper.starts.get(&self.progress.step).map(|start| start.0),
+            queued_lines: self.queued_lines(),
             stepped: learner.stepped,
             answers: learner.answers.clone(),
             passed: self.progress.passed,
@@ -193,8 +195,9 @@ impl Course {
 
     pub fn go_to_step(&mut self, backend: &Backend, step: usize) {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
-        self.stepper.open(self.progress.step, backend.now());
-        self.moves.reset_review();
+        if self.stepper.open(self.progress.step, backend.now()) {
+            self.moves.reset_review();
+        }
         self.predict(backend);
     }
 

@@ -37,6 +37,12 @@ impl ActiveQuestion {
         self.watch.as_ref().is_some_and(|watch| !watch.is_over)
     }
 
+    /// Whether the answer is locked in, and there is an outcome to play.
+    pub(crate) fn has_outcome(&self) -> bool {
+        let reveal = self.question.as_ref().ok().map(|question| &question.reveal);
+        self.locked && self.instead.is_none() && reveal.is_some_and(|it| !it.actions.is_empty() || it.then_ms > 0)
+    }
+
     /// Returns the numbered evidence for the verdict. Without sentences of its own, a question lists the events.
     pub(crate) fn evidence(&self) -> Vec<(String, Option<lab_lessons::Part>)> {
         let (Ok(question), Some(watch)) = (&self.question, self.watch.as_ref().filter(|it| it.is_over)) else {
@@ -57,10 +63,11 @@ impl Course {
     /// Forks the simulation where the question was asked, and records its outcome there. With `has_motion`, the branch
     /// is then rewound for playing. Returns `false` if there is nothing to play.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend, has_motion: bool) -> Result<bool, String> {
-        let Some(ActiveQuestion { question: Ok(question), of, instead: None, .. }) = &self.active else {
+        let Some(ActiveQuestion { question: Ok(question), of, instead: None, about, .. }) = &self.active else {
             return Ok(false);
         };
-        let mut reveal = question.reveal.clone();
+        let (mut reveal, about) =
+            (question.reveal.clone(), about.clone().or_else(|| self.progress.about(&self.lesson)));
         if reveal.actions.is_empty() && reveal.then_ms == 0 {
             return Ok(false);
         }
@@ -74,7 +81,7 @@ impl Course {
         reveal.take_premise().map_or(Ok(()), |premise| perform(backend, &premise))?;
         let (from, seen) = (backend.now(), backend.event_count());
         perform(backend, &reveal)?;
-        let mut changes = Changes::since(from);
+        let mut changes = Changes::since(from, about);
         changes.observe(&backend.events_since(seen));
         self.demonstration = Some(Demonstration { from, to: backend.now(), played_ms: 0.0, changes, is_over: false });
         if has_motion {

@@ -32,6 +32,16 @@ impl Draft {
         }
     }
 
+    /// Returns the answer as text, or `None` if the input is incomplete.
+    pub(crate) fn text(&self, question: &Question) -> Option<String> {
+        Some(match self.reply(question.kind)? {
+            Reply::Number(typed) => typed.to_string(),
+            Reply::Options(chosen) => {
+                chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
+            }
+        })
+    }
+
     /// Selects the answer option with index `option`, replacing the previous choice. If the question allows `several`
     /// choices, toggles the option instead and keeps the others.
     pub fn choose(&mut self, option: usize, several: bool) {

@@ -238,27 +238,24 @@ impl State {
     /// Returns the timeline's branches for display, each named after the action that started it. Client ids are
     /// replaced with names. The action is hidden while it could give away the answer to "Find the fault".
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
-        let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
-        for branch in branches.iter_mut().filter(|branch| branch.parent.is_some()) {
-            branch.name = model::with_names(view, &branch.name);
-            // The action in the name would reveal the hidden fault.
-            if is_secret {
-                branch.name.truncate(branch.name.find(':').unwrap_or(branch.name.len()));
-            }
-        }
-        branches
+        self.backend.named_branches(&|action| (!is_secret).then(|| model::action_label(view, action)))
     }
 
     /// Performs an action of the user's, which a lesson counts as a move unless it only reads.
     fn act(&mut self, action: &Action) -> Result<(), String> {
         let seen = self.backend.event_count();
         self.perform(action)?;
+        self.note_action(action, seen);
+        Ok(())
+    }
+
+    /// Counts `action`, which followed `seen` events, as a move in the lesson.
+    fn note_action(&mut self, action: &Action, seen: usize) {
         let only_reads = matches!(action, Action::Type { line } if lab_core::tool::is_read_only(line));
         if let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none() && !only_reads) {
             course.note_action(action, self.backend.now(), seen);
         }
-        Ok(())
     }
 
     fn perform(&mut self, action: &Action) -> Result<(), String> {
@@ -503,10 +500,11 @@ impl Lab {
 
     /// Like [`Self::act`], but calls `done` with the result, which a live cluster reports asynchronously.
     pub fn act_then(&self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
-        match &mut self.0.state.borrow_mut().backend {
-            Backend::Live(live) => live.act_then(action, done),
-            Backend::Sim(sim) => done(sim.act(action)),
-        }
+        let mut state = self.0.state.borrow_mut();
+        let seen = state.backend.event_count();
+        let Backend::Live(live) = &mut state.backend else { return done(state.act(action)) };
+        live.act_then(action, done);
+        state.note_action(action, seen);
     }
 
     /// Performs a user action on the cluster. If the action is rejected, shows the reason as a notification.

@@ -21,7 +21,8 @@ pub(super) struct Moves {
     pub(super) undone: usize,
     review_at: Option<Time>,
     outlook: Option<Outlook>,
-    /// Whether the learner has chosen to continue although the lesson was judged lost.
+    judged_at: Time,
+    /// Whether the learner has chosen to continue the step although the lesson was judged lost.
     is_dismissed: bool,
 }
 
@@ -29,6 +30,7 @@ struct Move {
     step: usize,
     at: Time,
     offer: Option<usize>,
+    action: Option<Action>,
     /// The number of the solution's actions that the move performs, or 0 if it is not part of the solution.
     solves: usize,
     changes: Changes,
@@ -64,12 +66,23 @@ impl Moves {
         (self.review_at, self.outlook, self.is_dismissed) = (None, None, false);
     }
 
-    /// Drops the moves from `at` on, which a rewind has taken back.
-    pub(super) fn take_back(&mut self, at: Time) {
-        let before = self.done.len();
-        self.done.retain(|it| it.at < at);
-        self.undone += before - self.done.len();
-        self.reset_review();
+    /// Returns the number of moves that were made before `step` began at `start`.
+    pub(super) fn count_before(&self, step: usize, start: Time) -> usize {
+        self.done.partition_point(|it| (it.at, it.step) < (start, step))
+    }
+
+    fn count_until(&self, now: Time) -> usize {
+        self.done.partition_point(|it| it.at <= now)
+    }
+
+    /// Drops all moves but the first `kept`, and the review of them.
+    pub(super) fn take_back(&mut self, kept: usize) {
+        self.undone += self.done.drain(kept..).count();
+        (self.review_at, self.outlook) = (None, None);
+    }
+
+    pub(super) fn actions_at(&self, at: Time) -> impl Iterator<Item = &Action> {
+        self.done.iter().filter(move |it| it.at == at).filter_map(|it| it.action.as_ref())
     }
 
     pub(super) fn has_any_in(&self, step: usize) -> bool {
@@ -93,30 +106,32 @@ impl Course {
 
     /// Notes that the learner performed `action`. `seen` is the number of events before it.
     pub(super) fn note_action(&mut self, action: &Action, now: Time, seen: usize) {
-        self.note_move(now, seen, None, usize::from(self.solution().contains(action)));
+        self.note_move(now, seen, None, Some(action), usize::from(self.solution().contains(action)));
     }
 
     /// Notes that the learner pressed the offer with this index.
     pub(super) fn note_offer(&mut self, offer: usize, now: Time, seen: usize) {
         let step = &self.lesson.steps[self.progress.step];
         let solves = if step.is_solution(&step.offer[offer]) { step.offer[offer].split("; ").count() } else { 0 };
-        self.note_move(now, seen, Some(offer), solves);
+        self.note_move(now, seen, Some(offer), None, solves);
     }
 
     /// Notes the moves that a reloaded step had since its start, as one move.
     pub(super) fn note_earlier_moves(&mut self, start: Time) {
-        self.note_move(start, 0, None, 0);
+        self.note_move(start, 0, None, None, 0);
     }
 
-    fn note_move(&mut self, at: Time, seen: usize, offer: Option<usize>, solves: usize) {
+    fn note_move(&mut self, at: Time, seen: usize, offer: Option<usize>, action: Option<&Action>, solves: usize) {
         if self.back_to.is_some() {
             return;
         }
         let (step, needed) = (self.progress.step, self.solution().len());
-        self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
+        self.stepper.has_started |= self.kind() == Some(&StepKind::Act) && self.is_step_open();
         // A move in the past starts a branch on which the later moves never happened.
-        self.moves.take_back(Time(at.0 + 1));
-        self.moves.done.push(Move { step, at, offer, solves, changes: Changes::since(at), seen });
+        self.moves.take_back(self.moves.count_until(at));
+        self.stepper.starts.values_mut().for_each(|start| *start = at.min(*start));
+        let changes = Changes::since(at, self.progress.about(&self.lesson));
+        self.moves.done.push(Move { step, at, offer, action: action.cloned(), solves, changes, seen });
         let own = || self.moves.done.iter().filter(|it| it.step == step);
         let delay_ms = match () {
             () if own().any(|it| it.solves == 0) => REVIEW_MS,
@@ -137,11 +152,15 @@ impl Course {
             latest.seen = backend.event_count();
         }
         let now = backend.now();
+        if now < self.moves.judged_at && self.moves.outlook.is_some() {
+            // The learner has rewound to before the review.
+            (self.moves.outlook, self.moves.review_at) = (None, Some(self.moves.judged_at));
+        }
         let (soon, is_judged) = (now.plus_ms(REVIEW_MS), self.moves.outlook == Some(Outlook::Lost));
         let is_missed = !is_judged && self.progress.has_missed_goal(&self.lesson);
         self.moves.review_at = match self.moves.review_at {
             // The effects of the last queued action need their time too.
-            at if self.stepper.is_performing() => at.map(|at| at.max(soon)),
+            at if self.stepper.is_performing(now) => at.map(|at| at.max(soon)),
             at if is_missed => Some(at.map_or(soon, |at| at.min(soon))),
             at => at,
         };
@@ -151,8 +170,7 @@ impl Course {
         }
         match self.assess(backend) {
             Some(Outlook::Lost) => true,
-            // An incident is investigated while it runs.
-            Some(Outlook::NeedsMove) => !self.lesson.boss,
+            Some(Outlook::NeedsMove) => !self.is_free(),
             Some(Outlook::Completes) | None => false,
         }
     }
@@ -164,6 +182,7 @@ impl Course {
         let outlook = backend.world().map(|world| self.progress.outlook(&self.lesson, world, can_act)).or(is_missed);
         let delay_ms = if outlook == Some(Outlook::Completes) { OVERDUE_MS } else { WAITING_MS };
         (self.moves.outlook, self.moves.review_at) = (outlook, Some(backend.now().plus_ms(delay_ms)));
+        self.moves.judged_at = backend.now();
         outlook
     }
 
@@ -173,7 +192,7 @@ impl Course {
 
     pub(super) fn reply(&self, backend: &Backend, variables: &Variables) -> Option<MoveReply> {
         let is_lost = self.moves.outlook == Some(Outlook::Lost) && !self.moves.is_dismissed && !self.progress.passed;
-        let past = self.moves.done.last().filter(|it| it.at <= backend.now());
+        let past = self.moves.done.iter().rfind(|it| it.at <= backend.now());
         // A lost lesson may be due to a move in an earlier step.
         let latest = past.filter(|it| is_lost || it.step == self.progress.step && self.is_step_open());
         if self.back_to.is_some() || latest.is_none() && !is_lost {
@@ -184,7 +203,7 @@ impl Course {
         let verdict = match self.moves.outlook {
             _ if is_lost => Verdict::Lost,
             _ if why.is_some() && is_reviewed => Verdict::Wrong,
-            Some(Outlook::NeedsMove) if !self.lesson.boss => Verdict::NeedsMove,
+            Some(Outlook::NeedsMove) if !self.is_free() => Verdict::NeedsMove,
             _ => Verdict::Open,
         };
         let changes = latest.map(|it| it.changes.list(self.progress.evidence.view(), MAX_CHANGES)).unwrap_or_default();
@@ -200,8 +219,13 @@ impl Course {
 
     /// Rewinds to just before the latest move, and reopens its step. Returns `false` if there is no move.
     pub(super) fn undo_move(&mut self, backend: &mut Backend) -> Result<bool, String> {
-        let Some((step, at)) = self.moves.done.last().map(|it| (it.step, it.at)) else { return Ok(false) };
-        self.rewind(backend, step, at)?;
+        let Some(latest) = self.moves.count_until(backend.now()).checked_sub(1) else { return Ok(false) };
+        let Move { step, at, .. } = self.moves.done[latest];
+        match self.stepper.starts.get(&step).filter(|_| self.lesson.steps[step].kind == StepKind::Observe) {
+            // The step's own actions cannot be resumed halfway.
+            Some(&start) => self.rewind(backend, step, start, self.moves.count_before(step, start))?,
+            None => self.rewind(backend, step, at, latest)?,
+        }
         Ok(true)
     }
 }

@@ -3,7 +3,7 @@
 
 use lab_core::{id::TopicPartition, seam::Time};
 use lab_lessons::{
-    Reply, Template,
+    Template,
     cause::cause,
     quiz::{Question, QuestionError, Reveal},
 };
@@ -228,12 +228,7 @@ impl Course {
     pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
         let active = self.active.as_mut().filter(|active| !active.locked)?;
         let question = active.question.as_ref().ok()?;
-        let text = match active.draft.reply(question.kind)? {
-            Reply::Number(typed) => typed.to_string(),
-            Reply::Options(chosen) => {
-                chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
-            }
-        };
+        let text = active.draft.text(question)?;
         let right = active.is_right();
         active.locked = true;
         self.progress.answered(&active.name, &text, right);

@@ -11,6 +11,8 @@ use crate::state::backend::Backend;
 /// How long playback continues after a lesson step's goal is met, in simulated milliseconds: (normally, while the
 /// diagram shows a message in flight).
 const SETTLE_MS: (u64, u64) = (30, 200);
+/// How long an `until` may hold up the queue before the step is reviewed.
+const HELD_MS: u64 = 60_000;
 
 /// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
 /// current step runs.
@@ -18,12 +20,15 @@ const SETTLE_MS: (u64, u64) = (30, 200);
 pub(super) struct Stepper {
     /// The number of lesson steps that the learner has completed. Rewinding the simulation does not lower it.
     completed: usize,
+    /// The furthest step that has been opened. The fields below describe it, also while an earlier step is read.
+    furthest: usize,
     /// Whether the learner has started the current lesson step, by pressing one of its buttons or by acting on the
     /// cluster.
     pub(super) has_started: bool,
     /// The current lesson step's commands, such as `kill 1` or `wait 5s`, that have not run yet, in order.
     queue: VecDeque<String>,
-    wait_until: Option<Time>,
+    /// The time since which the first queued command has been waiting.
+    held_since: Option<Time>,
     /// The simulated time at which the current lesson step's goal was met. During playback, the step completes
     /// `SETTLE_MS` later.
     met_at: Option<Time>,
@@ -34,20 +39,29 @@ pub(super) struct Stepper {
 impl Stepper {
     /// Resumes a lesson at the step with index `step`, which began at `start`. Without a start, it cannot be replayed.
     pub(super) fn resume(step: usize, start: Option<Time>) -> Self {
-        Self { completed: step, starts: start.map(|start| (step, start)).into_iter().collect(), ..Self::default() }
+        let starts = start.map(|start| (step, start)).into_iter().collect();
+        Self { completed: step, furthest: step, starts, ..Self::default() }
     }
 
-    /// Whether queued actions are waiting for a fixed time to pass.
-    pub(super) fn is_performing(&self) -> bool {
-        self.wait_until.is_some()
+    /// Whether queued actions are still expected to run.
+    pub(super) fn is_performing(&self, now: Time) -> bool {
+        self.held_since.is_some_and(|since| now.ms_since(since) < HELD_MS)
     }
 
-    pub(super) fn open(&mut self, step: usize, now: Time) {
-        let mut starts = std::mem::take(&mut self.starts);
+    /// Opens `step`. Returns `false` if it was opened before, and so keeps its state.
+    pub(super) fn open(&mut self, step: usize, now: Time) -> bool {
         if step >= self.completed {
-            starts.entry(step).or_insert(now);
+            self.starts.entry(step).or_insert(now);
         }
-        *self = Self { completed: self.completed.max(step), starts, ..Self::default() };
+        let is_new = step > self.furthest;
+        if is_new {
+            self.reset(step);
+        }
+        is_new
+    }
+
+    fn reset(&mut self, step: usize) {
+        *self = Self { completed: step, furthest: step, starts: std::mem::take(&mut self.starts), ..Self::default() };
     }
 }
 
@@ -90,6 +104,24 @@ impl Course {
         self.progress.step >= self.stepper.completed
     }
 
+    /// Whether the learner works without a prescribed move: in an incident, or in a lesson without scenes.
+    pub(super) fn is_free(&self) -> bool {
+        self.lesson.boss || !self.lesson.has_scenes()
+    }
+
+    /// Returns the number of lines that the step on screen, if it is a running `observe` step, has yet to perform.
+    pub(super) fn queued_lines(&self) -> Option<usize> {
+        let is_observed = self.kind() == Some(&StepKind::Observe) && self.is_step_open();
+        Some(self.stepper.queue.len()).filter(|count| is_observed && *count > 0)
+    }
+
+    /// Queues the last `count` lines of the step, which had not run when the page was closed.
+    pub(super) fn resume_lines(&mut self, count: usize) {
+        let lines = &self.scene_step().lines;
+        self.stepper.queue = lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect();
+        self.stepper.has_started = true;
+    }
+
     pub(super) fn kind(&self) -> Option<&StepKind> {
         self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
     }
@@ -104,7 +136,7 @@ impl Course {
             () => StepPhase::Ready,
         };
         let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
-        let is_free = self.lesson.boss || !self.lesson.has_scenes();
+        let is_free = self.is_free();
         let (verbs, offers) = match () {
             () if is_free => (SCENE_VERBS.to_vec(), self.offers(variables)),
             () if is_learners => (scene.verbs(), self.offers(variables)),
@@ -169,8 +201,9 @@ impl Course {
     pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
+            let since = *self.stepper.held_since.get_or_insert(now);
             let is_waiting = match &line {
-                Ok(Line::Wait(ms)) => now < *self.stepper.wait_until.get_or_insert(now.plus_ms(*ms)),
+                Ok(Line::Wait(ms)) => now < since.plus_ms(*ms),
                 Ok(Line::Until(condition)) => {
                     !self.progress.variables(&self.lesson).holds(condition, &self.progress.evidence)
                 }
@@ -180,7 +213,7 @@ impl Course {
                 return None;
             }
             self.stepper.queue.pop_front();
-            self.stepper.wait_until = None;
+            self.stepper.held_since = None;
             match line {
                 Ok(Line::Act(action)) => return Some(Ok((action, false))),
                 Ok(Line::Try(action)) => return Some(Ok((action, true))),
@@ -195,7 +228,7 @@ impl Course {
     /// as `kill 1`. Only a `StepKind::Act` step can queue them again once started.
     pub(super) fn start_step(&mut self, now: Time, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
-            self.stepper.queue = self.scene_step().lines.clone().into();
+            (self.stepper.queue, self.stepper.held_since) = (self.scene_step().lines.clone().into(), None);
         }
         self.stepper.has_started = true;
         self.moves.watch(now);
@@ -214,19 +247,23 @@ impl Course {
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
         let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };
-        self.rewind(backend, step, start)?;
+        self.rewind(backend, step, start, self.moves.count_before(step, start))?;
         Ok(true)
     }
 
-    /// Continues in `step` on a new branch, without the actions from `at` on.
-    pub(super) fn rewind(&mut self, backend: &mut Backend, step: usize, at: Time) -> Result<(), String> {
+    /// Continues in `step` on a new branch, from the time `at` and with only the first `kept` moves.
+    pub(super) fn rewind(&mut self, backend: &mut Backend, step: usize, at: Time, kept: usize) -> Result<(), String> {
         backend.seek(Time(at.0.saturating_sub(1)));
         backend.fork()?;
         backend.run_until(at);
-        self.moves.take_back(at);
+        self.moves.take_back(kept);
+        self.moves.reset_review();
+        // Several moves share an instant if the cluster was paused.
+        self.moves.actions_at(at).try_for_each(|action| backend.act(action))?;
         self.stepper.starts.retain(|earlier, _| *earlier <= step);
-        (self.progress.step, self.stepper.completed, self.active) = (step, step, None);
-        self.stepper.open(step, at);
+        self.stepper.starts.entry(step).or_insert(at);
+        (self.progress.step, self.active) = (step, None);
+        self.stepper.reset(step);
         self.stepper.has_started = self.moves.has_any_in(step);
         Ok(())
     }

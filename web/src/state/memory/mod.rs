@@ -131,6 +131,9 @@ pub struct SavedPosition {
     /// The simulated time at which that step began, in microseconds. Releases up to 0.3.0 did not store it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_start_us: Option<u64>,
+    /// The number of lines that a running `observe` step had yet to perform.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queued_lines: Option<usize>,
     pub stepped: i64,
     /// Maps each quiz question's name to the learner's answer and whether it was correct.
     pub answers: BTreeMap<String, (String, bool)>,

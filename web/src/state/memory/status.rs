@@ -43,11 +43,23 @@ impl Memory {
         memory.store();
     }
 
+    /// Whether no first answer to a question of the lesson's test was wrong.
+    pub(crate) fn can_test_out(&self, lesson: &Lesson) -> bool {
+        let questions = test_questions(lesson);
+        !questions.is_empty() && questions.iter().all(|it| self.first_answer(lesson, &it.name) != Some(false))
+    }
+
+    fn first_answer(&self, lesson: &Lesson, quiz: &str) -> Option<bool> {
+        // Releases up to 0.3.0 stored answers only with interviews and with the position in a lesson.
+        let asked = || self.answers.iter().find(|it| it.lesson == lesson.name && it.quiz == quiz && !it.follow);
+        let predicted = || Some(self.places.get(&lesson.name)?.answers.get(quiz)?.1);
+        let stored = self.first_answers.get(&format!("{}/{quiz}", lesson.name)).copied();
+        stored.or_else(|| asked().map(|it| it.right)).or_else(predicted)
+    }
+
     fn add_first_answer(&mut self, lesson: &Lesson, quiz: &str, right: bool) {
         let key = |quiz: &str| format!("{}/{quiz}", lesson.name);
-        // Releases up to 0.3.0 stored only the answers of interviews.
-        let earlier = self.answers.iter().find(|it| it.lesson == lesson.name && it.quiz == quiz && !it.follow);
-        self.first_answers.entry(key(quiz)).or_insert(earlier.map_or(right, |it| it.right));
+        self.first_answers.insert(key(quiz), self.first_answer(lesson, quiz).unwrap_or(right));
         if test_questions(lesson).iter().all(|template| self.first_answers.get(&key(&template.name)) == Some(&true)) {
             self.tested_out.insert(lesson.name.clone());
         }

@@ -2,8 +2,8 @@
 
 use lab_core::{
     metrics::LagStatus,
-    trace::Names,
-    view::{ClusterView, Headline, InTransaction, ProcessState, ProducerView},
+    trace::{Event, EventKind, Names},
+    view::{ClusterView, Headline, InTransaction, ProcessState, ProducerView, RecordView, TransactionPhase},
 };
 
 use super::{
@@ -11,42 +11,78 @@ use super::{
     is_internal, security,
 };
 
-/// How long a batch may be unacknowledged before its producer counts as unable to write. It exceeds any `linger.ms` of
-/// the lessons, and a failover has its own message.
+/// How long a batch may be unacknowledged, and how long ago one may have failed, for its producer to be reported.
 const STUCK_BATCH_MS: u64 = 5000;
 /// How long a transaction of a running producer may hold back `read_committed` consumers before it counts as hanging.
-const HANGING_MS: i64 = 15_000;
+const HANGING_MS: u64 = 15_000;
 
-/// Returns the most serious problem of a client. `lag` has the lag status of each group that has one.
-pub(super) fn problem(view: &ClusterView, headlines: &[Headline], lag: &[(String, LagStatus)]) -> Option<Health> {
-    rejected(view)
-        .or_else(|| view.writers().find_map(|producer| blocked(view, producer)))
-        .or_else(|| headlines.iter().find_map(|headline| hanging_transaction(view, headline)))
-        .or_else(|| lagging(lag))
+/// What is known about clients beyond the cluster's view.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ClientHistory<'a> {
+    /// The events up to the view, oldest first.
+    pub events: &'a [Event],
+    /// The lag status of each group that has one.
+    pub lag: &'a [(String, LagStatus)],
 }
 
-fn rejected(view: &ClusterView) -> Option<Health> {
-    view.clients.iter().filter(|client| client.who().process != ProcessState::Down).find_map(|client| {
-        let access = security::access(client);
-        let exception = access.error.as_ref()?.split(':').next().unwrap_or_default();
-        let state = if access.is_denied { "is not authorized" } else { "cannot log in" };
-        Some(Health::new(Level::Outage, format!("Client {} {state}", client.who().name), format!("it got {exception}")))
+impl<'a> ClientHistory<'a> {
+    fn recent(self, view: &ClusterView, ms: u64) -> &'a [Event] {
+        &self.events[self.events.partition_point(|event| view.at.ms_since(event.at) >= ms)..]
+    }
+}
+
+/// Returns the most serious problem of a client.
+pub(super) fn problem(view: &ClusterView, headlines: &[Headline], history: ClientHistory<'_>) -> Option<Health> {
+    let recent = history.recent(view, STUCK_BATCH_MS);
+    let mut producers = view.writers().filter(|producer| producer.process == ProcessState::Alive);
+    rejected(view, recent)
+        .or_else(|| producers.find_map(|producer| failing(producer, recent).or_else(|| blocked(view, producer))))
+        .or_else(|| headlines.iter().find_map(|headline| hanging_transaction(view, headline, history)))
+        .or_else(|| lagging(history.lag))
+}
+
+fn rejected(view: &ClusterView, recent: &[Event]) -> Option<Health> {
+    view.clients.iter().find_map(|client| {
+        let (access, name) = (security::access(client), &client.who().name);
+        security::error(recent, client)?;
+        let (state, cause) = match &access.error {
+            None => ("cannot connect", "its TLS handshake fails"),
+            Some(_) if access.is_denied => ("is not authorized", "it lacks a permission"),
+            Some(_) => ("cannot log in", "the broker rejects its authentication"),
+        };
+        Some(Health::new(Level::Outage, format!("Client {name} {state}"), cause))
     })
+}
+
+fn failing(producer: &ProducerView, recent: &[Event]) -> Option<Health> {
+    let outcome = |event: &Event| match event.kind {
+        EventKind::BatchFailed { .. } => Some(true),
+        EventKind::BatchAcked { .. } => Some(false),
+        _ => None,
+    };
+    let has_failed = recent.iter().rev().filter(|event| event.node == producer.id).find_map(outcome) == Some(true);
+    let (level, cause) = match () {
+        () if producer.transaction == TransactionPhase::Fenced => (Level::Degraded, "it has been fenced"),
+        () if has_failed => (Level::Outage, "its latest send failed"),
+        () => return None,
+    };
+    Some(Health::new(level, format!("Producer {} cannot write", producer.name), cause))
 }
 
 fn blocked(view: &ClusterView, producer: &ProducerView) -> Option<Health> {
-    let oldest = producer.batches.iter().map(|batch| batch.created).min()?;
-    if producer.process != ProcessState::Alive || view.at.ms_since(oldest) < STUCK_BATCH_MS {
-        return None;
-    }
-    let (name, waiting) = (&producer.name, count(producer.waiting as usize, "unacknowledged record"));
-    Some(match producer.access.throttle_ms {
-        0 => Health::new(Level::Outage, format!("Producer {name} cannot write"), format!("it holds {waiting}")),
-        _ => Health::new(Level::Degraded, format!("Producer {name} is throttled"), format!("it holds {waiting}")),
-    })
+    let oldest = producer.batches.iter().min_by_key(|batch| batch.created)?;
+    let (level, state) = match () {
+        () if view.at.ms_since(oldest.created) < STUCK_BATCH_MS => return None,
+        () if producer.access.throttle_ms > 0 => (Level::Degraded, "is throttled"),
+        // A long `linger.ms` also keeps a batch back.
+        () if oldest.attempts == 0 && oldest.name.partition >= 0 => (Level::Degraded, "is not sending"),
+        () => (Level::Outage, "cannot write"),
+    };
+    let waiting = count(producer.waiting as usize, "unacknowledged record");
+    Some(Health::new(level, format!("Producer {} {state}", producer.name), format!("it holds {waiting}")))
 }
 
-fn hanging_transaction(view: &ClusterView, headline: &Headline) -> Option<Health> {
+fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientHistory<'_>) -> Option<Health> {
     let partition = Some(&headline.partition).filter(|partition| !is_internal(partition))?;
     let log = view.replica(lab_core::id::NodeId(partition.leader), &partition.name)?;
     if log.last_stable_offset >= log.high_watermark {
@@ -55,12 +91,17 @@ fn hanging_transaction(view: &ClusterView, headline: &Headline) -> Option<Health
     let first = log.tail.iter().find(|it| it.offset == log.last_stable_offset && it.transaction == InTransaction::Open);
     let owner = first.and_then(|record| view.writers().find(|it| it.producer_id == record.producer_id));
     let age_ms = first.zip(log.tail.last()).map(|(first, last)| last.timestamp_ms - first.timestamp_ms);
+    let recent = history.recent(view, HANGING_MS);
+    let is_idle = recent.len() < history.events.len()
+        && !recent
+            .iter()
+            .any(|it| matches!(&it.kind, EventKind::Appended { partition: to, .. } if *to == partition.name));
     let cause = match owner {
         Some(owner) if matches!(owner.process, ProcessState::Down | ProcessState::Paused) => {
             format!("{} is {}", view.name(owner.id), owner.process.name())
         }
         // A first record that has left the tail is older than everything in it.
-        _ if age_ms.map_or(log.tail.len() >= 64, |ms| ms >= HANGING_MS) => {
+        _ if is_idle || age_ms.map_or(log.tail.len() >= RecordView::KEPT, |ms| ms >= HANGING_MS as i64) => {
             format!("read_committed consumers wait at offset {}", log.last_stable_offset)
         }
         _ => return None,
@@ -92,23 +133,25 @@ mod tests {
     fn no_client_problem_is_called_healthy() {
         const ONE: &str = "controllers=1,brokers=1,topic orders partitions=1 rf=1";
         const SECURED: &str = "listener CLEAR protocol=SASL_PLAINTEXT mechanisms=PLAIN,user ana,authorizer=on";
+        const TRANSACTIONAL: &str = "transaction.state.log.replication.factor=1,transaction.state.log.min.isr=1,\
+                                     producer P1 transactional.id=shop transaction=40000";
         let stalled = [("billing".to_owned(), LagStatus::Stalled), ("audit".to_owned(), LagStatus::Stopped)];
-        for (scenario, lines, lag, expected) in [
-            ("producer P1", &["produce orders a 1"][..], &[][..], "Healthy"),
-            ("producer P1", &[], &stalled, "Group billing is stalled"),
-            ("producer P1 linger.ms=20000", &["produce orders a 1"], &[], "Producer P1 cannot write"),
-            (&format!("{SECURED},producer P1 user=ana"), &["produce orders a 1"], &[], "Client P1 is not authorized"),
-            (
-                "transaction.state.log.replication.factor=1,transaction.state.log.min.isr=1,\
-                 producer P1 transactional.id=shop transaction=20000",
-                &["produce orders a 1", "pause P1"],
-                &[],
-                "A transaction is hanging on orders-0",
-            ),
+        const SEND: &str = "produce orders a 1";
+        let hanging = "A transaction is hanging on orders-0";
+        for (scenario, lines, wait_ms, lag, expected) in [
+            ("producer P1", &[SEND][..], 6000, &[][..], "Healthy"),
+            ("producer P1", &[], 0, &stalled, "Group billing is stalled"),
+            ("producer P1 linger.ms=20000", &[SEND], 6000, &[], "Producer P1 is not sending"),
+            ("producer P1", &["config orders max.message.bytes 10", SEND], 0, &[], "Producer P1 cannot write"),
+            (&format!("{SECURED},producer P1 user=ana"), &[SEND], 6000, &[], "Client P1 is not authorized"),
+            (TRANSACTIONAL, &[SEND], 6000, &[], "Healthy"),
+            (TRANSACTIONAL, &[SEND, "pause P1"], 6000, &[], hanging),
+            (TRANSACTIONAL, &[SEND], 20_000, &[], hanging),
         ] {
             let mut sim = Sim::after(&format!("{ONE},{scenario}"), lines);
-            sim.seek(sim.now().plus_ms(6000));
-            assert_eq!(Health::with_lag(&sim.view(), None, lag).symptom, expected, "{scenario}");
+            sim.seek(sim.now().plus_ms(wait_ms));
+            let history = ClientHistory { events: &sim.events_since(0), lag };
+            assert_eq!(Health::with_history(&sim.view(), None, history).symptom, expected, "{scenario}");
         }
     }
 }

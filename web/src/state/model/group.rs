@@ -177,9 +177,8 @@ impl Reader<'_> {
         members.extend(coming);
         members.sort_by(|a, b| a.name.cmp(&b.name));
         // Two clients may have the same name.
-        for i in 1..members.len() {
-            let same =
-                members[..i].iter().filter(|m| m.name.split(' ').next() == Some(members[i].name.as_str())).count();
+        for i in (1..members.len()).rev() {
+            let same = members[..i].iter().filter(|m| m.name == members[i].name).count();
             if same > 0 {
                 members[i].name = format!("{} {}", members[i].name, same + 1);
             }

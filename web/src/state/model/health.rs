@@ -2,11 +2,11 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    metrics::LagStatus,
     trace::Names,
     view::{ClusterView, GroupState, GroupType, GroupView, MemberView, NodeView, PartitionView, ProcessState},
 };
 
+pub(crate) use super::client_health::ClientHistory;
 use super::{application, brokers, client_health, controllers, headlines, is_internal, reconciliation, share};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,8 +36,8 @@ pub(crate) struct Health {
 impl Health {
     /// Returns the cluster's most serious problem, or a healthy status if it has none. The partition on screen,
     /// `focus`, has priority: its outage outranks other problems, and it is named first when several partitions are
-    /// affected. `lag` has the lag status of each group that has one.
-    pub(crate) fn with_lag(view: &ClusterView, focus: Option<&TopicPartition>, lag: &[(String, LagStatus)]) -> Self {
+    /// affected.
+    pub(crate) fn with_history(view: &ClusterView, focus: Option<&TopicPartition>, history: ClientHistory<'_>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");
         }
@@ -71,7 +71,7 @@ impl Health {
         // A problem of the cluster explains those of its clients, so they are named only if there is none.
         let (problem, note) = of_cluster
             .map_or((None, None), |it| if it.level == Level::Healthy { (None, Some(it)) } else { (Some(it), None) });
-        problem.or_else(|| client_health::problem(view, &headlines, lag)).or(note).unwrap_or_else(|| {
+        problem.or_else(|| client_health::problem(view, &headlines, history)).or(note).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
             Self::new(Level::Healthy, "Healthy", cause)
         })
@@ -79,7 +79,7 @@ impl Health {
 
     #[cfg(test)]
     pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
-        Self::with_lag(view, focus, &[])
+        Self::with_history(view, focus, ClientHistory::default())
     }
 
     pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {

@@ -1,6 +1,6 @@
 //! A locked-in answer while the simulation plays its outcome. Nothing here says whether it is right.
 
-use lab_lessons::{Reply, quiz::Question};
+use lab_lessons::quiz::Question;
 use yew::prelude::*;
 
 use crate::{
@@ -11,12 +11,7 @@ use crate::{
 
 pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
     let Some(watch) = &active.watch else { return Html::default() };
-    let given = match active.draft.reply(question.kind) {
-        Some(Reply::Options(chosen)) => {
-            chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
-        }
-        _ => active.draft.typed.clone(),
-    };
+    let given = active.draft.text(question).unwrap_or_default();
     let change = |change: &lab_lessons::Change| {
         html! { <li key={change.text.clone()}><Glyph name="done" /><span>{ &change.text }</span><small>{ pace::tenths(change.after_ms) }</small></li> }
     };

@@ -154,8 +154,8 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
             EventKind::Typed { line } => ("", line.split_whitespace().next().unwrap_or_default().into()),
             // For `config orders retention.ms 1000`, the config key is the most informative label.
             EventKind::AdminAsked { line } => {
-                let words: Vec<&str> = line.split(' ').collect();
-                ("", if words[0] == "config" { words[2] } else { words[0] }.to_owned())
+                let word = line.split(' ').nth(if line.starts_with("config ") { 2 } else { 0 });
+                ("", word.unwrap_or_default().to_owned())
             }
             EventKind::Pipeline(PipelineEvent::Configured { .. }) => ("configured", node()),
             EventKind::LinkReset { a, b } => ("reset", format!("{}–{}", named(*a), named(*b))),

@@ -10,7 +10,7 @@ use crate::{
     state::{
         context::{use_choose, use_lab},
         lab::Snapshot,
-        model::health::{Health, Level},
+        model::health::{ClientHistory, Health, Level},
         ui::{Selection, Tab, UiAction},
     },
 };
@@ -44,7 +44,11 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
     }
-    let mut health = Health::with_lag(&snapshot.view, Some(&props.focus), &lab.lag_statuses(&snapshot.view));
+    let lag = &lab.lag_statuses(&snapshot.view);
+    let mut health = lab.history(|history| {
+        let history = ClientHistory { events: history.until(snapshot.now), lag };
+        Health::with_history(&snapshot.view, Some(&props.focus), history)
+    });
     if snapshot.view.nodes.is_empty()
         && let Some(error) = snapshot.live.as_ref().and_then(|live| live.error.as_deref())
     {

@@ -260,7 +260,7 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
             if has_text && progress.position.is_some() {
                 <small class={classes!("sc-placed", "sc-position", cx.lit("position"))} style={below.style()} data-part="position">if below.x > cells.x - 60.0 { { "position" } }<b>{ progress.next() }</b></small>
             } else if has_text {
-                <small class="sc-placed" style={Rect { x: cells.x, w: 260.0, ..below }.style()}>{ format!("Reading resumes at offset {}", progress.next()) }</small>
+                <small class={classes!("sc-placed", cx.lit("position"))} style={Rect { x: cells.x, w: 260.0, ..below }.style()} data-part="position">{ format!("Reading resumes at offset {}", progress.next()) }</small>
             }
         </div>
     }
