@@ -287,7 +287,7 @@ fn a_follow_up_that_changes_nothing_is_found() {
 
 #[test]
 fn a_move_without_a_reply_and_false_evidence_are_found() {
-    let problems = |folder: LessonFiles| check(&folder, Effort { seeds: 1, moments: 1 }).troubles.join("\n");
+    let problems = |folder: LessonFiles| check::check(&folder, Effort { seeds: 1, moments: 1 }).troubles.join("\n");
     let words = leak(folder("acls").words.replacen("- reply: ", "- aside: ", 1).replacen("- unmet: ", "- aside: ", 1));
     let found = problems(LessonFiles { words, ..folder("acls") });
     assert!(found.contains("is wrong, but has no reply") && found.contains("cannot say what is unmet"), "{found}");

@@ -400,6 +400,9 @@ pub struct ReplicaView {
     /// The topic's `retention.ms`, or `None` if this log does not delete segments by age.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention_ms: Option<u64>,
+    /// The topic's `retention.bytes`, or `None` if this log does not delete segments by size.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention_bytes: Option<u64>,
     /// The last records of this replica's log, at most 64, for display. In a compacted log their offsets may have large
     /// gaps.
     pub tail: Vec<RecordView>,

@@ -378,6 +378,7 @@ impl Partition {
             cleaned_to: self.log.cleaned_to(),
             compacts: self.log.config().compacted,
             retention_ms: u64::try_from(self.log.config().retention_ms).ok(),
+            retention_bytes: u64::try_from(self.log.config().retention_bytes).ok(),
             epochs: self.log.epochs().entries().to_vec(),
             followers: followers.collect(),
             ..ReplicaView::default()

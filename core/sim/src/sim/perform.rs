@@ -301,6 +301,9 @@ impl World {
             self.nodes[ix].parked.push_back(Input::Shutdown);
         } else {
             self.nodes[ix].state = ProcessState::Stopping;
+            if self.tracing && self.nodes[ix].role.kind() == NodeKind::Broker {
+                self.save_last_view(ix);
+            }
             self.dispatch(ix, Input::Shutdown, Some(event));
         }
         Ok(())

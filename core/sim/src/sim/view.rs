@@ -118,8 +118,17 @@ impl World {
     /// Saves what the page shows of node `ix`, so that it can still be shown after the node's process exits or is
     /// paused. For a command-line tool, this is its output.
     pub(super) fn save_last_view(&mut self, ix: NodeIndex) {
-        let belief = self.live_node_view(ix);
+        let mut belief = self.live_node_view(ix);
         let node = &mut self.nodes[ix];
+        // A broker that exits cleanly has closed its logs, so its records are those from the start of its shutdown.
+        let earlier = node.last_view.node.as_ref().filter(|it| it.process == ProcessState::Stopping);
+        if let (Some(broker), Some(earlier)) = (&mut belief.broker, earlier.and_then(|it| it.broker.as_ref())) {
+            for replica in broker.replicas.iter_mut().filter(|it| it.tail.is_empty()) {
+                let records = earlier.replica(&replica.name).into_iter().flat_map(|it| &it.tail);
+                let kept = replica.log_start_offset..replica.log_end_offset;
+                replica.tail = records.filter(|it| kept.contains(&it.offset)).cloned().collect();
+            }
+        }
         let Some(process) = &node.process else { return };
         if let Process::Tool(tool) = process {
             node.last_view.output = tool.console_output().into();

@@ -68,7 +68,9 @@ fn locate(layer: &Element, parts: &[Option<Part>]) -> Vec<(usize, f64, f64)> {
         let found =
             if part.as_ref().is_some_and(|it| it.kind == "key") { matching.next_back() } else { matching.next() };
         let Some((_, rect)) = found else { continue };
-        let (mut x, y) = ((rect.left() - origin.left()).max(MARK / 2.0), rect.top() - origin.top());
+        // A mark on the corner of a small part would cover it.
+        let aside = if rect.height() < MARK { MARK / 2.0 } else { 0.0 };
+        let (mut x, y) = ((rect.left() - origin.left() - aside).max(MARK / 2.0), rect.top() - origin.top());
         while places.iter().any(|(_, other_x, other_y)| (x - other_x).abs() < MARK && (y - other_y).abs() < MARK) {
             x += MARK + 2.0;
         }

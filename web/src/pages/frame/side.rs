@@ -1,4 +1,4 @@
-//! The panel beside a scene: a diagram of something that is not simulated, or a node's configuration files.
+//! The panel beside a scene: a diagram of something that no scene draws, or a node's configuration files.
 
 use lab_core::{
     id::{NodeId, NodeKind},
@@ -44,7 +44,7 @@ fn diagram(lesson: &Lesson, course: &CourseView, key: &str, lit: &dyn Fn(&Part) 
     let title = course.variables.fill(lesson.words.heading(key));
     html! {
         <section class="ls-side is-model" aria-label={title.clone()} tabindex="0">
-            <h2>{ title }</h2><small>{ "A model: this part is not simulated" }</small>
+            <h2>{ title }</h2><small>{ "A simplified model" }</small>
             <ol>{ for lesson.words.items(key).iter().filter_map(item) }</ol>
         </section>
     }

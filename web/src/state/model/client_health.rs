@@ -38,7 +38,7 @@ pub(super) fn problem(view: &ClusterView, headlines: &[Headline], history: Clien
     rejected(view, recent)
         .or_else(|| producers.find_map(|producer| failing(producer, recent).or_else(|| blocked(view, producer))))
         .or_else(|| headlines.iter().find_map(|headline| hanging_transaction(view, headline, history)))
-        .or_else(|| lagging(history.lag))
+        .or_else(|| lagging(view, history.lag))
 }
 
 fn rejected(view: &ClusterView, recent: &[Event]) -> Option<Health> {
@@ -110,9 +110,23 @@ fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientH
     Some(Health { partition: Some(partition.name.clone()), ..Health::new(Level::Outage, symptom, cause) })
 }
 
-fn lagging(lag: &[(String, LagStatus)]) -> Option<Health> {
+/// Whether a group's running consumers have processed everything. Its lag status follows only with their next commit.
+pub(crate) fn has_caught_up(view: &ClusterView, group: &str) -> bool {
+    let readers = view.consumers().filter(|it| it.group_id.as_deref() == Some(group));
+    let readers: Vec<_> = readers.filter(|it| it.process == ProcessState::Alive && !it.positions.is_empty()).collect();
+    let is_at_end = |name, position| {
+        view.nodes.iter().filter_map(|node| view.replica(node.id, name)).all(|log| log.high_watermark <= position)
+    };
+    !readers.is_empty()
+        && readers
+            .iter()
+            .all(|it| it.working_on.is_none() && it.positions.iter().all(|at| is_at_end(&at.name, at.position)))
+}
+
+fn lagging(view: &ClusterView, lag: &[(String, LagStatus)]) -> Option<Health> {
+    let lag = lag.iter().filter(|(group, _)| !has_caught_up(view, group));
     // A stalled group is more surprising than one without members.
-    let (group, status) = lag.iter().max_by_key(|(_, status)| (*status == LagStatus::Stalled, *status))?;
+    let (group, status) = lag.max_by_key(|(_, status)| (*status == LagStatus::Stalled, *status))?;
     let (level, state, cause) = match status {
         LagStatus::Ok => return None,
         LagStatus::Warning => (Level::Degraded, "is falling behind", "its lag keeps growing"),

@@ -3,10 +3,12 @@
 use lab_core::{
     id::{NodeId, TopicPartition},
     trace::Names,
-    view::{ClusterView, GroupState, GroupType, GroupView, MemberView, NodeView, PartitionView, ProcessState},
+    view::{
+        ClusterView, GroupState, GroupType, GroupView, LinkView, MemberView, NodeView, PartitionView, ProcessState,
+    },
 };
 
-pub(crate) use super::client_health::ClientHistory;
+pub(crate) use super::client_health::{ClientHistory, has_caught_up};
 use super::{application, brokers, client_health, controllers, headlines, is_internal, reconciliation, share};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -328,10 +330,14 @@ impl Cluster<'_> {
     }
 
     fn network_fault(&self) -> Option<Health> {
-        let link = self.view.links.iter().filter(|link| link.cut || link.extra_ms > 0).max_by_key(|link| link.cut)?;
+        let is_down = |id| self.view.node(id).is_some_and(|node| node.process == ProcessState::Down);
+        let faulty =
+            self.view.links.iter().filter(|it| (it.cut || it.extra_ms > 0) && !is_down(it.a) && !is_down(it.b));
+        let active = self.view.active_controller().map(|node| node.id);
+        let has_client = |link: &LinkView| [link.a, link.b].iter().any(|id| self.view.node(*id).is_none());
+        let link = faulty.max_by_key(|it| (it.cut, has_client(it), [Some(it.a), Some(it.b)].contains(&active)))?;
         let (a, b) = (self.view.name(link.a), self.view.name(link.b));
-        let is_client = [link.a, link.b].iter().any(|id| self.view.node(*id).is_none());
-        let level = if link.cut && is_client { Level::Outage } else { Level::Degraded };
+        let level = if link.cut && has_client(link) { Level::Outage } else { Level::Degraded };
         Some(match link.cut {
             true => Health::new(level, "Network partition", format!("{a} cannot reach {b}")),
             false => Health::new(level, "Slow network", format!("{} ms extra between {a} and {b}", link.extra_ms)),
@@ -347,7 +353,12 @@ impl Cluster<'_> {
             _ if self.runs(broker) => "not in sync yet",
             _ => self.state(broker),
         };
-        Some(Health::new(Level::Degraded, symptom, format!("broker {broker} is {state}")).about(first))
+        let is_alike = |id: &&NodeId| !first.isr.contains(id) && !self.runs(**id) && self.state(**id) == state;
+        let cause = match first.replicas.iter().filter(is_alike).copied().collect::<Vec<_>>() {
+            ids if ids.len() > 1 => format!("brokers {} are {state}", super::list(&ids, " and ")),
+            _ => format!("broker {broker} is {state}"),
+        };
+        Some(Health::new(Level::Degraded, symptom, cause).about(first))
     }
 
     fn reassignment(&self) -> Option<Health> {
@@ -366,8 +377,12 @@ impl Cluster<'_> {
     fn node_down(&self) -> Option<Health> {
         let voters = voters(self.view);
         let controllers = controllers(self.view).filter(|node| voters.is_empty() || voters.contains(&node.id));
-        let node = brokers(self.view).map(|(node, _)| node).chain(controllers).find(|node| !runs(node))?;
-        let cause = format!("{} is {}", self.view.name(node.id), self.state(node.id));
+        let mut down = brokers(self.view).map(|(node, _)| node).chain(controllers).filter(|node| !runs(node));
+        let node = down.next()?;
+        let others = Some(down.count()).filter(|others| *others > 0);
+        let others =
+            others.map(|others| format!(", and {} not running", count(others, "other node"))).unwrap_or_default();
+        let cause = format!("{} is {}{others}", self.view.name(node.id), self.state(node.id));
         Some(Health::new(Level::Degraded, "Serving with less redundancy", cause))
     }
 

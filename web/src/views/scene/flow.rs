@@ -163,6 +163,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
                 <small>{ if waiting == 0 { "Buffer: empty".to_owned() } else { format!("Buffer: {}", count(waiting as usize, "record")) } }</small>
                 { for shown }
                 if waiting == 0 { { producers::send_errors(&producers) } }
+                if waiting == 0 && cx.highlight("buffer").is_some() { { producers::batch_counts(cx) } }
             </div>
         </>
     };
@@ -211,7 +212,7 @@ fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, parti
             format!("hash(\"{key}\") % {partitions} = "),
         ),
         (Some(key), None) => ("Key".into(), key.to_owned(), "Not by its hash".into(), "not by the key: ".into()),
-        (None, _) => ("Key".into(), "null".into(), "Any partition".into(), "no key, any partition: ".into()),
+        (None, _) => ("Key".into(), "null".into(), "Partition".into(), "no key, partition ".into()),
     };
     if cx.is_narrow() {
         return html! { <>{ title }<code>{ short }<b>{ name.partition }</b></code></> };

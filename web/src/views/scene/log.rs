@@ -179,6 +179,7 @@ fn policy(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
             format!("The cleaner removed {} {} ago", count(removed, "record"), pace::tenths(ms))
         }
         _ if log.compacts => "The cleaner has not run yet".to_owned(),
+        _ if let Some(bytes) = log.retention_bytes => format!("Old segments are deleted above retention.bytes={bytes}"),
         (_, Some(ms)) => format!("Segments expire after retention.ms={ms}"),
         (_, None) => "Segments never expire by age".to_owned(),
     };

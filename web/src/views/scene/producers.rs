@@ -1,6 +1,10 @@
 //! Displays the outcome of producers' sends in scenes.
 
-use lab_core::view::ProducerView;
+use lab_core::{
+    id::NodeId,
+    trace::{EventKind, Names},
+    view::ProducerView,
+};
 use yew::prelude::*;
 
 use super::context::Cx;
@@ -20,7 +24,8 @@ pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     };
     let text =
         about.map(|it| it.last_error.as_ref().map_or_else(|| state.clone(), |error| format!("{state}: {error}")));
-    html! { if let Some(text) = text { <small class="sc-warning sc-trouble" title={text.clone()}>{ text }</small> } }
+    let piece = |piece: &str| html! { <>{ piece.to_owned() }<wbr /></> };
+    html! { if let Some(text) = text { <small class="sc-warning sc-trouble" title={text.clone()}>{ for text.split_inclusive('_').map(piece) }</small> } }
 }
 
 /// Renders a row for each producer with its `acks` setting and record counts, so that the settings can be compared.
@@ -31,7 +36,7 @@ pub(super) fn rows(cx: &Cx<'_>, producers: &[&ProducerView]) -> Option<Html> {
         let done = format!("{} {}", producer.acked, if producer.acks == "0" { "sent" } else { "acked" });
         html! {
             <li key={producer.id.0}>
-                if !cx.is_narrow() { <b>{ &producer.name }</b> }
+                <b>{ &producer.name }</b>
                 <code>{ format!("acks={}", producer.acks) }</code>
                 if !cx.is_narrow() || producer.waiting == 0 { <small>{ done }</small> }
                 if producer.waiting > 0 { <small class="sc-warning">{ format!("{} waiting", producer.waiting) }</small> }
@@ -41,4 +46,21 @@ pub(super) fn rows(cx: &Cx<'_>, producers: &[&ProducerView]) -> Option<Html> {
     };
     let differ = producers.iter().any(|producer| producer.acks != first.acks);
     differ.then(|| html! { <ul class="sc-producers">{ for producers.iter().take(MAX_ROWS).map(row) }</ul> })
+}
+
+/// Renders how many batches the latest producers needed for their acknowledged records.
+pub(super) fn batch_counts(cx: &Cx<'_>) -> Html {
+    let mut totals: Vec<(NodeId, usize, usize)> = Vec::new();
+    for event in cx.events.iter().rev() {
+        let EventKind::BatchAcked { records, .. } = event.kind else { continue };
+        match totals.iter_mut().find(|(id, ..)| *id == event.node) {
+            Some((_, all, batches)) => (*all, *batches) = (*all + records as usize, *batches + 1),
+            None => totals.push((event.node, records as usize, 1)),
+        }
+    }
+    let row = |&(id, records, batches): &(NodeId, usize, usize)| {
+        let unit = if batches == 1 { "batch" } else { "batches" };
+        html! { <small key={id.0}><b>{ cx.view.name(id) }</b>{ format!(": {records} in {batches} {unit}") }</small> }
+    };
+    html! { <div class="sc-batch-counts">{ for totals.iter().take(cx.pick(MAX_ROWS, 1)).rev().map(row) }</div> }
 }

@@ -158,7 +158,7 @@ fn contents<'a>(cx: &Cx<'_>, node: &'a NodeView, has_cache: bool) -> (Medium<'a>
     let (cache_note, disk_note) = match (cached.is_empty(), stored.is_empty()) {
         (false, true) => (cx.pick("Only in memory", "Memory only"), cx.pick("Nothing flushed yet", "None flushed")),
         (false, false) => (cx.pick("Only in memory", "Memory only"), "Flushed"),
-        (true, _) => (cx.pick("Nothing to flush", "All flushed"), ""),
+        (true, _) => (cx.pick("Nothing to flush", "Empty"), ""),
     };
     let cache = Medium { records: cached, note: cache_note.into(), class: None };
     let disk = Medium { records: stored, note: disk_note.into(), class: None };

@@ -2,7 +2,7 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    trace::EventKind,
+    trace::{Event, EventKind},
     view::{ConsumerView, NodeView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
     wire::error::ErrorCode,
 };
@@ -89,7 +89,7 @@ fn tiles(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rec
 
 /// Returns the tile that shows `record` in a diagram. The tile is labelled `duplicate` if the record appears to come
 /// from a non-idempotent producer's retry. The evidence for that is an earlier record in `replica` with the same key,
-/// value and timestamp.
+/// value and timestamp. A record whose retry the leader recognized by its sequence number is labelled `retry ignored`.
 pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
@@ -97,7 +97,16 @@ pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) ->
     };
     let may_repeat = record.producer_id < 0 && cx.view.writers().any(|producer| producer.retries > 0);
     let chip = cx.styled(Chip::of(record));
-    if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
+    let is_recognized = |event: &Event| {
+        matches!(&event.kind, EventKind::DuplicateRecognized { partition, base_offset, .. }
+            if *partition == replica.name && *base_offset == record.offset)
+    };
+    let has_retried = cx.view.writers().any(|it| it.producer_id == record.producer_id && it.retries > 0);
+    match () {
+        () if may_repeat && replica.tail.iter().any(is_original) => Chip { tag: Some("duplicate"), ..chip },
+        () if has_retried && cx.events.iter().rev().any(is_recognized) => Chip { tag: Some("retry ignored"), ..chip },
+        () => chip,
+    }
 }
 
 /// Returns the number of records that `node` recently removed by truncating its log of partition `name`. Returns `None`

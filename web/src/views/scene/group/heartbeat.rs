@@ -36,7 +36,7 @@ pub(super) fn label(cx: &Cx<'_>, name: &str, age_ms: Option<u64>) -> Html {
         age_ms.map_or_else(|| "Silent".into(), |ms| format!("{}{}", cx.pick("Heartbeat ", ""), pace::tenths(ms)));
     html! {
         <small class={classes!("sc-heartbeat", age_ms.is_some_and(|ms| ms < BEAT_MS).then_some("is-beating"))} data-part={part}>
-            <Glyph name="pulse" />{ text }if age_ms.is_some() && !cx.is_narrow() { { " ago" } }
+            <Glyph name="pulse" />{ text }
         </small>
     }
 }

@@ -2,6 +2,7 @@
 
 use lab_core::{
     id::{NodeId, TopicPartition},
+    metrics::LagStatus,
     trace::FrameDetail,
     view::{ConsumerView, GroupState, GroupType, GroupView, MemberView, ProcessState},
     wire::{api::ApiKey, error::ErrorCode},
@@ -13,7 +14,7 @@ use crate::{
     base::{icon::Glyph, pace},
     state::model::{
         group::Group,
-        health::count,
+        health::{count, has_caught_up},
         reconciliation::{self, Move},
         share,
         subject::Hop,
@@ -65,6 +66,11 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, summary: &'a Group, group: Option<&'a 
     };
     let in_group = cx.view.consumers().filter(|consumer| consumer.group_id.as_deref() == Some(id));
     in_group.filter_map(member).collect()
+}
+
+/// Returns the member that reads `partition`. One that the group has removed counts only until another has taken over.
+pub(super) fn owner<'a, 'b>(members: &'a [Member<'b>], partition: &TopicPartition) -> Option<&'a Member<'b>> {
+    members.iter().filter(|member| member.partitions.contains(&partition)).min_by_key(|member| member.known.is_none())
 }
 
 impl Member<'_> {
@@ -203,7 +209,9 @@ impl Member<'_> {
         let beat = beats.iter().find(|(id, _)| *id == consumer.id).map(|(_, age_ms)| *age_ms);
         let has_beat = cx.highlight("heartbeat").is_some();
         let label = if has_beat { heartbeat::label(cx, &consumer.name, beat) } else { label };
-        let is_short = has_beat || cx.is_narrow() || !self.summary.group_type.is_classic() && self.card.w < 260.0;
+        let is_classic = self.known.and_then(|it| it.reconciliation.as_ref()).is_some_and(|it| it.is_classic);
+        let is_crowded = is_classic || !self.summary.group_type.is_classic() && self.card.w < 260.0;
+        let is_short = has_beat || is_crowded || cx.is_narrow();
         // Without rows, the status stands for the target assignment.
         let target =
             self.reconciled(group).filter(|_| self.lines(cx).is_none()).map(|_| format!("target:{}", consumer.name));
@@ -238,7 +246,9 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
         Some([(_, offset)]) => Some(format!("at {offset}")),
         _ => summary.lag.map(|lag| format!("lag {lag}")),
     };
-    let status = summary.status.map(|it| status(it, "sc-lag-status", "sc-warning"));
+    // On a phone the status line says it, and the group's name needs the room.
+    let is_shown = |it: &LagStatus| !cx.is_narrow() && (*it == LagStatus::Ok || !has_caught_up(cx.view, &summary.id));
+    let status = summary.status.filter(is_shown).map(|it| status(it, "sc-lag-status", "sc-warning"));
     canvas.custom(labelled(summary, html! {
         <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()}>
             <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { if summary.group_type == GroupType::Share { "Share group " } else { "Group " } } } }<b>{ &summary.id }</b><small>{ progress }{ status }</small></div>

@@ -11,7 +11,7 @@ mod share;
 use lab_core::{
     goal::ProcessingAnomaly,
     id::{NodeId, TopicPartition},
-    trace::EventKind,
+    trace::{Event, EventKind},
     view::{GroupType, GroupView, PoolView, ProcessState, ReplicaView},
 };
 use yew::prelude::*;
@@ -37,6 +37,8 @@ use crate::{
 };
 
 const MAX_PARTITIONS: usize = 12;
+/// The height from which a partition's card has room for its counts and, on a phone, for the names of its markers.
+const TALL: f64 = 100.0;
 
 /// A consumer group's progress in reading one partition, as shown in the consumer group diagram.
 struct Progress<'a> {
@@ -54,6 +56,8 @@ struct Progress<'a> {
     /// The time, in milliseconds, for which the partition has had no running consumer. `None` if a consumer is reading
     /// it, or if the time is unknown.
     paused_ms: Option<u64>,
+    /// The offset at which the group began. It has skipped the records before it.
+    began_at: i64,
 }
 
 impl Progress<'_> {
@@ -67,6 +71,16 @@ impl Progress<'_> {
         (self.log.high_watermark - self.next()).max(0)
     }
 
+    /// Counts the records that were not processed exactly once, also those that have scrolled out of view.
+    fn losses(&self, cx: &Cx<'_>) -> Html {
+        let own = cx.anomalies.iter().filter(|it| it.partition == self.log.name && it.group == self.group);
+        let (twice, all) = (own.clone().filter(|it| it.is_done_again).count() as i64, own.count() as i64);
+        let skipped = self.began_at.min(self.next()) - self.log.log_start_offset;
+        let counts = [(skipped, "skipped"), (all - twice, "lost"), (twice, "read twice")];
+        let texts = counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}"));
+        html! { <span class="sc-losses">{ for texts.map(|text| html! { <small class="sc-warning">{ text }</small> }) }</span> }
+    }
+
     /// Styles `chip`, the tile of the record at `offset`, to show the consumer group's progress, and returns it. A
     /// record is highlighted while it is being processed and grey afterwards. Records that were skipped or processed
     /// twice get a label.
@@ -78,6 +92,7 @@ impl Progress<'_> {
             |pool: &PoolView| pool.unfinished.iter().position(|(name, it)| *name == self.log.name && *it == offset);
         match offset {
             _ if offset >= self.next() => Chip { tag, ..chip }.hollow(offset >= self.log.high_watermark),
+            _ if offset < self.began_at => Chip { is_faded: true, ..chip },
             _ if let Some(pool) = &self.pool => match task(pool) {
                 Some(index) if index < pool.workers => Chip { is_lit: true, tag, ..chip },
                 None if tag.is_none() => Chip { look: Look::Read, ..chip },
@@ -167,7 +182,7 @@ fn progress<'a>(
     name: &TopicPartition,
 ) -> Option<Progress<'a>> {
     let committed = group.and_then(|group| group.committed.iter().find(|(partition, _)| partition == name));
-    let owner = members.iter().find(|member| member.partitions.contains(&name)).map(|member| member.consumer);
+    let owner = members::owner(members, name).map(|member| member.consumer);
     let reader = owner.filter(|owner| matches!(owner.process, ProcessState::Alive | ProcessState::Stopping));
     let position =
         reader.map(|reader| reader.positions.iter().find(|it| it.name == *name).map_or(-1, |it| it.position));
@@ -190,9 +205,29 @@ fn progress<'a>(
             .map(|(_, offset)| *offset),
         pool: reader.and_then(|it| it.pool.clone()),
         committed: committed.map(|(_, offset)| *offset),
+        began_at: first_read(cx, id, name).unwrap_or(0),
         position,
         paused_ms: paused_ms.flatten().map(|((), ms)| ms),
     })
+}
+
+/// Returns the first offset that `group` has read from the partition, or `i64::MAX` if it has read none. Returns `None`
+/// if the events do not go back to the topic's creation.
+fn first_read(cx: &Cx<'_>, group: &str, name: &TopicPartition) -> Option<i64> {
+    let is_creation =
+        |event: &Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if *topic == name.topic);
+    let mut readers = Vec::new();
+    for event in &cx.events[cx.events.iter().position(is_creation)?..] {
+        match &event.kind {
+            EventKind::PartitionsAssigned { group: of, .. } if of == group => readers.push(event.node),
+            EventKind::RecordsRead { partition, from, .. } if partition == name && readers.contains(&event.node) => {
+                return Some(*from);
+            }
+            _ => {}
+        }
+    }
+    // Only Kafka Lab's own consumers report what they read.
+    (!readers.is_empty()).then_some(i64::MAX)
 }
 
 fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Rect) {
@@ -203,13 +238,13 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
         80.0.. => cx.pick(29.0, 24.0),
         _ => cx.pick(24.0, 20.0),
     };
-    let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
+    let y = cx.pick((card.h - side) / 2.0, card.h - side - if card.h >= TALL { 24.0 } else { 5.0 });
     let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
     let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark));
     // Keep the group's position in view, however large the lag.
     axis.first =
         axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
-    let beyond = log.high_watermark - axis.offsets().end;
+    let beyond = log.high_watermark - axis.offsets().end + (axis.first - next).max(0);
     let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| progress.chip(cx, record.offset, chip));
     let state = match (progress.position, progress.paused_ms) {
         (Some(_), _) if !cx.view.node(NodeId(log.leader)).is_some_and(runs) => {
@@ -222,11 +257,11 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     };
     let content = html! {
         <>
-            <div class="sc-share-name"><b>{ log.name.to_string() }</b>{ state }</div>
+            <div class="sc-share-name"><b>{ log.name.to_string() }</b>{ state }if card.h >= TALL { { progress.losses(cx) } }</div>
             { records }
             if beyond > 0 { <small class="sc-placed sc-offset" style={rect(axis.slot(i64::MAX / 2).right() + 2.0, y, 34.0, side).style()}>{ format!("+{beyond}") }</small> }
             { markers(cx, progress, &axis, card) }
-            <div class={classes!("sc-lag", cx.lit("lag"))} data-part="lag"><b>{ unread }</b><small>{ "unread" }</small></div>
+            <div class={classes!("sc-lag", cx.lit("lag"), (card.h >= TALL).then_some("is-tall"))} data-part="lag"><b>{ unread }</b><small>{ "unread" }</small></div>
         </>
     };
     let committed = progress.committed.map_or_else(|| "none".to_owned(), |offset| offset.to_string());
@@ -243,15 +278,15 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
 /// Renders the markers on a partition's drawn log: the group's committed offset above the records, and the consumer's
 /// position below them. `card` is the partition's box.
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
-    let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
+    let (cells, has_text) = (axis.origin, card.h >= cx.pick(66.0, TALL));
     // Large records have tags above them.
     let above = if cells.h > 40.0 { 13.0 } else { 1.0 };
     let x = |offset: i64| cells.x + (offset - axis.first).clamp(0, axis.slots) as f64 * axis.step.0 + cells.w / 2.0;
     let committed = progress.committed.map(|offset| {
         let height = if has_text { 18.0 } else { 9.0 };
         let style = rect(x(offset) - height / 2.0, cells.y - height - above, if has_text { 150.0 } else { height }, height).style();
-        let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - 190.0).then_some("is-flipped"));
-        html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b></span> }</small> }
+        let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - cx.pick(190.0, 115.0)).then_some("is-flipped"));
+        html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b>if offset < axis.first { { ", earlier" } }</span> }</small> }
     });
     let below = rect(x(progress.next()) - 106.0, cells.bottom() + 2.0, 122.0, 19.0);
     html! {
@@ -260,7 +295,7 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
             if has_text && progress.position.is_some() {
                 <small class={classes!("sc-placed", "sc-position", cx.lit("position"))} style={below.style()} data-part="position">if below.x > cells.x - 60.0 { { "position" } }<b>{ progress.next() }</b></small>
             } else if has_text {
-                <small class={classes!("sc-placed", cx.lit("position"))} style={Rect { x: cells.x, w: 260.0, ..below }.style()} data-part="position">{ format!("Reading resumes at offset {}", progress.next()) }</small>
+                <small class={classes!("sc-placed", cx.lit("position"))} style={Rect { x: cells.x, w: cx.pick(260.0, 220.0), ..below }.style()} data-part="position">{ format!("Reading resumes at offset {}", progress.next()) }</small>
             }
         </div>
     }
@@ -274,7 +309,7 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);
-    let owner = members.iter().find(|member| member.partitions.contains(&name));
+    let owner = members::owner(members, name);
     let (socket, destination) = (owner.and_then(|it| it.socket(cx, name)), epochs::destination(cx, group, name));
     let edge = (area.x, from.1.min(area.bottom() - 20.0).max(area.y + 20.0));
     let wire = Wire::across(from, socket.or(destination).unwrap_or(edge));

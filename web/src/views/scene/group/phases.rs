@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use std::collections::BTreeSet;
+
 use lab_core::{
     id::TopicPartition,
     seam::Time,
@@ -49,23 +51,23 @@ struct Round {
 
 fn latest_round(group: &str, events: &[Event]) -> Round {
     let (mut round, mut has_started, mut revoked_before) = (Round::default(), false, 0);
-    let mut has_left = false;
+    let (mut has_left, mut seen) = (false, BTreeSet::new());
     for event in events.iter().rev() {
         match &event.kind {
             EventKind::PartitionsRevoked { group: id, partitions, .. } if id == group => {
-                *(if has_started { &mut revoked_before } else { &mut round.revoked }) += partitions.len();
+                revoked_before += if has_started { partitions.len() } else { 0 };
+                seen.extend(partitions);
             }
             EventKind::RebalanceStarted { group: id, .. } if id == group => has_started = true,
             EventKind::MemberLeft { group: id, .. } if id == group => has_left = true,
             EventKind::GenerationBegan { group: id, .. } if id == group && has_started => {
                 round.is_second = revoked_before > 0 && !has_left;
-                round.revoked += revoked_before;
                 break;
             }
             _ => {}
         }
     }
-    round
+    Round { revoked: seen.len(), ..round }
 }
 
 impl Phases {
