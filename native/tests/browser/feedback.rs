@@ -98,17 +98,17 @@ async fn a_wrong_move_is_explained_and_undone_also_after_a_reload() {
 #[tokio::test]
 async fn a_step_keeps_its_moves_while_an_earlier_one_is_read() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=kill-the-leader&step=kill"), 1440, 900).await;
-    let down = "lab.view().nodes.filter(node => node.process == 'down').length";
-    page.find("button", "Kill broker 1").await;
+    let page = Page::open(&server.url("/#lesson=last-one-standing&step=stop"), 1440, 900).await;
+    let down = "lab.view().nodes.filter(node => node.id > 100 && node.process == 'down').length";
+    page.find("button", "Your move").await;
     // The cluster is paused, so all three moves have the same time.
-    page.eval("[1, 2, 3].forEach(id => lab.act(`kill ${id}`))").await;
+    page.eval("[101, 102, 103].forEach(id => lab.act(`kill ${id}`))").await;
     page.until("a step that can continue", PRIMARY, |label| label != "Your move").await;
     let started = page.eval(PRIMARY).await;
     page.press_button("Back").await;
     page.press_button("Next").await;
     assert_eq!((page.eval(PRIMARY).await, page.eval(down).await), (started, 3.into()));
-    page.press_button("Undo").await;
+    page.press_button("Undo this move").await;
     assert_eq!(page.eval(down).await, 2);
     page.close().await;
 }

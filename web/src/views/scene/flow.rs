@@ -332,7 +332,7 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
     let name = format!("Consumer {}", view.name);
     let content = html! {
         <>
-            { widgets::title("consumer", if card.w < 200.0 && cx.is_narrow() { view.name.clone() } else { name.clone() }, Html::default()) }
+            { widgets::title("consumer", if card.w < cx.pick(165.0, 200.0) { view.name.clone() } else { name.clone() }, Html::default()) }
             <small>{ caption }</small>
             { widgets::received_from(cx, &history, first, cx.pick(Shape::Row, Shape::ShortRow), !cx.is_narrow()) }
             { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) }

@@ -220,7 +220,7 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
         canvas.card(
             cx,
             Card::new(format!("segment:{} {earlier}", piece.base_offset), piece.rect, class),
-            html! { <small>{ name }</small> },
+            html! { <small data-part={piece.is_active.then_some("active-segment")}>{ name }</small> },
         );
     }
     let leader = NodeId(log.leader);

@@ -280,7 +280,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
     let (cells, has_text) = (axis.origin, card.h >= cx.pick(66.0, TALL));
     // Large records have tags above them.
-    let above = if cells.h > 40.0 { 13.0 } else { 1.0 };
+    let above = if cells.h > cx.pick(40.0, 25.0) { 13.0 } else { 1.0 };
     let x = |offset: i64| cells.x + (offset - axis.first).clamp(0, axis.slots) as f64 * axis.step.0 + cells.w / 2.0;
     let committed = progress.committed.map(|offset| {
         let height = if has_text { 18.0 } else { 9.0 };
@@ -288,12 +288,13 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
         let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - cx.pick(190.0, 115.0)).then_some("is-flipped"));
         html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b>if offset < axis.first { { ", earlier" } }</span> }</small> }
     });
-    let below = rect(x(progress.next()) - 106.0, cells.bottom() + 2.0, 122.0, 19.0);
+    let (right, left) = (x(progress.next()) + 16.0, (x(progress.next()) - 106.0).max(4.0));
+    let below = rect(left, cells.bottom() + 2.0, right - left, 19.0);
     html! {
         <div aria-hidden="true">
             { committed }
             if has_text && progress.position.is_some() {
-                <small class={classes!("sc-placed", "sc-position", cx.lit("position"))} style={below.style()} data-part="position">if below.x > cells.x - 60.0 { { "position" } }<b>{ progress.next() }</b></small>
+                <small class={classes!("sc-placed", "sc-position", cx.lit("position"))} style={below.style()} data-part="position">if below.x > cells.x - 60.0 && below.w > 95.0 { { "position" } }<b>{ progress.next() }</b></small>
             } else if has_text {
                 <small class={classes!("sc-placed", cx.lit("position"))} style={Rect { x: cells.x, w: cx.pick(260.0, 220.0), ..below }.style()} data-part="position">{ format!("Reading resumes at offset {}", progress.next()) }</small>
             }
