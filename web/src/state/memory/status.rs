@@ -51,10 +51,10 @@ impl Memory {
 
     fn first_answer(&self, lesson: &Lesson, quiz: &str) -> Option<bool> {
         // Releases up to 0.3.0 stored answers only with interviews and with the position in a lesson.
-        let asked = || self.answers.iter().find(|it| it.lesson == lesson.name && it.quiz == quiz && !it.follow);
+        let interviewed = || self.answers.iter().find(|it| it.lesson == lesson.name && it.quiz == quiz && !it.follow);
         let predicted = || Some(self.places.get(&lesson.name)?.answers.get(quiz)?.1);
         let stored = self.first_answers.get(&format!("{}/{quiz}", lesson.name)).copied();
-        stored.or_else(|| asked().map(|it| it.right)).or_else(predicted)
+        stored.or_else(|| interviewed().map(|it| it.right)).or_else(predicted)
     }
 
     fn add_first_answer(&mut self, lesson: &Lesson, quiz: &str, right: bool) {
