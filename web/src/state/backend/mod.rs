@@ -21,7 +21,7 @@ pub use bench::{Run, bench};
 pub use lab_core::sim::{
     Choice, Draft, Line, MEASURES, Measure, Session,
     compare::{Comparison, Side},
-    settings, starts,
+    print_action, settings, starts,
 };
 use lab_lessons::{
     Lesson, Template, Variables,

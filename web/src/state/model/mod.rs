@@ -181,7 +181,7 @@ pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),
-        other => lab_core::sim::print_action(other).split([' ', ':']).map(named).collect::<Vec<_>>().join(" "),
+        other => super::backend::print_action(other).split([' ', ':']).map(named).collect::<Vec<_>>().join(" "),
     }
 }
 
