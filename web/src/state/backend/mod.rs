@@ -21,7 +21,7 @@ pub use bench::{Run, bench};
 pub use lab_core::sim::{
     Choice, Draft, Line, MEASURES, Measure, Session,
     compare::{Comparison, Side},
-    print_action, settings, starts,
+    settings, starts,
 };
 use lab_lessons::{
     Lesson, Template, Variables,
@@ -91,6 +91,15 @@ pub struct Branch {
     /// instead of splitting, and has `u64::MAX`.
     pub seen: u64,
     pub head: Time,
+}
+
+/// Returns a short label for an action, such as `kill 1`.
+pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
+    match action {
+        Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
+        Action::Produce { .. } => "produce".into(),
+        other => super::model::with_names(view, &lab_core::sim::print_action(other)),
+    }
 }
 
 impl Backend {

@@ -68,7 +68,6 @@ use crate::state::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     history::EventHistory,
     memory::Memory,
-    model,
     settings::less_motion,
 };
 
@@ -239,7 +238,7 @@ impl State {
     /// replaced with names. The action is hidden while it could give away the answer to "Find the fault".
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
-        self.backend.named_branches(&|action| (!is_secret).then(|| model::action_label(view, action)))
+        self.backend.named_branches(&|action| (!is_secret).then(|| super::backend::action_label(view, action)))
     }
 
     /// Performs an action of the user's, which a lesson counts as a move unless it only reads.

@@ -26,8 +26,8 @@ use lab_core::{
     id::NodeId,
     trace::Names,
     view::{
-        Action, ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState,
-        Headline, NodeState, NodeView, PartitionView, ProcessState, TransactionPhase,
+        ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
+        NodeState, NodeView, PartitionView, ProcessState, TransactionPhase,
     },
 };
 
@@ -171,18 +171,14 @@ pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
     clients.chain(view.externals.iter().map(|it| (it.id, it.kind.name().replace(' ', "-")))).collect()
 }
 
-/// Returns a short label for an action, with a client's name in place of its ID, such as `remove-consumer B`.
-pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
+/// Replaces client IDs in a command with their names: `remove-consumer 1102` becomes `remove-consumer B`.
+pub(crate) fn with_names(view: &ClusterView, command: &str) -> String {
     let names = client_names(view);
     let named = |word: &str| {
         let client = names.iter().find(|(id, _)| word.parse() == Ok(id.0));
         client.map_or(word, |(_, name)| name).to_owned()
     };
-    match action {
-        Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
-        Action::Produce { .. } => "produce".into(),
-        other => super::backend::print_action(other).split([' ', ':']).map(named).collect::<Vec<_>>().join(" "),
-    }
+    command.split([' ', ':']).map(named).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns a label with the partition's ISR size, replica count and `min.insync.replicas`, such as `ISR 2/3 ≥ min 2`.
@@ -277,7 +273,7 @@ mod tests {
         let mut sim = Sim::after(&format!("sandbox,quiet,{producers}"), &[]);
         for producer in [1001, 1002].map(|id| Some(NodeId(id))) {
             let (topic, value) = ("orders".into(), "coffee".into());
-            sim.act(&Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
+            sim.act(&lab_core::view::Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
             sim.seek(sim.now().plus_ms(5000));
         }
         assert!(!is_quiescent(&sim.view()), "P1 does not know yet that it was replaced");
@@ -308,6 +304,6 @@ mod tests {
                 assert!(!text.contains(wrong), "{text}");
             }
         }
-        assert_eq!(action_label(&view, &Action::Kill { node: NodeId(1104) }), "kill D");
+        assert_eq!(with_names(&view, "kill 1104"), "kill D");
     }
 }
