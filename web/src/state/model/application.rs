@@ -269,7 +269,7 @@ mod tests {
         let scenario = format!("{BASE}\napplication T1 source=requests steps=\"insert rows\"");
         let view = Sim::after(&scenario, &["produce T1 ana 1", "produce rows bob 2"]).view();
         let (application, topology) = topologies(&view).next().expect("T1");
-        assert_eq!((flow(topology), state(application)), ("requests → insert rows".into(), ("running", false)));
+        assert_eq!((flow(topology), state(application)), ("requests → Insert into rows".into(), ("running", false)));
         assert_eq!(counters(topology), "1 processed, 0 failed attempts");
         assert_eq!(contents(&view.externals[0]), ["rows: 2 rows"]);
         assert!(crate::state::model::without_group(&view).is_empty() && crate::state::model::is_quiescent(&view));

@@ -156,7 +156,7 @@ mod tests {
             ("producer P1", &[SEND][..], 6000, &[][..], "Healthy"),
             ("producer P1", &[], 0, &stalled, "Group billing is stalled"),
             ("producer P1 linger.ms=20000", &[SEND], 6000, &[], "Producer P1 is not sending"),
-            ("producer P1", &["config orders max.message.bytes 10", SEND], 0, &[], "Producer P1 cannot write"),
+            ("producer P1", &["admin config orders max.message.bytes 10", SEND], 0, &[], "Producer P1 cannot write"),
             (&format!("{SECURED},producer P1 user=ana"), &[SEND], 6000, &[], "Client P1 is not authorized"),
             (TRANSACTIONAL, &[SEND], 6000, &[], "Healthy"),
             (TRANSACTIONAL, &[SEND, "pause P1"], 6000, &[], hanging),

@@ -156,7 +156,9 @@ fn score(item: &Item, query: &[Token]) -> Option<u32> {
     let together = item.phrases.iter().map(|phrase| {
         let weakest = query.iter().map(|token| similarity(token, phrase)).min().unwrap_or_default();
         let filled_percent = (100 * query.len() / phrase.length.max(query.len())) as u32;
-        weakest * phrase.source as u32 * (100 + filled_percent) / 200
+        // A query that states a lesson's whole problem is as good as one of its terms.
+        let is_stated = matches!(phrase.source, Source::Problem) && filled_percent == 100;
+        weakest * (if is_stated { Source::Term } else { phrase.source }) as u32 * (100 + filled_percent) / 200
     });
     Some((sum / query.len() as u32 + together.max().unwrap_or_default()) * item.kind.weight())
 }
