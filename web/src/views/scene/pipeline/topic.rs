@@ -66,12 +66,16 @@ impl Topic {
     /// `read_committed` consumers. Does nothing unless that offset is below the high watermark. `axis` gives the
     /// records' positions.
     fn last_stable_offset(&self, cx: &Cx<'_>, canvas: &mut Canvas, name: &TopicPartition, axis: &Axis) {
-        let Some(log) = cx.log(name).filter(|log| (0..log.high_watermark).contains(&log.last_stable_offset)) else {
+        // A step about it also shows that it has reached the high watermark.
+        let is_subject = i64::from(cx.highlight("last-stable-offset").is_some());
+        let Some(log) =
+            cx.log(name).filter(|log| (0..log.high_watermark + is_subject).contains(&log.last_stable_offset))
+        else {
             return;
         };
         let (offset, slot) = (log.last_stable_offset, axis.slot(log.last_stable_offset).within(self.card));
         let line = rect(slot.x - 4.0, slot.y - 5.0, 3.0, slot.h + 10.0);
-        if offset >= axis.first {
+        if (axis.first..log.high_watermark).contains(&offset) {
             canvas.mark(cx, &format!("last-stable-offset:{name} line"), line, "sc-line", Html::default());
         }
         let (text, width) = if self.card.w >= 340.0 { ("Last stable offset", 196.0) } else { ("LSO", 62.0) };
