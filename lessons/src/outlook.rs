@@ -9,7 +9,7 @@ use crate::{
     model::step_lines,
 };
 
-/// What a copy of the cluster showed when the rest of the lesson was played on it.
+/// The result of simulating the rest of the lesson on a copy of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outlook {
     /// The step completes without another move, and the remaining steps work.

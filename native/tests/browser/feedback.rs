@@ -1,4 +1,4 @@
-//! What a lesson says back: the verdict after a prediction has played, the reply to a wrong move, and the next step.
+//! Tests of lesson feedback: the verdict on a prediction, the reply to a wrong move, and the next lesson.
 
 use lab_lessons::course::paths;
 

@@ -25,7 +25,7 @@ pub(super) struct Demonstration {
 /// The progress of a demonstration.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Watch {
-    /// What has happened so far.
+    /// The changes up to the playback position.
     pub changes: Vec<Change>,
     pub percent: u64,
     pub is_over: bool,

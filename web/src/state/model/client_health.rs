@@ -16,7 +16,7 @@ const STUCK_BATCH_MS: u64 = 5000;
 /// How long a transaction of a running producer may hold back `read_committed` consumers before it counts as hanging.
 const HANGING_MS: u64 = 15_000;
 
-/// What is known about clients beyond the cluster's view.
+/// The client state that the cluster view does not contain.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct ClientHistory<'a> {
     /// The events up to the view, oldest first.

@@ -25,7 +25,7 @@ use crate::{
 
 const MAX_BROKERS: usize = 4;
 
-/// What has happened to a broker's storage since its process last started.
+/// A storage fault of a broker since its process last started.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
     PowerLost,
