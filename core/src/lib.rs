@@ -22,7 +22,7 @@ pub use {
     lab_common::{hash, printable, random},
     lab_history as history,
     lab_protocol::{acl, assign, config},
-    lab_runtime::{job, metrics, net, quota, reply, seam, stats},
+    lab_runtime::{job, metrics, net, quota, remote, reply, seam, stats},
     lab_server::{node, raft},
     lab_sim::{fidelity, program, recording},
     lab_storage::disk,

@@ -10,6 +10,7 @@ pub mod live;
 pub mod metrics;
 pub mod net;
 pub mod quota;
+pub mod remote;
 pub mod reply;
 pub mod seam;
 pub mod stats;

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     command::Command,
     job::{Job, JobResult},
+    remote::{RemoteRequest, RemoteResult},
     trace::EventKind,
 };
 
@@ -47,6 +48,8 @@ pub enum Input {
     /// A node accepted a connection on the named `listener` (KIP-103). In contrast, `Opened` names no listener, so its
     /// connections are treated as arriving on a broker's `PLAINTEXT`, or on a controller's first listener.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
+    /// The completion of an [`Output::Remote`].
+    RemoteDone { token: Token, result: RemoteResult },
 }
 
 /// An effect requested by a state machine. The driver executes outputs in order.
@@ -110,6 +113,12 @@ pub enum Output {
     /// `sasl.server.max.receive.size`.
     Authenticated {
         conn: ConnId,
+    },
+    /// Perform an operation on the remote tier's object store. The driver responds with exactly one `Input::RemoteDone`
+    /// that carries the same `token`, even if the store never responds.
+    Remote {
+        token: Token,
+        request: RemoteRequest,
     },
 }
 
@@ -245,6 +254,12 @@ impl Outbox {
     pub fn job(&mut self, job: Job) -> Token {
         let token = self.new_token();
         self.push(Output::Job { token, job });
+        token
+    }
+
+    pub fn remote(&mut self, request: RemoteRequest) -> Token {
+        let token = self.new_token();
+        self.push(Output::Remote { token, request });
         token
     }
 

@@ -271,6 +271,7 @@ impl Machine for Broker {
                     self.replicas.job_done(ctx, token, result);
                 }
             }
+            Input::RemoteDone { .. } => {}
             Input::Shutdown => self.begin_shutdown(ctx),
             Input::Writable { .. } | Input::Command(_) => {}
         }

@@ -201,6 +201,7 @@ impl Replay<'_> {
             Input::Closed { conn } => format!("the end of connection {}", conn.0),
             Input::Synced { .. } => "a sync completion".into(),
             Input::JobDone { .. } => "the result of a job".into(),
+            Input::RemoteDone { .. } => "a response of remote storage".into(),
             Input::Shutdown => "the request to stop".into(),
             Input::Command(_) => "a command".into(),
         };

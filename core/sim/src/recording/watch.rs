@@ -126,6 +126,12 @@ impl Watch {
             Output::Exit => self.words(&[11]),
             Output::Listen => self.words(&[12]),
             Output::Authenticated { conn } => self.words(&[13, conn.0]),
+            // The content of a segment is too large to read here, and was hashed when it was appended.
+            Output::Remote { token, request } => {
+                self.words(&[14, token.0]);
+                self.words(&request.summary());
+                self.fold.bytes(request.key().as_bytes());
+            }
             Output::Trace { .. } => {}
         }
     }

@@ -526,6 +526,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     }
                     self.0.traced.notify_one();
                 }
+                Output::Remote { .. } => {}
                 Output::Listen => listens = true,
                 Output::Exit => self.exit(),
             }

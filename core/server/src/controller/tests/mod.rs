@@ -129,6 +129,7 @@ impl Bench {
                 Output::Exit => self.exited = true,
                 Output::Open { .. }
                 | Output::Job { .. }
+                | Output::Remote { .. }
                 | Output::Identified { .. }
                 | Output::Listen
                 | Output::Authenticated { .. } => {}

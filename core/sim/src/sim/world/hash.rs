@@ -27,6 +27,9 @@ impl World {
             Input::Shutdown => words(&[8]),
             Input::Command(_) => words(&[9]),
             Input::Accepted { conn, .. } => words(&[10, conn.0]),
+            Input::RemoteDone { token, result } => {
+                words(&[11, token.0, result.as_ref().map_or(u64::MAX, |bytes| bytes.len() as u64)]);
+            }
         }
     }
 
@@ -59,6 +62,11 @@ impl World {
             Output::Exit => words(&[9]),
             Output::Listen => words(&[10]),
             Output::Authenticated { conn } => words(&[11, conn.0]),
+            Output::Remote { token, request } => {
+                words(&[12, token.0]);
+                words(&request.summary());
+                hash.bytes(request.key().as_bytes());
+            }
             Output::Trace { .. } => {}
         }
     }

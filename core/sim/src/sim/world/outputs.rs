@@ -58,6 +58,7 @@ impl World {
                 let at = Time(self.now.0 + self.scenario.job_us);
                 self.enqueue(at, ScheduledTask::JobDone { node: ix, incarnation, token, result });
             }
+            Output::Remote { .. } => {}
             // Simulated links already know their nodes.
             Output::Identified { .. } | Output::Authenticated { .. } => {}
             Output::Exit => self.handle_exit(ix),
