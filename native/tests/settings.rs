@@ -76,3 +76,29 @@ fn a_running_broker_takes_new_connection_limits_and_preallocates() {
     let segment = cluster.dir.path().join("node-1/data/t-0/00000000000000000000.log");
     assert_eq!(std::fs::metadata(segment).unwrap().len(), 2_000_000);
 }
+
+#[test]
+fn an_address_over_its_connection_quota_is_closed_unread() {
+    let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1"]);
+    let address = format!("127.0.0.1:{}", cluster.port);
+    let configs = |flags: &str| {
+        let line = format!("tool kafka-configs --bootstrap-server {address} --ip 127.0.0.1 {flags}");
+        let output = run(&line.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{}", stderr(&output));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let served = || {
+        let mut streams: Vec<_> = (0..60).map(|_| connect(&address)).collect();
+        streams.iter_mut().map(|stream| outcome(stream, DEADLINE)).filter(|it| *it == Outcome::Served).count()
+    };
+    assert_eq!(served(), 60);
+    let mut admin = Client::connect(&address).unwrap();
+    configs("--alter --add-config connection_creation_rate=3");
+    until("the quota", || {
+        configs("--describe").contains("ip '127.0.0.1' are connection_creation_rate=3.0").then_some(())
+    });
+    let count = served();
+    assert!((1..=36).contains(&count), "{count} connections were served");
+    // Open connections are not affected.
+    set(&mut admin, "log.preallocate", "true");
+}

@@ -332,6 +332,8 @@ bugs! {
     "security" {
         /// Injected bug: A server serves a connection whose SASL session has expired (KIP-368).
         ExpiredSessionServed,
+        /// Injected bug: A server admits connections beyond the quota of their IP address (KIP-612).
+        IpQuotaIgnored,
         /// Injected bug: A SASL session outlives its OAUTHBEARER token (KIP-368).
         SessionOutlivesToken,
         /// Injected bug: A connection may re-authenticate as another user (KIP-368).

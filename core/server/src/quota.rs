@@ -8,6 +8,7 @@ use lab_protocol::{
     wire::{api::ApiKey, error::ErrorCode},
 };
 use lab_runtime::{
+    net::Connections,
     quota::{Name, QuotaManager, Window},
     reply::Reply,
     seam::Time,
@@ -40,20 +41,32 @@ impl AppliedQuotas {
     /// Gives `manager` the limits of the quota `key`, such as `producer_byte_rate`.
     pub(crate) fn configure(&self, manager: &mut QuotaManager, key: &str, config: &NodeConfig) {
         let prefix = if key == "controller_mutation_rate" { "controller." } else { "" };
-        let setting = |name: &str| {
-            let value: u32 = config.properties.get(&format!("{prefix}quota.window.{name}"))?.trim().parse().ok()?;
-            Some(u64::from(value)).filter(|value| *value > 0)
-        };
-        let default = Window::default();
-        let window = Window {
-            samples: setting("num").unwrap_or(default.samples),
-            sample_ms: setting("size.seconds").map_or(default.sample_ms, |seconds| seconds * 1000),
-        };
         let limits = self.0.iter().filter_map(|(entity, values)| {
             let limit = f64::from_bits(*values.get(key)?);
             Some((name(entity, EntityType::User), name(entity, EntityType::ClientId), limit))
         });
-        manager.configure(window, limits);
+        manager.configure(window(prefix, config), limits);
+    }
+}
+
+/// Gives `conns` the `connection_creation_rate` of each IP address in `image` (KIP-612).
+pub(crate) fn configure_ip_quotas<C: Default>(conns: &mut Connections<C>, image: &MetadataImage, config: &NodeConfig) {
+    let limits = image.quotas().iter().filter_map(|(entity, values)| {
+        let limit = f64::from_bits(*values.get("connection_creation_rate")?);
+        Some((entity.0.get(&EntityType::Ip)?.as_deref(), limit as u64))
+    });
+    conns.set_ip_quotas(window("", config), &limits.collect::<Vec<_>>());
+}
+
+fn window(prefix: &str, config: &NodeConfig) -> Window {
+    let setting = |name: &str| {
+        let value: u32 = config.properties.get(&format!("{prefix}quota.window.{name}"))?.trim().parse().ok()?;
+        Some(u64::from(value)).filter(|value| *value > 0)
+    };
+    let default = Window::default();
+    Window {
+        samples: setting("num").unwrap_or(default.samples),
+        sample_ms: setting("size.seconds").map_or(default.sample_ms, |seconds| seconds * 1000),
     }
 }
 

@@ -203,7 +203,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "In the simulator, TLS is a model: both ends must use it, and frames are marked as encrypted, but there is no handshake or certificate. It has no OAUTHBEARER, its hosts have no IP addresses for ACLs, and a listener's protocol cannot change.",
+        "In the simulator, TLS is a model: both ends must use it, and frames are marked as encrypted, but there is no handshake or certificate. It has no OAUTHBEARER, its hosts have no IP addresses for ACLs or quotas to name, and a listener's protocol cannot change.",
     ),
     kafka_bug(
         Area::Broker,
@@ -450,7 +450,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Missing,
         "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",
     ),
-    not_built(Area::Missing, "Quotas for IP addresses (connection_creation_rate) are stored, and have no effect."),
 ];
 
 /// Returns the documented differences from Apache Kafka in `area`, in order.

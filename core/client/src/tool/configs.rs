@@ -18,11 +18,11 @@ use super::{
 
 pub(super) const CONFIGS: Spec = Spec {
     name: "kafka-configs",
-    about: "Describe or alter the configuration of topics, brokers, groups, users and clients",
+    about: "Describe or alter the configuration of topics, brokers, groups, users, clients and IP addresses",
     usage: "(--describe [--all] | --alter --add-config KEY=VALUE,... | --alter --delete-config KEY,...) ENTITY",
     flags: "describe alter topic= broker= broker-defaults group= entity-type* entity-name* entity-default add-config* \
             add-config-file= delete-config* all bootstrap-controller! broker-logger! client= client-defaults \
-            client-metrics! ip! ip-defaults! user= user-defaults",
+            client-metrics! ip= ip-defaults user= user-defaults",
     run: Run::Asks(run),
     format_error: |error, args| match error.code {
         ErrorCode::None => error.text.clone(),
@@ -37,7 +37,7 @@ pub(super) const CONFIGS: Spec = Spec {
 /// resource type code, such as `("topics", "topic", 2)`.
 type EntityType = (&'static str, &'static str, i8);
 const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
-const UNSUPPORTED_KINDS: [&str; 3] = ["ips", "client-metrics", "broker-loggers"];
+const UNSUPPORTED_KINDS: [&str; 2] = ["client-metrics", "broker-loggers"];
 
 /// The names of the sources that a config value can come from (`ConfigEntry.ConfigSource`). The index is the
 /// `config_source` field of a DescribeConfigs response.
@@ -106,7 +106,7 @@ fn entity(flags: &Flags) -> Result<Entity, Stop> {
     let Some(kind) = flags.value("entity-type") else { return failed("At least one entity type must be specified") };
     if UNSUPPORTED_KINDS.contains(&kind) {
         return failed(format!(
-            "The entity type {kind} is not supported by the lab's tool. Use topics, brokers, groups, users or clients"
+            "The entity type {kind} is not supported by the lab's tool. Use topics, brokers, groups, users, clients or ips"
         ));
     }
     let Some(kind) = KINDS.into_iter().find(|known| known.0 == kind) else {

@@ -16,6 +16,7 @@ use super::{
     limits::{Admission, Limits, ListenerName, Quotas},
 };
 use crate::{
+    quota::Window,
     reply::Reply,
     seam::{Ctx, Output, Part, Time},
     trace::EventKind,
@@ -90,7 +91,7 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Admits waiting connections as far as the limits allow, and unmutes those whose throttle time has ended.
+    /// Admits waiting connections as far as the limits allow, and releases those whose throttle time has ended.
     pub fn admit(&mut self, ctx: &mut Ctx) {
         self.end_throttles(ctx);
         while let Some(conn) = self.admissions().filter(|(at, _)| *at <= ctx.now.mono).map(|(_, conn)| conn).min() {
@@ -110,6 +111,16 @@ impl<C: Default> Connections<C> {
                     });
                     ctx.out.push(Output::Close { conn });
                     self.closed(conn);
+                }
+                Admission::Throttled { delay_ms } => {
+                    ctx.out.note(|| EventKind::ConnectionRejected {
+                        remote: c.peer.clone(),
+                        why: "this host has exceeded its quota for new connections (connection_creation_rate)".into(),
+                    });
+                    c.session.throttled_until = ctx.now.mono.plus_ms(delay_ms);
+                    self.throttling.muted.insert((c.session.throttled_until, conn));
+                    let listener = c.session.listener.clone();
+                    self.leave_backlog(&listener, conn);
                 }
             }
         }
@@ -141,6 +152,12 @@ impl<C: Default> Connections<C> {
     pub fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
         self.quotas.limits = limits;
         self.excess()
+    }
+
+    /// Replaces the quotas for IP addresses, given as (address, connections per second). `None` is the default for
+    /// each other address. Measured rates are kept.
+    pub fn set_ip_quotas(&mut self, window: Window, limits: &[(Option<&str>, u64)]) {
+        self.quotas.set_ip_quotas(window, limits);
     }
 
     /// Returns the connections that the caller must close to stay within `max.connections`, after the limit was lowered
@@ -175,13 +192,12 @@ impl<C: Default> Connections<C> {
     }
 
     pub fn closed(&mut self, conn: ConnId) {
-        match self.conns.remove(&conn) {
-            Some(c) if c.admitted => {
-                self.quotas.remove(&c.session.listener, &c.peer);
-                self.throttling.muted.remove(&(c.throttled_until, conn));
-            }
-            Some(c) => self.leave_backlog(&c.session.listener, conn),
-            None => {}
+        let Some(c) = self.conns.remove(&conn) else { return };
+        self.throttling.muted.remove(&(c.throttled_until, conn));
+        if c.admitted {
+            self.quotas.remove(&c.session.listener, &c.peer);
+        } else {
+            self.leave_backlog(&c.session.listener, conn);
         }
     }
 

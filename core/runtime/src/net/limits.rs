@@ -4,7 +4,10 @@ use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
 use lab_protocol::config::value::items;
 
-use crate::seam::{Listener, Time};
+use crate::{
+    quota::{Window, ip::IpQuotas},
+    seam::{Listener, Time},
+};
 
 /// The window over which Kafka measures the connection creation rate: ten seconds. All the connections that the rate
 /// limit allows in one window may be opened in a single burst.
@@ -87,16 +90,20 @@ fn listener_names(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Vec
     own
 }
 
-/// Parses `HOST:COUNT,...` into a limit per address. The core crates have no DNS resolver, so `localhost` is the only
-/// host name that is mapped to addresses.
+/// Parses `HOST:COUNT,...` into a limit per address.
 fn overrides(text: &str) -> BTreeMap<String, u64> {
     let mut limits = BTreeMap::new();
     for (host, count) in items(text).into_iter().filter_map(|item| item.rsplit_once(':')) {
         let Ok(count) = count.trim().parse::<i64>() else { continue };
-        let hosts = if host.trim() == "localhost" { vec!["127.0.0.1", "::1"] } else { vec![host.trim()] };
-        limits.extend(hosts.into_iter().map(|host| (canonical(host), count.max(0) as u64)));
+        limits.extend(addresses(host.trim()).map(|address| (address, count.max(0) as u64)));
     }
     limits
+}
+
+/// Returns the canonical addresses of a configured `host`. The core crates have no DNS resolver, so `localhost` is the
+/// only host name that is mapped to addresses.
+fn addresses(host: &str) -> impl Iterator<Item = String> {
+    if host == "localhost" { vec!["127.0.0.1", "::1"] } else { vec![host] }.into_iter().map(canonical)
 }
 
 /// Returns the canonical form of an address, because a dual-stack socket reports an IPv4 peer as `[::ffff:a.b.c.d]`.
@@ -120,6 +127,11 @@ pub(super) enum Admission {
     TooManyFromHost {
         limit: u64,
     },
+    /// The host has exceeded its `connection_creation_rate`. The connection is closed unread after `delay_ms`, which
+    /// slows a client that reconnects at once.
+    Throttled {
+        delay_ms: u64,
+    },
 }
 
 /// Counts admitted connections against the [`Limits`].
@@ -129,6 +141,7 @@ pub(super) struct Quotas {
     server: Usage,
     by_listener: BTreeMap<ListenerName, Usage>,
     by_host: BTreeMap<String, u64>,
+    ip: IpQuotas,
 }
 
 /// The usage that counts against the limits of a server or one listener.
@@ -160,12 +173,15 @@ impl Quotas {
         if self.next_admission(listener).is_none_or(|at| at > now) {
             return Admission::Wait;
         }
+        let host = host_of(peer);
+        if let Some(delay_ms) = self.ip.throttle(&host, now) {
+            return Admission::Throttled { delay_ms };
+        }
         if !self.limits.is_protected(listener) {
             self.server.spend_rate(self.limits.per_second, now);
         }
         let per_second = self.limits.of(listener).and_then(|limits| limits.per_second);
         self.by_listener.entry(listener.clone()).or_default().spend_rate(per_second, now);
-        let host = host_of(peer);
         match self.limits.overrides.get(&host).copied().or(self.limits.per_host) {
             Some(limit) if self.by_host.get(&host).copied().unwrap_or(0) >= limit => {
                 Admission::TooManyFromHost { limit }
@@ -175,6 +191,13 @@ impl Quotas {
                 Admission::Admitted
             }
         }
+    }
+
+    pub(super) fn set_ip_quotas(&mut self, window: Window, limits: &[(Option<&str>, u64)]) {
+        let named = limits.iter().filter_map(|&(host, limit)| Some(addresses(host?).map(move |ip| (ip, limit))));
+        self.ip.limits = named.flatten().collect();
+        self.ip.default = limits.iter().find(|(host, _)| host.is_none()).map(|(_, limit)| *limit);
+        self.ip.window = window;
     }
 
     /// Returns the earliest time at which `listener` can admit a connection, or `None` if another connection must close

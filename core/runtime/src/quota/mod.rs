@@ -2,6 +2,7 @@
 //! `producer_byte_rate`: it finds the limit for a user and client id, measures their usage, and computes the throttle
 //! time (Kafka: `ClientQuotaManager`).
 
+pub(crate) mod ip;
 mod meter;
 #[cfg(test)]
 mod tests;

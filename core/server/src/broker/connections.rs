@@ -106,6 +106,7 @@ impl Broker {
             self.quotas.configure(&mut throttling.produce, "producer_byte_rate", &self.config);
             self.quotas.configure(&mut throttling.request, "request_percentage", &self.config);
             self.quotas.configure(&mut self.replicas.fetch_quota, "consumer_byte_rate", &self.config);
+            crate::quota::configure_ip_quotas(&mut self.conns, &self.image, &self.config);
         }
     }
 

@@ -334,6 +334,7 @@ impl Controller {
     }
 
     fn apply_connection_limits(&mut self, ctx: &mut Ctx<'_>) {
+        crate::quota::configure_ip_quotas(&mut self.conns, &self.committed, &self.config);
         let layers = Layers::of(&self.committed, &self.config);
         for conn in self.conns.set_limits(Limits::read(Listener::Controller, |key| layers.value(key))) {
             self.close(ctx, conn);
@@ -502,7 +503,8 @@ impl Controller {
                 self.snapshots.committed(&records);
                 let mut is_reconfigured = false;
                 for (offset, value) in (base_offset..).zip(&records) {
-                    is_reconfigured |= matches!(self.replay(offset, value), Some(Change::Config { .. }));
+                    is_reconfigured |=
+                        matches!(self.replay(offset, value), Some(Change::Config { .. } | Change::Quota { .. }));
                 }
                 self.committed.advance(last_offset);
                 self.send_committed_responses(ctx);

@@ -1,4 +1,5 @@
-//! `kafka-configs` for users and client ids: their quotas, and users' SCRAM credentials (Kafka: `ConfigCommand`).
+//! `kafka-configs` for users, client ids and IP addresses: their quotas, and users' SCRAM credentials (Kafka:
+//! `ConfigCommand`).
 
 use std::fmt::Write as _;
 
@@ -27,16 +28,19 @@ use crate::{
 const QUOTAS: [&str; 4] =
     ["producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"];
 
-/// The user or the client id that a command names.
+const IP_QUOTAS: [&str; 1] = ["connection_creation_rate"];
+
+/// The user, client id or IP address that a command names.
 pub(super) struct Part<'a> {
-    is_user: bool,
+    /// `user`, `client` or `ip`.
+    kind: &'a str,
     /// Empty for the default entity, and `None` for all entities.
     name: Option<&'a str>,
 }
 
 impl Part<'_> {
     fn entity_type(&self) -> String {
-        if self.is_user { "user" } else { "client-id" }.into()
+        if self.kind == "client" { "client-id" } else { self.kind }.into()
     }
 
     fn entity_name(&self) -> Option<String> {
@@ -44,37 +48,38 @@ impl Part<'_> {
     }
 }
 
-/// Returns the user and the client id that the command names, or nothing if it is about another type of entity. As in
-/// Kafka, the names belong to the types in order.
+/// Returns the user, client id or IP address that the command names, or nothing if it is about another type of entity.
+/// As in Kafka, the names belong to the types in order.
 pub(super) fn parts(flags: &Flags) -> Result<Vec<Part<'_>>, Stop> {
-    let shorthands = ["user", "client", "user-defaults", "client-defaults"];
+    let shorthands = ["user", "client", "ip", "user-defaults", "client-defaults", "ip-defaults"];
     let types: Vec<&str> = flags.values("entity-type").collect();
     let names: Vec<_> = flags.in_order(&["entity-name", "entity-default"]).collect();
     if names.len() > types.len().max(1) {
         return failed("More entity names specified than entity types");
     }
-    let is_ours = |kind: &&str| matches!(*kind, "users" | "clients");
+    let is_ours = |kind: &&str| matches!(*kind, "users" | "clients" | "ips");
     if types.len() > 1 && !types.iter().all(is_ours) {
         return failed("Only 'users' and 'clients' entity types may be specified together");
     }
     let mut parts = Vec::new();
     for (flag, name) in flags.in_order(&shorthands) {
         flags.exclude(flag, &["entity-type", "entity-name", "entity-default"])?;
-        parts.push(Part { is_user: flag.starts_with("user"), name: Some(name) });
+        parts.push(Part { kind: flag.trim_end_matches("-defaults"), name: Some(name) });
     }
     for (i, kind) in types.into_iter().filter(is_ours).enumerate() {
-        parts.push(Part { is_user: kind == "users", name: names.get(i).map(|(_, name)| *name) });
+        parts.push(Part { kind: kind.trim_end_matches('s'), name: names.get(i).map(|(_, name)| *name) });
     }
     if parts.is_empty() {
         return Ok(parts);
     }
-    if flags.in_order(&["entity-name", "user", "client"]).any(|(_, name)| name.is_empty()) {
+    if flags.in_order(&["entity-name", "user", "client", "ip"]).any(|(_, name)| name.is_empty()) {
         return failed("The entity name must not be empty");
     }
-    if parts.len() > 2 || (parts.len() == 2 && parts[0].is_user == parts[1].is_user) {
+    if parts.iter().enumerate().any(|(i, part)| parts[..i].iter().any(|earlier| earlier.kind == part.kind)) {
         return failed("Duplicate entity type(s) specified");
     }
-    if ["topic", "broker", "group", "broker-defaults"].iter().any(|flag| flags.has(flag)) {
+    let has_ip_and_other = parts.len() > 1 && parts.iter().any(|part| part.kind == "ip");
+    if has_ip_and_other || ["topic", "broker", "group", "broker-defaults"].iter().any(|flag| flags.has(flag)) {
         return failed("Only 'users' and 'clients' entity types may be specified together");
     }
     Ok(parts)
@@ -88,20 +93,23 @@ pub(super) fn alter(
     out: &mut Out,
 ) -> Result<(), Stop> {
     if parts.iter().any(|part| part.name.is_none()) {
-        return failed("An entity-name or default entity must be specified with --alter of users or clients");
+        return failed(
+            "An entity-name or default entity must be specified with --alter of users, clients, brokers or ips",
+        );
     }
-    let is_user = matches!(parts, [Part { is_user: true, .. }]);
-    let kind = if parts[0].is_user { "user" } else { "client" };
+    let is_user = matches!(parts, [Part { kind: "user", .. }]);
+    let kind = parts[0].kind;
+    let quotas: &[&str] = if kind == "ip" { &IP_QUOTAS } else { &QUOTAS };
     let keys = || changes.iter().map(|(key, _)| *key);
-    let is_known = |key: &&str| QUOTAS.contains(key) || (is_user && scram_mechanism(key).is_some());
+    let is_known = |key: &&str| quotas.contains(key) || (is_user && scram_mechanism(key).is_some());
     if !keys().all(|key| is_known(&key)) {
         // An unknown name may be part of a password that lacks its brackets, so it is not printed.
         let scram = if is_user { ", SCRAM-SHA-256 and SCRAM-SHA-512" } else { "" };
-        return failed(format!("Unexpected config name for '{kind}s'. The configs are {}{scram}", QUOTAS.join(", ")));
+        return failed(format!("Unexpected config name for '{kind}s'. The configs are {}{scram}", quotas.join(", ")));
     }
     match parts[0].entity_name() {
-        _ if keys().all(|key| QUOTAS.contains(&key)) => alter_quotas(parts, changes, cluster)?,
-        _ if keys().any(|key| QUOTAS.contains(&key)) => {
+        _ if keys().all(|key| quotas.contains(&key)) => alter_quotas(parts, changes, cluster)?,
+        _ if keys().any(|key| quotas.contains(&key)) => {
             return failed("Cannot alter both quota and SCRAM credential configs simultaneously for 'users'.");
         }
         Some(user) => alter_credentials(&user, changes, cluster)?,
@@ -188,13 +196,15 @@ pub(super) fn describe(parts: &[Part<'_>], cluster: &mut Cluster<'_, '_>, out: &
             let name = &entry.entity.iter().find(|part| part.entity_type == kind)?.entity_name;
             Some(name.as_ref().map_or_else(|| format!("the default {word}"), |name| format!("{word} '{name}'")))
         };
-        let entity: Vec<_> =
-            [("user", "user-principal"), ("client-id", "client-id")].into_iter().filter_map(part).collect();
+        let entity: Vec<_> = [("user", "user-principal"), ("client-id", "client-id"), ("ip", "ip")]
+            .into_iter()
+            .filter_map(part)
+            .collect();
         let values: Vec<_> = entry.values.iter().map(|it| format!("{}={}", it.key, java_double(it.value))).collect();
         writeln!(out, "{}", printable(&format!("Quota configs for {} are {}", entity.join(", "), values.join(", "))))?;
     }
     match parts {
-        [Part { is_user: true, name }] if *name != Some("") => describe_credentials(*name, cluster, out),
+        [Part { kind: "user", name }] if *name != Some("") => describe_credentials(*name, cluster, out),
         _ => Ok(()),
     }
 }

@@ -95,13 +95,18 @@ impl<C: Default> Connections<C> {
         self.done_after(ctx, reply, ms, quota);
     }
 
-    /// Unmutes the connections whose throttle time has ended.
+    /// Unmutes the connections whose throttle time has ended, or closes them if they were never admitted.
     pub(super) fn end_throttles(&mut self, ctx: &mut Ctx) {
         while let Some(&(until, conn)) = self.throttling.muted.first()
             && until <= ctx.now.mono
         {
             self.throttling.muted.pop_first();
-            self.done(ctx, conn);
+            if self.conns.get(&conn).is_some_and(|c| c.admitted) {
+                self.done(ctx, conn);
+            } else {
+                ctx.out.push(Output::Close { conn });
+                self.closed(conn);
+            }
         }
     }
 

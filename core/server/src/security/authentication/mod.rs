@@ -205,7 +205,8 @@ impl Authenticator {
         let &(_, conn) = self.timers.first().filter(|(at, _)| *at <= ctx.now.mono)?;
         match self.leave(conn) {
             Some(Phase::Failed { response: Some(response), .. }) => ctx.out.send(conn, response),
-            Some(Phase::LoggingIn { mut login, .. }) => {
+            // A connection limit may have closed the connection already.
+            Some(Phase::LoggingIn { mut login, .. }) if conns.get(conn).is_some() => {
                 let why = format!("no login within {} ms (socket.connection.setup.timeout.ms)", self.timeout_ms);
                 note_login_failure(ctx, conns, conn, &mut login, why);
             }

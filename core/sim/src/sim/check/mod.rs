@@ -39,6 +39,7 @@ mod shares;
 
 // Server responses.
 mod authorization;
+mod connection_rate;
 mod responses;
 mod security;
 
@@ -105,6 +106,7 @@ pub struct Checks {
     responses: responses::Responses,
     pub(in crate::sim) failed_syncs: failed_syncs::FailedSyncs,
     pub(in crate::sim) security: security::Security,
+    pub(in crate::sim) connection_rate: connection_rate::ConnectionRate,
     /// Maps each controller to a hash of its quorum and metadata state at its last check. A controller is checked again
     /// only when that hash changes.
     looked: BTreeMap<NodeId, u64>,
@@ -394,6 +396,7 @@ impl Checks {
         self.responses.ended(id);
         self.failed_syncs.ended(id);
         self.security.ended(id);
+        self.connection_rate.ended(id);
         self.reads.ended(id);
     }
 

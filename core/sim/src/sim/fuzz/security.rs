@@ -50,6 +50,9 @@ impl Generator {
         // A server rejects a second re-authentication within a second.
         self.option(85, "connections.max.reauth.ms", &["2000", "5000", "15000"]);
         self.option(30, "quota.window.num", &["2", "5"]);
+        if self.rng.u8(..100) < 30 {
+            self.text.push_str(",quota ips/<default> connection_creation_rate=1");
+        }
         for name in scenario.clients.iter().map(|client| client.name()) {
             self.option(50, &format!("{name}.listener"), &["HASHES"]);
             self.option(100, &format!("{name}.user"), &USERS);
@@ -102,7 +105,11 @@ impl Fuzz {
         let brokers = &self.world.scenario().brokers;
         let node = brokers[random::index(&mut self.rng, brokers.len())];
         let next_user = [user, "admin", "guest"][random::index(&mut self.rng, 3)].into();
-        self.faults += usize::from(self.act(Action::Reauthenticate { node, user: user.into(), next_user }));
+        let action = Action::Reauthenticate { node, user: user.into(), next_user };
+        // A burst of connections exceeds a quota for IP addresses.
+        for _ in 0..if self.rng.bool() { 1 } else { 14 } {
+            self.faults += usize::from(self.act(action.clone()));
+        }
     }
 
     /// Runs `kafka-acls` once for each difference between the cluster's ACLs and the scenario's, if the run has changed

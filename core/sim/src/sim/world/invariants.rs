@@ -99,7 +99,11 @@ impl World {
     }
 
     /// Tells the checkers of a connection that node `ix` has accepted on the named `listener`.
-    pub(super) fn check_accepted(&mut self, ix: NodeIndex, conn: ConnId, listener: &str) {
+    pub(super) fn check_accepted(&mut self, ix: NodeIndex, conn: ConnId, listener: &str, peer: &str) {
+        let node = &self.nodes[ix];
+        if let (Some(checks), Some(Process::Broker(broker))) = (&mut self.checks, &node.process) {
+            checks.connection_rate.on_accept((node.id, conn), broker, peer, self.now);
+        }
         let uses_sasl =
             self.scenario.security.listeners.iter().any(|it| it.name == listener && it.protocol.uses_sasl());
         if let Some(checks) = self.checks.as_mut().filter(|_| uses_sasl) {
@@ -165,6 +169,7 @@ impl World {
         let mut found = Findings::default();
         if self.scenario.security.has_listeners() {
             checks.security.on_response((node.id, process), conn, frame, self.now, &mut found);
+            checks.connection_rate.on_response((node.id, conn), &mut found);
         }
         checks.on_response((node.id, process, &node.disk), conn, frame, &mut found);
         self.report_findings(ix, None, found);

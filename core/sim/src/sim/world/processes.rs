@@ -82,7 +82,7 @@ impl World {
         self.hash_input(ix, &input);
         match &input {
             Input::Frame { conn, bytes, .. } => self.check_request(ix, *conn, bytes),
-            Input::Accepted { conn, listener, .. } => self.check_accepted(ix, *conn, listener),
+            Input::Accepted { conn, listener, peer, .. } => self.check_accepted(ix, *conn, listener, peer),
             Input::Closed { conn } => {
                 let id = self.nodes[ix].id;
                 self.checks.iter_mut().for_each(|checks| checks.closed(id, *conn));

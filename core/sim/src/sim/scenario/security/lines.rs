@@ -5,7 +5,7 @@ use lab_protocol::config::table::{self, Scope};
 
 use super::{
     Scenario, SecuritySpec, entity_path,
-    statements::{ACL_KEYS, DEFAULT_MECHANISMS, NODE_KEYS, QUOTA_KEYS},
+    statements::{ACL_KEYS, DEFAULT_MECHANISMS, NODE_KEYS, quota_keys},
 };
 use crate::sim::scenario::{Choice, Line};
 
@@ -54,7 +54,8 @@ impl SecuritySpec {
         }
         for (entity, limits) in &self.quotas {
             let choice = |key| Choice::new(key, limits.get(key).map(f64::to_string).unwrap_or_default(), "");
-            add("quota", &entity_path(entity), QUOTA_KEYS.map(choice).to_vec());
+            let path = entity_path(entity);
+            add("quota", &path, quota_keys(&path).iter().copied().map(choice).collect());
         }
         lines
     }

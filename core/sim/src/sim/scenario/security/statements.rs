@@ -26,8 +26,10 @@ pub(super) const NODE_KEYS: [&str; 7] = [
 
 pub(super) const ACL_KEYS: [&str; 7] = ["allow", "deny", "topic", "group", "transactional-id", "cluster", "prefixed"];
 
-pub(super) const QUOTA_KEYS: [&str; 4] =
+const QUOTA_KEYS: [&str; 4] =
     ["producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"];
+
+const IP_QUOTA_KEYS: [&str; 1] = ["connection_creation_rate"];
 
 pub(super) const DEFAULT_MECHANISMS: &str = "SCRAM-SHA-256,PLAIN";
 
@@ -48,7 +50,7 @@ impl Scenario {
             "listener" => self.security.add_listener(name, &read(&["protocol", "mechanisms"])?)?,
             "user" => self.security.add_user(name, &read(&["password", "scram"])?)?,
             "acl" => self.security.add_acl(name, read(&ACL_KEYS)?)?,
-            "quota" => self.security.add_quota(name, &read(&QUOTA_KEYS)?)?,
+            "quota" => self.security.add_quota(name, &read(quota_keys(name))?)?,
             _ => {
                 let named =
                     read(&["listener"])?.get("listener").map(|name| self.security.listener(name)).transpose()?;
@@ -204,17 +206,20 @@ impl SecuritySpec {
 
     fn add_quota(&mut self, path: &str, settings: &Settings) -> Result<(), String> {
         let entity = entity(path).ok_or_else(|| {
-            format!("{path:?} is not a quota entity; write users/NAME, clients/NAME or users/NAME/clients/NAME")
+            format!("{path:?} is not a quota entity; write users/NAME, clients/NAME, users/NAME/clients/NAME or ips/<default>")
         })?;
         if settings.is_empty() {
-            return Err(format!("the quota has no limit; write quota {path} producer_byte_rate=10000"));
+            return Err(format!("the quota has no limit; write quota {path} {}=10000", quota_keys(path)[0]));
         }
         let index = self.quotas.iter().position(|(known, _)| *known == entity).unwrap_or(self.quotas.len());
         let mut limits = self.quotas.get(index).map(|(_, limits)| limits.clone()).unwrap_or_default();
         for (key, value) in settings {
-            let is_bytes = key.ends_with("byte_rate");
-            let is_valid = |limit: &f64| limit.is_finite() && *limit > 0.0 && (!is_bytes || limit.fract() == 0.0);
-            let kind = if is_bytes { "a positive whole number of bytes per second" } else { "a positive number" };
+            let (is_whole, kind) = match *key {
+                "connection_creation_rate" => (true, "a positive whole number of connections per second"),
+                _ if key.ends_with("byte_rate") => (true, "a positive whole number of bytes per second"),
+                _ => (false, "a positive number"),
+            };
+            let is_valid = |limit: &f64| limit.is_finite() && *limit > 0.0 && (!is_whole || limit.fract() == 0.0);
             limits.insert(
                 *key,
                 value.parse().ok().filter(is_valid).ok_or_else(|| format!("{key}={value}: expected {kind}"))?,
@@ -234,11 +239,18 @@ pub(in crate::sim) fn entity_path(entity: &QuotaEntity) -> String {
     kinds.into_iter().filter_map(part).collect::<Vec<_>>().join("/")
 }
 
+/// Returns the quotas that the entity with this `path` can have.
+pub(super) fn quota_keys(path: &str) -> &'static [&'static str] {
+    if path.starts_with("ips/") { &IP_QUOTA_KEYS } else { &QUOTA_KEYS }
+}
+
 fn entity(path: &str) -> Option<QuotaEntity> {
     let parts = match path.split('/').collect::<Vec<_>>()[..] {
         ["users", user] => vec![(EntityType::User, user)],
         ["clients", client] => vec![(EntityType::ClientId, client)],
         ["users", user, "clients", client] => vec![(EntityType::User, user), (EntityType::ClientId, client)],
+        // Simulated hosts have no addresses to name.
+        ["ips", DEFAULT_ENTITY] => vec![(EntityType::Ip, DEFAULT_ENTITY)],
         _ => return None,
     };
     let part = |(kind, name): (EntityType, &str)| match name {

@@ -1,0 +1,58 @@
+//! The quota `connection_creation_rate` of each IP address (KIP-612; Kafka:
+//! `ConnectionQuotas.recordIpConnectionMaybeThrottle`).
+
+use std::collections::BTreeMap;
+
+use lab_common::bug;
+
+use super::{Window, meter::Meter};
+use crate::seam::Time;
+
+/// The limits and the measured rates of new connections on one node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct IpQuotas {
+    pub(crate) window: Window,
+    /// Connections per second, by canonical address.
+    pub(crate) limits: BTreeMap<String, u64>,
+    /// The limit of each other address.
+    pub(crate) default: Option<u64>,
+    meters: BTreeMap<String, Meter>,
+    next_sweep_ms: u64,
+}
+
+impl IpQuotas {
+    /// Counts a new connection from `host`. If that exceeds the host's quota, the connection does not count, and the
+    /// result is the delay in milliseconds after which to close it. The delay is at most one sample.
+    pub(crate) fn throttle(&mut self, host: &str, now: Time) -> Option<u64> {
+        let (window, now_ms) = (self.window, now.as_ms());
+        if now_ms >= self.next_sweep_ms {
+            self.next_sweep_ms = now_ms + window.sample_ms;
+            self.meters.retain(|_, meter| meter.expires_ms > now_ms);
+        }
+        let limit = self.limits.get(host).copied().or(self.default)? as f64;
+        let meter = self.meters.entry(host.to_owned()).or_default();
+        let delay_ms = meter.record(1.0, limit, window, now_ms);
+        bug!(IpQuotaIgnored => delay_ms = 0);
+        if delay_ms == 0 {
+            return None;
+        }
+        meter.record(-1.0, limit, window, now_ms);
+        Some(delay_ms.min(window.sample_ms))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_address_bursts_for_one_window_and_then_keeps_to_its_rate() {
+        let mut quotas = IpQuotas { default: Some(2), limits: [("b".into(), 1)].into(), ..IpQuotas::default() };
+        let mut admitted = |host, ms| (0..100).filter(|_| quotas.throttle(host, Time::from_ms(ms)).is_none()).count();
+        assert_eq!((admitted("a", 0), admitted("b", 0), admitted("c", 0)), (20, 10, 20));
+        // Rejected attempts do not use up the quota.
+        assert_eq!((1..=110).map(|second| admitted("a", second * 1000)).sum::<usize>(), 200);
+        assert_eq!(quotas.throttle("a", Time::from_ms(110_000)), Some(500));
+        assert_eq!(quotas.meters.len(), 1, "idle addresses are forgotten");
+    }
+}
