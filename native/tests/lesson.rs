@@ -3,6 +3,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use lab::{run, stderr};
 
@@ -19,6 +21,9 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
 /// member is removed only when its session expires.
 #[test]
 fn groups_share_partitions_is_passed_on_a_real_cluster() {
+    if skip::unless_full_run() {
+        return;
+    }
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{printed}{}", stderr(&output));

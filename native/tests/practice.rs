@@ -172,10 +172,10 @@ fn an_exercise_that_needs_kafka_is_skipped_without_it() {
 }
 
 /// Runs every lesson's hands-on exercise on a real cluster and checks its output, but only under `cargo xtask test
-/// --full`. An ordinary run checks just two exercises, in `lesson.rs`.
+/// --full`. An ordinary run checks just one exercise, in `lesson.rs`.
 #[test]
 fn every_exercise_shows_what_it_promises() {
-    if std::env::var_os("LAB_FULL").is_some() {
+    if !skip::unless_full_run() {
         let kafka_home = TempDir::new().unwrap();
         let has_kafka = Kafka::find().is_some_and(|kafka| kafka.write_distribution(kafka_home.path()));
         let mut check = lab(&["lesson", "check", "--native", "--exercises"]);

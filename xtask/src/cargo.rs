@@ -41,9 +41,11 @@ fn as_from_a_shell(cargo: Cmd<'_>) -> Cmd<'_> {
     own.fold(cargo, Cmd::env_remove).envs([PAGE]).quiet()
 }
 
-/// Returns the `cargo doc` command that builds the documentation of the workspace's libraries.
+/// Returns the `cargo doc` command that builds the documentation of the workspace's libraries, and fails on a
+/// warning.
 pub fn doc(sh: &Shell) -> Cmd<'_> {
-    low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST)
+    let doc = low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST);
+    doc.env("RUSTDOCFLAGS", "-Dwarnings -Arustdoc::private_intra_doc_links")
 }
 
 /// Returns a `cargo` command that runs at the lowest CPU priority, so that compiling does not slow down concurrent

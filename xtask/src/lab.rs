@@ -96,7 +96,9 @@ pub fn build(build: Build) -> Result<PathBuf> {
     // A large crate compiles mostly on one core, so build the library in parallel with the page.
     let library = build.cargo(&sh).args(["--quiet", "--lib"]);
     let mut library = Command::from(library).current_dir(crate::root()).stdin(Stdio::null()).spawn()?;
-    let compress = |()| page::compress(&crate::root().join("target/page"), page::QUICK_COMPRESSION);
+    // Tests need compressed files, but not small ones.
+    let quality = if build == Build::Checked { 0 } else { page::QUICK_COMPRESSION };
+    let compress = |()| page::compress(&crate::root().join("target/page"), quality);
     let page = page::build(&sh, build).and_then(compress);
     let built = library.wait();
     page?;

@@ -31,13 +31,18 @@ async fn the_blocking_record_is_found_and_skipped() {
     recover(&server, server.bootstrap.as_deref().unwrap(), &kafka).await;
 }
 
-#[tokio::test]
-async fn the_same_works_on_apache_kafka() {
-    let Some(kafka) = crate::is_full_run().then(Kafka::find).flatten() else { return };
-    let dir = tempfile::tempdir().unwrap();
-    let (_broker, bootstrap) = start_broker(&kafka, dir.path());
-    let Some(server) = Server::attach(&bootstrap, &["--allow-writes"]) else { return };
-    recover(&server, &bootstrap, &kafka).await;
+/// A module of its own, so that the default run always samples the test above.
+mod apache_kafka {
+    use super::{Kafka, Server, recover, skip, start_broker};
+
+    #[tokio::test]
+    async fn the_blocking_record_is_found_and_skipped() {
+        let Some(kafka) = (!skip::unless_full_run()).then(Kafka::find).flatten() else { return };
+        let dir = tempfile::tempdir().unwrap();
+        let (_broker, bootstrap) = start_broker(&kafka, dir.path());
+        let Some(server) = Server::attach(&bootstrap, &["--allow-writes"]) else { return };
+        recover(&server, &bootstrap, &kafka).await;
+    }
 }
 
 async fn recover(server: &Server, bootstrap: &str, kafka: &Kafka) {

@@ -26,6 +26,17 @@ pub fn unavailable(what: &str) {
     report(what, "environment");
 }
 
+/// Returns whether the current test, which is too slow for the default run, must be skipped, and reports that.
+/// `cargo xtask test --full` runs it.
+#[track_caller]
+pub fn unless_full_run() -> bool {
+    let is_skipped = env::var_os("LAB_FULL").is_none();
+    if is_skipped {
+        unavailable("--full");
+    }
+    is_skipped
+}
+
 #[track_caller]
 fn report(needs: &str, kind: &str) {
     // The test harness names each thread after its test, unless it runs the test on the main thread.

@@ -185,8 +185,10 @@ fn the_cluster_of_the_guide_survives_the_loss_of_a_host() {
 /// Runs each of `servers` in turn on the same directories. Each must have the records, the topic setting and the
 /// committed offsets of those before it.
 fn interchange(format: &str, servers: [&str; 3]) {
-    // Three JVMs are too slow for the default run. `cargo xtask test --full` sets the variable.
-    let Some(kafka) = env::var_os("LAB_FULL").and_then(|_| Kafka::find()) else { return };
+    if skip::unless_full_run() {
+        return;
+    }
+    let Some(kafka) = Kafka::find() else { return };
     let Some(mut network) = Network::new() else { return };
     network.install(&kafka);
     network.format(format);

@@ -159,7 +159,7 @@ fn a_write_survives_the_death_of_the_leader() {
 
 #[test]
 fn a_read_does_not_trust_a_leader_that_has_been_replaced() {
-    if std::env::var_os("LAB_FULL").is_none() {
+    if crate::skip::unless_full_run() {
         return;
     }
     let cluster = three_brokers();

@@ -6,6 +6,8 @@ mod durability;
 #[path = "../cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "../cluster/skip.rs"]
+mod skip;
 mod topic;
 
 use std::{

@@ -25,7 +25,7 @@ pub(super) fn names() -> Result<Names> {
     let wrapper = crate::root().join("target/rustdoc-json");
     sh.write_file(&wrapper, RUSTDOC)?;
     std::fs::set_permissions(&wrapper, std::fs::Permissions::from_mode(0o755))?;
-    crate::cargo::doc(&sh).env("RUSTDOC", &wrapper).env("RUSTDOCFLAGS", "-Awarnings").run()?;
+    crate::cargo::doc(&sh).env("RUSTDOC", &wrapper).run()?;
     read(&crate::root().join("target/doc"))
 }
 

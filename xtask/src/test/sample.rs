@@ -47,7 +47,7 @@ pub(super) fn browser_tests(sh: &Shell, list: &str) -> Result<Vec<String>> {
 /// Selects half of each module's tests, rounded up, so that every part of the page is opened. The `commit` picks them.
 fn half_of_each_module(names: &[&str], commit: &str) -> Vec<String> {
     let mut sample = Vec::new();
-    for module in names.chunk_by(|a, b| a.split("::").next() == b.split("::").next()) {
+    for module in names.chunk_by(|a, b| a.rsplit_once("::").unzip().0 == b.rsplit_once("::").unzip().0) {
         let mut tests = module.to_vec();
         tests.sort_by_cached_key(|name| rank(name, commit));
         sample.extend(tests.into_iter().take(module.len().div_ceil(2)).map(str::to_owned));
