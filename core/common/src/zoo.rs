@@ -387,6 +387,12 @@ bugs! {
         StoreKeptAfterAbort,
         /// Injected bug: An application restores its state store from aborted changelog records too.
         RestoreReadsAborted,
+        /// Injected bug: A member of a streams group acknowledges the revocation of an active task, but keeps running it.
+        RevokedTaskRunsOn,
+        /// Injected bug: A standby task becomes active without reading the rest of its changelog.
+        StandbyPromotedAsIs,
+        /// Injected bug: A standby task applies aborted changelog records too.
+        StandbyReadsAborted,
         /// Injected bug: The database compares a new row only with the last one when it checks a unique constraint.
         UniqueAgainstLastRow,
     }

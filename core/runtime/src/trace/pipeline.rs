@@ -51,6 +51,8 @@ pub enum PipelineEvent {
     Joined { key: String, left: String, right: Option<String> },
     /// A source connector began or completed its initial snapshot of `table`, which has `rows` rows to copy.
     Snapshot { table: String, rows: usize, is_done: bool },
+    /// A member of a streams group now runs these tasks (KIP-1071).
+    TasksAssigned { group: String, active: Vec<String>, standby: Vec<String> },
 }
 
 /// The action that an application takes after an attempt to process a record has failed.
@@ -145,6 +147,14 @@ impl PipelineEvent {
             Self::SchemaRejected { subject, why } => format!("{who} rejected a new version of {subject}: {why}"),
             Self::Joined { key, left, right: Some(right) } => format!("{who} joined {left} with {right} for key {key}"),
             Self::Joined { key, left, right: None } => format!("{who} emitted {left} with null for key {key}"),
+            Self::TasksAssigned { group, active, standby } => {
+                let list = |tasks: &[String], role: &str| match tasks {
+                    [] => format!("no {role} task"),
+                    [task] => format!("the {role} task {task}"),
+                    _ => format!("the {role} tasks {}", tasks.join(", ")),
+                };
+                format!("{who} now runs {} and {} of group {group}", list(active, "active"), list(standby, "standby"))
+            }
             Self::Snapshot { table, rows, is_done } => {
                 format!(
                     "{who} {} its snapshot of the {rows} rows of {table}",
@@ -167,6 +177,7 @@ impl PipelineEvent {
             Self::SchemaRegistered { .. } | Self::SchemaRejected { .. } => "a model of a schema registry for Avro",
             Self::Joined { .. } => "KStreamKStreamJoin, or KStreamKTableJoinProcessor for a table",
             Self::Snapshot { .. } => "a model of Debezium's initial snapshot",
+            Self::TasksAssigned { .. } => "StreamsMembershipManager (KIP-1071)",
         }
     }
 

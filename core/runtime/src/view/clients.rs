@@ -221,6 +221,9 @@ pub struct ApplicationView {
     /// example application, which only turns order records into payment records.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topology: Option<Box<TopologyView>>,
+    /// The instance's tasks. `None` unless `group.protocol` is `streams`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub streams: Option<super::StreamsView>,
 }
 
 /// A consumer's state. In a simulation, a stopped consumer is shown with its last known state.

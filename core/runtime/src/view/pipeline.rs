@@ -297,6 +297,30 @@ pub struct StoreView {
     pub windowed: Vec<WindowedRecord>,
 }
 
+/// An application instance as a member of a streams group (KIP-1071).
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StreamsView {
+    /// The tasks that the instance runs, active ones first.
+    pub tasks: Vec<TaskView>,
+    /// The coordinator's reasons why the group is not ready, such as missing topics.
+    pub statuses: Vec<String>,
+}
+
+/// One partition of a subtopology, on the instance that runs it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TaskView {
+    /// The subtopology and the partition, as in `1_0`.
+    pub id: String,
+    /// Whether the instance only keeps a replica of the task's state store, instead of processing its input.
+    pub is_standby: bool,
+    /// The task's input.
+    pub partitions: Vec<TopicPartition>,
+    /// A standby task's replica of the store. The store of an active task is in [`TopologyView::stores`].
+    pub replica: Option<StoreView>,
+    /// The number of changelog offsets that a standby task has not read.
+    pub lag: i64,
+}
+
 /// An input record of a windowed aggregation. Times are in milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WindowedRecord {

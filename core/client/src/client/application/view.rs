@@ -57,6 +57,7 @@ impl Application {
             committed: self.committed,
             aborted: self.aborted,
             topology: (!self.topology.is_copier).then(|| Box::new(self.topology_view())),
+            streams: None,
         }
     }
 
