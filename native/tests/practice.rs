@@ -158,14 +158,14 @@ fn an_exercise_may_run_dev_but_not_leave_a_file() {
 fn an_exercise_that_needs_kafka_is_skipped_without_it() {
     let command = "kafka-lab practice run -- $KAFKA_HOME/bin/kafka-console-consumer.sh --version";
     let (text, kafka_home) =
-        (format!("needs = 'apache-kafka'\n{}", exercise(command, "4.3.1")), TempDir::new().unwrap());
+        (format!("needs = 'apache-kafka'\n{}", exercise(command, kafka::VERSION)), TempDir::new().unwrap());
     let (status, printed) = check_exercise(&text, kafka_home.path());
     assert!(status == Some(0) && printed.contains("SKIPPED") && !printed.contains(" ok "), "{printed}");
     assert!(printed.contains("not a binary release") && printed.contains("export KAFKA_HOME="), "{printed}");
     let error = stderr(&lab(&["practice", "find-kafka"]).env_remove("KAFKA_HOME").output().unwrap());
     assert!(error.contains("KAFKA_HOME is not set") && error.contains("kafka.apache.org/downloads"), "{error}");
 
-    if Kafka::find().is_some_and(|kafka| kafka.write_distribution(kafka_home.path())) {
+    if Kafka::find().is_some() && Kafka::write_distribution(kafka_home.path()) {
         let (status, printed) = check_exercise(&text, kafka_home.path());
         assert!(status == Some(0) && printed.contains("ok as an exercise: 4 commands"), "{printed}");
     }
@@ -177,7 +177,7 @@ fn an_exercise_that_needs_kafka_is_skipped_without_it() {
 fn every_exercise_shows_what_it_promises() {
     if !skip::unless_full_run() {
         let kafka_home = TempDir::new().unwrap();
-        let has_kafka = Kafka::find().is_some_and(|kafka| kafka.write_distribution(kafka_home.path()));
+        let has_kafka = Kafka::find().is_some() && Kafka::write_distribution(kafka_home.path());
         let mut check = lab(&["lesson", "check", "--native", "--exercises"]);
         let output = check.env("KAFKA_HOME", kafka_home.path()).output().unwrap();
         let printed = stdout(&output) + &stderr(&output);

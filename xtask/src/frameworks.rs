@@ -18,8 +18,10 @@ use crate::{
 
 const CASES: &str = "core/testdata/frameworks";
 const PROGRAMS: &str = "xtask/frameworks";
-const ARTIFACTS: [&str; 5] =
-    ["kafka_2.13", "kafka-streams-test-utils", "connect-runtime", "connect-file", "connect-mirror"];
+const NEEDS: &str = "frameworks needs a JDK and Maven";
+const ARTIFACTS: [&str; 3] = ["kafka_2.13", "kafka-streams-test-utils", "connect-runtime"];
+/// The comparison whose programs need the jars of MirrorMaker 2, and those programs.
+const MIRROR: (&str, [&str; 2]) = ("mirror", ["MirrorCases.java", "OffsetTranslation.java"]);
 const BROKER_CONFIG: [(&str, &str); 5] = [
     ("auto.create.topics.enable", "false"),
     ("group.initial.rebalance.delay.ms", "0"),
@@ -35,13 +37,11 @@ pub(crate) fn frameworks(args: &[String]) -> Result<()> {
     if let Some(unknown) = selected.iter().find(|name| !known.contains(name)) {
         bail!("unknown argument {unknown}; choose from {}, and optionally add --rewrite", known.join(", "));
     }
-    let (libs, work) = (jars()?, tempfile::tempdir()?);
-    compile(&sh, &libs, work.path())?;
     let mut differences = Vec::new();
     for name in known.iter().filter(|name| selected.is_empty() || selected.contains(name)) {
         print_status(&format!("running the {name} cases on Apache Kafka {}", peer::VERSION));
         let file = format!("{CASES}/{name}.txt");
-        let (recorded, actual) = (sh.read_file(&file)?, run(&sh, name, &libs, work.path())?);
+        let (recorded, actual) = (sh.read_file(&file)?, run(&sh, name)?);
         if flags.is_empty() {
             differences.extend(differing_cases(&recorded, &actual).into_iter().map(|it| format!("{file}: {it}")));
         } else {
@@ -54,7 +54,7 @@ pub(crate) fn frameworks(args: &[String]) -> Result<()> {
 
 /// Compiles the Java programs, with warnings as errors.
 pub(crate) fn lint(sh: &Shell) -> Result<()> {
-    compile(sh, &jars()?, tempfile::tempdir()?.path())
+    [false, true].into_iter().try_for_each(|is_mirror| compile(sh, is_mirror, tempfile::tempdir()?.path()).map(drop))
 }
 
 /// Returns the names of the comparisons, which are those of their files.
@@ -63,25 +63,29 @@ fn names(sh: &Shell) -> Result<Vec<String>> {
 }
 
 fn jars() -> Result<PathBuf> {
-    let kafka = ARTIFACTS.into_iter().map(|artifact| ["org.apache.kafka", artifact, peer::VERSION]);
-    let artifacts: Vec<_> = kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect();
-    peer::fetch_artifacts("target/peer/frameworks/libs", &artifacts)?.context("frameworks needs a JDK and Maven")
+    peer::fetch("frameworks", peer::VERSION, &ARTIFACTS)?.context(NEEDS)
 }
 
-fn compile(sh: &Shell, libs: &Path, classes: &Path) -> Result<()> {
-    let (sources, jars) = (sh.read_dir(PROGRAMS)?, libs.join("*"));
+/// Compiles the programs for MirrorMaker 2, or all others, into `classes`. Returns the directory of their jars.
+fn compile(sh: &Shell, is_mirror: bool, classes: &Path) -> Result<PathBuf> {
+    let libs = if is_mirror { peer::connector_jars()?.context(NEEDS)? } else { jars()? };
+    let (mut sources, jars) = (sh.read_dir(PROGRAMS)?, libs.join("*"));
+    sources.retain(|file| file.ends_with("Cases.java") || MIRROR.1.iter().any(|it| file.ends_with(it)) == is_mirror);
     // The manifests of some jars name files that Maven does not install, which `path` would report.
     let javac = cmd!(sh, "javac -Xlint:all,-path -Werror -proc:none -encoding UTF-8 -cp {jars} -d {classes}");
-    Ok(javac.args(sources).quiet().run()?)
+    javac.args(sources).quiet().run()?;
+    Ok(libs)
 }
 
 /// Runs the cases of the comparison `name` on new clusters, and returns the text of their file with the actual output.
-/// `work` holds the compiled programs, and receives their temporary files.
-fn run(sh: &Shell, name: &str, libs: &Path, work: &Path) -> Result<String> {
+fn run(sh: &Shell, name: &str) -> Result<String> {
+    let work = tempfile::tempdir()?;
+    let work = work.path();
+    let (libs, broker) = (compile(sh, name == MIRROR.0, work)?, jars()?);
     let class = format!("{}{}Cases", name[..1].to_uppercase(), &name[1..]);
     let source = sh.read_file(format!("{PROGRAMS}/{class}.java"))?;
     let count = if source.contains("Cases.secondBootstrap()") { 2 } else { 1 };
-    let clusters = (0..count).map(|_| Peer::up_with(libs, 1, &BROKER_CONFIG)).collect::<Result<Vec<_>>>()?;
+    let clusters = (0..count).map(|_| Peer::up_with(&broker, 1, &BROKER_CONFIG)).collect::<Result<Vec<_>>>()?;
     let mut java = cmd!(sh, "java").args(QUICK_JVM).arg("-cp").arg(std::env::join_paths([&libs.join("*"), work])?);
     for (property, cluster) in ["bootstrap", "second.bootstrap"].into_iter().zip(&clusters) {
         wait_port(&cluster.bootstrap)?;

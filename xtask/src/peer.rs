@@ -10,31 +10,44 @@ use anyhow::{Context, Result, ensure};
 
 use crate::tools::{print_status, which};
 
-pub const VERSION: &str = "4.3.1";
+/// The reference release. Tests outside this crate read the same file.
+pub const VERSION: &str = include_str!("../kafka-version.txt").trim_ascii();
+
+/// The release of MirrorMaker 2 and the file connectors, which is the latest whose jars could be fetched. They use
+/// internal classes, so they run only on a Connect worker of their own release.
+pub const CONNECTORS_VERSION: &str = "4.3.1";
 
 /// Returns the directory of Kafka's jars, fetching them with Maven if needed. Without Java or Maven, prints the reason
 /// and returns `None`.
 pub fn jars() -> Result<Option<PathBuf>> {
-    fetch(
-        "target/peer/libs",
-        VERSION,
-        &["kafka_2.13", "kafka-tools", "kafka-streams", "connect-mirror", "connect-file"],
-    )
+    fetch("reference", VERSION, &["kafka_2.13", "kafka-tools", "kafka-streams"])
+}
+
+/// Like [`jars`], for a Connect worker with MirrorMaker 2 and the file connectors.
+pub fn connector_jars() -> Result<Option<PathBuf>> {
+    fetch("connectors", CONNECTORS_VERSION, &["connect-runtime", "connect-mirror", "connect-file"])
+}
+
+/// Like [`jars`], for a broker with `LocalTieredStorage`, the remote storage plug-in of Kafka's own tests.
+pub fn tiered_jars() -> Result<Option<PathBuf>> {
+    fetch("tiered", VERSION, &["kafka_2.13", "kafka-storage:test"])
 }
 
 /// Returns the directory of the broker jars of the Apache Kafka release `version`. Like [`jars`], it fetches them with
 /// Maven if needed, and returns `None` without Java or Maven.
 pub fn broker_jars(version: &str) -> Result<Option<PathBuf>> {
-    fetch(&format!("target/peer/{version}/libs"), version, &["kafka_2.13"])
+    fetch(version, version, &["kafka_2.13"])
 }
 
-fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<PathBuf>> {
+/// Fetches `artifacts` of the Kafka release `version`, and a logger, into `target/peer/NAME/libs`.
+pub fn fetch(name: &str, version: &str, artifacts: &[&str]) -> Result<Option<PathBuf>> {
     let kafka = artifacts.iter().map(|artifact| ["org.apache.kafka", artifact, version]);
-    fetch_artifacts(directory, &kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect::<Vec<_>>())
+    let artifacts: Vec<_> = kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect();
+    fetch_artifacts(&format!("target/peer/{name}/libs"), &artifacts)
 }
 
 /// Downloads Maven `artifacts`, each [group, name, version], and their dependencies into `directory` under the
-/// workspace root. Returns its path, or `None` if Java or Maven is missing.
+/// workspace root. A name may end with `:CLASSIFIER`. Returns the path, or `None` if Java or Maven is missing.
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
@@ -56,6 +69,8 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
     }
     let names = artifacts.iter().map(|[_, name, version]| format!("{name} {version}")).collect::<Vec<_>>().join(", ");
     print_status(&format!("fetching {names} with Maven"));
+    // The jars of an earlier list would share the class path with the new ones.
+    std::fs::remove_dir_all(&libs)?;
     let pom = libs.with_file_name("pom.xml");
     std::fs::write(&pom, &expected)?;
     let status = Command::new("mvn")
@@ -71,8 +86,13 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
 
 fn pom_text(artifacts: &[[&str; 3]]) -> String {
     let dependency = |[group, artifact, version]: &[&str; 3]| {
+        let (artifact, classifier) = match artifact.split_once(':') {
+            Some((artifact, classifier)) => (artifact, format!("<classifier>{classifier}</classifier>")),
+            None => (*artifact, String::new()),
+        };
         format!(
-            "<dependency><groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version></dependency>"
+            "<dependency><groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version>\
+             {classifier}</dependency>"
         )
     };
     format!(
@@ -197,4 +217,27 @@ impl Drop for Peer {
 
 pub fn free_port() -> Result<u16> {
     Ok(TcpListener::bind("127.0.0.1:0").context("finding a free port")?.local_addr()?.port())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn maven_projects_use_the_reference_release() {
+        let sh = crate::tools::shell().unwrap();
+        let poms = xshell::cmd!(sh, "git ls-files *pom.xml").quiet().read().unwrap();
+        let mut checked = 0;
+        for pom in poms.lines() {
+            let text = sh.read_file(pom).unwrap();
+            let expected = if text.contains(">connect-file<") { CONNECTORS_VERSION } else { VERSION };
+            for dependency in text.split("<groupId>org.apache.kafka</groupId>").skip(1) {
+                let dependency = dependency.split("</dependency>").next().unwrap();
+                let is_managed = !dependency.contains("<version>");
+                assert!(is_managed || dependency.contains(&format!(">{expected}<")), "{pom} does not use {expected}");
+                checked += 1;
+            }
+        }
+        assert!(checked > 0);
+    }
 }

@@ -84,8 +84,7 @@ pub(crate) fn jars() -> Result<Option<PathBuf>> {
         ["org.apache.kafka", "kafka-streams", peer::VERSION],
         ["org.springframework.kafka", "spring-kafka", SPRING_KAFKA_VERSION],
     ];
-    let directory = format!("target/peer/snippets-{}-{SPRING_KAFKA_VERSION}/libs", peer::VERSION);
-    peer::fetch_artifacts(&directory, &artifacts)
+    peer::fetch_artifacts("target/peer/snippets/libs", &artifacts)
 }
 
 /// Returns the entry `name` of `[code]` in a lesson.

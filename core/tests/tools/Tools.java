@@ -3,7 +3,7 @@ import java.lang.reflect.*;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.*;
 import java.util.*;
-import org.apache.kafka.common.utils.Exit;
+import org.apache.kafka.common.utils.internals.Exit;
 
 /** Gives the commands of a file to Kafka's own tools, all in one process, and prints what each says, `====` between them. */
 public class Tools {

@@ -9,7 +9,8 @@ use std::{
 
 use super::skip;
 
-const VERSION: &str = "4.3.1";
+/// The reference release of Apache Kafka.
+pub const VERSION: &str = include_str!("../../../xtask/kafka-version.txt").trim_ascii();
 /// The scripts of Apache Kafka's distribution that exercises may run, with their main classes.
 const SCRIPTS: [(&str, &str); 5] = [
     ("kafka-run-class.sh", ""),
@@ -25,15 +26,14 @@ pub struct Kafka {
 }
 
 impl Kafka {
-    /// Locates Apache Kafka's jars, or returns `None` if they or Java are missing. Searches `target/peer/libs` (filled
-    /// by `cargo xtask`), `$PEER_DIR/libs`, and the local Maven repository.
+    /// Locates Apache Kafka's jars, or returns `None` if they or Java are missing. Searches those that `cargo xtask`
+    /// fetches, `$PEER_DIR/libs`, and the local Maven repository.
     pub fn find() -> Option<Self> {
         if Command::new("java").arg("-version").output().is_err() {
             skip::missing_tool("java");
             return None;
         }
-        let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("native is in a workspace");
-        let mut folders = vec![workspace.join("target/peer/libs")];
+        let mut folders = vec![fetched("reference")];
         folders.extend(env::var_os("PEER_DIR").map(|peer| Path::new(&peer).join("libs")));
         let tools = format!("kafka-tools-{VERSION}.jar");
         if let Some(folder) = folders.iter().find(|folder| folder.join(&tools).exists()) {
@@ -59,20 +59,24 @@ impl Kafka {
     /// Fills `home` with the `bin` and `libs` directories of a distribution, which Maven does not publish. Returns
     /// false, and reports a skip, unless the jars are those that `cargo xtask` fetches.
     #[allow(dead_code, reason = "only the tests of exercises need a distribution")]
-    pub fn write_distribution(&self, home: &Path) -> bool {
-        let libs = self.class_path.strip_suffix("/*").map(Path::new);
-        let Some(libs) = libs.filter(|libs| libs.join(format!("connect-mirror-{VERSION}.jar")).exists()) else {
+    pub fn write_distribution(home: &Path) -> bool {
+        let (mut reference, mut worker) = (Vec::new(), Vec::new());
+        collect_jars(&fetched("reference"), &mut reference);
+        collect_jars(&fetched("connectors"), &mut worker);
+        // A distribution includes the file connectors, but leaves them off its class path.
+        let files = worker.iter().position(|jar| jar.to_string_lossy().contains("/connect-file-"));
+        let Some(files) = files.filter(|_| !reference.is_empty()).map(|at| worker.remove(at)) else {
             skip::missing_tool("Kafka's jars");
             return false;
         };
-        symlink(libs, home.join("libs")).unwrap();
-        let mut jars = Vec::new();
-        collect_jars(libs, &mut jars);
-        // A distribution includes the file connectors, but leaves them off its class path.
-        jars.retain(|jar| !jar.ends_with(format!("connect-file-{VERSION}.jar")));
-        let class_path = env::join_paths(jars).unwrap();
+        fs::create_dir(home.join("libs")).unwrap();
+        for jar in reference.iter().chain([&files]) {
+            symlink(jar, home.join("libs").join(jar.file_name().unwrap())).unwrap();
+        }
         fs::create_dir(home.join("bin")).unwrap();
         for (name, class) in SCRIPTS {
+            // The connectors may be of an older release, and then need that release's worker.
+            let class_path = env::join_paths(if name.starts_with("connect-") { &worker } else { &reference }).unwrap();
             let java = format!("java -Xmx512m -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp '{}'", class_path.display());
             let script = home.join("bin").join(name);
             fs::write(&script, format!("#!/bin/sh\nexec {java} $KAFKA_OPTS {class} \"$@\"\n")).unwrap();
@@ -93,6 +97,12 @@ impl Kafka {
         assert!(output.status.success() && !complaint.contains("Exception"), "{complaint}\n{printed}");
         printed
     }
+}
+
+/// Returns the directory into which `cargo xtask` fetches the set of jars `name`.
+fn fetched(name: &str) -> PathBuf {
+    let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("native is in a workspace");
+    workspace.join(format!("target/peer/{name}/libs"))
 }
 
 fn collect_jars(folder: &Path, jars: &mut Vec<PathBuf>) {

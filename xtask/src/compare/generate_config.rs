@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use fastrand::Rng;
 
-/// The table of all configuration keys of Apache Kafka 4.3.1, extracted from its jars. Each line describes one key, in
+/// The table of all configuration keys of Apache Kafka, extracted from its jars. Each line describes one key, in
 /// columns separated by `|`: resource type, name, value type, default, allowed values and further details.
 const KEYS: &str = include_str!("../../../core/protocol/src/config/keys.txt");
 
