@@ -164,7 +164,7 @@ fn emphasis(text: &str) -> Vec<Inline> {
 
 /// Returns a diagnostic for each number written in digits in a lesson's text file. Such a number may contradict the
 /// running cluster, so it should be a `{placeholder}` instead. Digits in code, in placeholders and in names, such as
-/// KIP-848 or Kafka 4.3.1, are allowed.
+/// KIP-848 or Kafka 4.4.0, are allowed.
 pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (number, line) in source.text.lines().enumerate() {
@@ -187,7 +187,8 @@ pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
         }
         for word in plain.split_whitespace() {
             let word = word.trim_matches(|c: char| c.is_ascii_punctuation());
-            let named = word.starts_with("KIP-") || word == "4.3.1" || word.starts_with(|c: char| c.is_alphabetic());
+            let is_release = word.split('.').map(|part| part.parse::<u8>().is_ok()).eq([true; 3]);
+            let named = is_release || word.starts_with(|c: char| c.is_alphabetic());
             if word.contains(|c: char| c.is_ascii_digit()) && !named {
                 let cure = "name the value under [facts] or [live] and write {its_name}, or spell it out as a word";
                 found.push(source.at_line(

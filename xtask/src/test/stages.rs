@@ -110,6 +110,7 @@ fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
 /// an empty list, because these tests report skipped checks in a file instead.
 pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
     peer::jars()?;
+    peer::connector_jars()?;
     let mut names = integration_tests(sh, "native".as_ref())?;
     names.retain(|name| name != "browser" && name != "pictures");
     cargo::test_checked(sh).args(test_flags(&names)).env("KAFKA_LAB", Build::Checked.binary()).run()?;
