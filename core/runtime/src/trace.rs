@@ -492,6 +492,10 @@ pub enum EventKind {
     Transaction(TransactionEvent),
     /// A simulated producer's application received an exception.
     ProducerFailed(Box<ProducerFailure>),
+    /// The fault between the brokers and the object store of the remote tier changed.
+    RemoteStorageFault {
+        fault: crate::view::RemoteStorageFault,
+    },
 }
 
 impl From<PipelineEvent> for EventKind {

@@ -12,6 +12,7 @@ mod mirror;
 mod pipeline;
 mod records;
 mod reduce;
+mod remote_storage;
 mod replicas;
 mod security;
 mod state;
@@ -37,6 +38,7 @@ pub use self::{
     pipeline::*,
     records::{PendingBatch, StoredBatch},
     reduce::Headline,
+    remote_storage::{RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
     replicas::{FollowerView, InTransaction, RecordView, ReplicaView},
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
     state::{BrokerState, NodeState, replication_factor},
@@ -78,6 +80,9 @@ pub struct ClusterView {
     /// Empty unless the scenario limits the brokers' `bandwidth`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub network: Vec<NetworkUse>,
+    /// `None` unless tiered storage is enabled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote_storage: Option<Box<RemoteStorageView>>,
 }
 
 /// The run state of a node's or client's process: alive, down, paused or shutting down.

@@ -7,7 +7,7 @@ use crate::{
     seam::Time,
     view::{
         BrokerView, ClientView, ClusterView, ConnectionView, ControllerView, LinkView, NodeView, Preset, ProcessState,
-        ReplicaView,
+        RemoteStorageView, ReplicaView,
     },
 };
 
@@ -79,6 +79,9 @@ pub enum Section {
     LabClients {
         views: Vec<ClientView>,
     },
+    RemoteStorage {
+        view: Option<Box<RemoteStorageView>>,
+    },
 }
 
 /// The server's side of incremental view updates. It remembers the last `ClusterView` sent and computes what has
@@ -107,6 +110,9 @@ impl Changes {
         }
         if view.clients != self.sent.clients {
             sections.push(Section::LabClients { views: view.clients.clone() });
+        }
+        if view.remote_storage != self.sent.remote_storage {
+            sections.push(Section::RemoteStorage { view: view.remote_storage.clone() });
         }
         if sections.is_empty() && self.version > 0 {
             return None;
@@ -245,6 +251,7 @@ impl Assembly {
             }
             Section::Clients { node, views } => self.node(node).broker.get_or_insert_default().clients = views,
             Section::Links { views } => self.view.links = views,
+            Section::RemoteStorage { view } => self.view.remote_storage = view,
             Section::Presets { views } => self.view.presets = views,
             Section::LabClients { views } => self.view.clients = views,
         }

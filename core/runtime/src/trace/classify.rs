@@ -22,6 +22,7 @@ impl EventKind {
                 | Self::LinkCut { .. }
                 | Self::LinkSlowed { .. }
                 | Self::LinksHealed
+                | Self::RemoteStorageFault { .. }
                 | Self::LinkReset { .. }
                 | Self::DiskFull { .. }
                 | Self::DiskFailed

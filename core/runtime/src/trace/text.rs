@@ -39,6 +39,7 @@ impl EventKind {
             Self::LinkSlowed { a, b, ms } => {
                 format!("the link between {} and {} has {ms} ms of extra latency", names.name(*a), names.name(*b))
             }
+            Self::RemoteStorageFault { fault } => fault.text(),
             Self::LinksHealed => "all network links were restored".into(),
             Self::LinkReset { a, b } => {
                 format!("the connections between {} and {} were reset", names.name(*a), names.name(*b))

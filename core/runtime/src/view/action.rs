@@ -3,6 +3,7 @@
 use lab_common::id::NodeId;
 use serde::{Deserialize, Serialize};
 
+use super::RemoteStorageFault;
 use crate::command::{AdminCommand, ConsumerCommand, ProducerCommand};
 
 /// An action that a user can take on a cluster, such as injecting a fault or producing a record. The simulator supports
@@ -65,7 +66,7 @@ pub enum Action {
         b: NodeId,
         ms: u64,
     },
-    /// Removes all link cuts and added latency.
+    /// Removes all link cuts and added latency, and the fault of remote storage.
     Heal,
     /// Resets the connections between two nodes, which may then reconnect.
     Reset {
@@ -182,5 +183,9 @@ pub enum Action {
     HoldMarkers {
         node: NodeId,
         names: Option<Vec<String>>,
+    },
+    /// Replaces the fault between the brokers and the object store of the remote tier.
+    RemoteStorage {
+        fault: RemoteStorageFault,
     },
 }

@@ -164,6 +164,7 @@ fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
         Kind::Group => "a group",
         Kind::Member => "a member",
         Kind::Link => "a link",
+        Kind::RemoteStorage => "remote storage",
         Kind::Mirror => "MirrorMaker",
         Kind::Learner => "the learner",
         Kind::Event => "an event",

@@ -5,7 +5,7 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_protocol::wire::batch::BatchHeader;
 use lab_runtime::view::{
     ApplicationView, ClusterView, ConsumerView, ControllerView, ExternalView, Headline, LinkView, MemberView, NodeView,
-    PartitionView, ProducerView, QueueView, RegistrationView, ReplicaView, TableView,
+    PartitionView, ProducerView, QueueView, RegistrationView, RemoteStorageView, ReplicaView, TableView,
 };
 use lab_server::metadata::configs::default_value;
 
@@ -27,6 +27,7 @@ pub(super) enum Object<'a> {
     Replica(&'a ClusterView, &'a NodeView, &'a ReplicaView),
     Quorum(&'a ClusterView),
     Mirror(&'a ClusterView),
+    RemoteStorage(&'a RemoteStorageView),
     Producer(&'a ProducerView),
     Consumer(&'a ConsumerView),
     Batch(BatchHeader),
@@ -94,6 +95,7 @@ impl<'a> Object<'a> {
             | Self::Batch(_)
             | Self::Quorum(_)
             | Self::Mirror(_)
+            | Self::RemoteStorage(_)
             | Self::Registry(_)
             | Self::Link(..)
             | Self::Learner(_) => Value::Bool(true),
@@ -111,6 +113,7 @@ impl<'a> Object<'a> {
             Self::Replica(..) => Kind::Replica,
             Self::Quorum(_) => Kind::Quorum,
             Self::Mirror(_) => Kind::Mirror,
+            Self::RemoteStorage(_) => Kind::RemoteStorage,
             Self::Producer(_) => Kind::Producer,
             Self::Consumer(_) => Kind::Consumer,
             Self::Batch(_) => Kind::Batch,

@@ -37,6 +37,7 @@ pub enum Kind {
     /// An event that occurred in the cluster, such as the one that the goal expression `last(LeaderElected{})` returns.
     Event,
     Mirror,
+    RemoteStorage,
 }
 
 pub(super) struct Property {
@@ -75,6 +76,7 @@ macro_rules! properties {
 mod applications;
 mod clients;
 mod mirror;
+mod remote_storage;
 
 properties! { call;
     Cluster: Object::Cluster(view) => {
@@ -205,7 +207,7 @@ properties! { call;
 }
 
 fn all() -> impl Iterator<Item = &'static Property> + Clone {
-    [PROPERTIES, clients::PROPERTIES, applications::PROPERTIES, mirror::PROPERTIES]
+    [PROPERTIES, clients::PROPERTIES, applications::PROPERTIES, mirror::PROPERTIES, remote_storage::PROPERTIES]
         .into_iter()
         .flatten()
         .copied()

@@ -42,6 +42,7 @@ const KINDS: &[(&str, Kind)] = &[
     ("a group, group(\"billing\")", Kind::Group),
     ("a member, group(\"billing\").member(\"A\")", Kind::Member),
     ("MirrorMaker, mirror", Kind::Mirror),
+    ("remote storage, remote_storage", Kind::RemoteStorage),
     ("a link, link(1, 2)", Kind::Link),
     ("the learner", Kind::Learner),
 ];

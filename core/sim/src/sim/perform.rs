@@ -63,6 +63,7 @@ impl World {
                 self.heal();
                 Ok(())
             }
+            Action::RemoteStorage { fault } => self.set_remote_fault(*fault),
             Action::Reset { a, b } => self.reset(*a, *b),
             Action::DiskFull { node, full } => self.fill_disk(*node, *full),
             Action::DiskFail { node } => self.fail_disk(*node),
@@ -394,6 +395,7 @@ impl World {
 
     fn heal(&mut self) {
         self.net.heal();
+        self.heal_remote();
         self.record_event(0, None, || EventKind::LinksHealed);
         // Held frames are retransmitted in order, so they incur the link latency again.
         let again = Time(self.now.0 + self.scenario.latency_us);

@@ -32,6 +32,7 @@ mod lines;
 mod mirror;
 mod options;
 mod parts;
+mod remote_storage;
 mod security;
 mod text;
 mod topologies;
@@ -184,6 +185,8 @@ pub struct Scenario {
     /// traffic is flowing.
     pub opens_at: Time,
     pub mirror: Option<MirrorSpec>,
+    /// The time that an operation on the object store takes, in microseconds, if the option `remote-storage` is set.
+    pub remote_storage_us: Option<u64>,
 }
 
 impl Scenario {
@@ -287,6 +290,7 @@ impl Scenario {
             job_us: 100,
             opens_at: Time::from_ms(5000),
             mirror: None,
+            remote_storage_us: None,
         };
         scenario.set_controllers(controllers);
         scenario

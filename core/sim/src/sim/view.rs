@@ -39,6 +39,7 @@ impl World {
             violations: self.violations.clone(),
             security: self.security_view(),
             network: self.network_use(),
+            remote_storage: self.remote_storage_view(),
             ..ClusterView::default()
         };
         for (ix, node) in self.nodes.iter().enumerate() {

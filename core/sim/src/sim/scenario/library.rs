@@ -25,6 +25,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("share-groups", include_str!("library/share-groups.txt")),
     ("secure", include_str!("library/secure.txt")),
     ("quotas", include_str!("library/quotas.txt")),
+    ("tiered", include_str!("library/tiered.txt")),
 ];
 
 /// The names of the built-in scenarios that the web page's cluster builder offers as starting templates.

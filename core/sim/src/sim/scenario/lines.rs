@@ -170,7 +170,10 @@ impl Scenario {
     }
 
     fn of_all(&self) -> Vec<Choice> {
-        let otherwise = Self::cluster("", self.controllers.len() as i32, self.brokers.len() as i32);
+        let mut otherwise = Self::cluster("", self.controllers.len() as i32, self.brokers.len() as i32);
+        if self.remote_storage_us.is_some() {
+            otherwise.set_remote_storage(self.remote_storage_us).expect("this scenario accepted the option");
+        }
         let ms = |us: u64| us as f64 / 1000.0;
         let mut choices = vec![
             Choice::always("controllers", self.controllers.len()),
@@ -179,6 +182,7 @@ impl Scenario {
             Choice::new("jitter", ms(self.jitter_us), ms(otherwise.jitter_us)),
             Choice::new("fsync", ms(self.fsync_us), ms(otherwise.fsync_us)),
             Choice::new("bandwidth", self.bandwidth, otherwise.bandwidth),
+            Choice::new("remote-storage", self.remote_storage_us.map_or("off".into(), |us| ms(us).to_string()), "off"),
             Choice::new("opens", self.opens_at.as_ms(), otherwise.opens_at.as_ms()),
             Choice::new("compatibility", self.compatibility.name(), otherwise.compatibility.name()),
         ];

@@ -18,7 +18,8 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_CONTROLLERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 17] = [
+const KNOWN: [&str; 18] = [
+    "remote-storage",
     "authorizer",
     "bandwidth",
     "compatibility",
@@ -108,7 +109,10 @@ impl Scenario {
             ("linger", _) => return self.set_of_all("linger.ms", value),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
-            ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
+            ("brokers", _) => {
+                self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32);
+                self.size_remote_metadata_topic()?;
+            }
             ("controllers", _) => self.set_controllers(at_most("controllers", MAX_CONTROLLERS as u64)?.max(1) as i32),
             ("kraft.version", level @ ("0" | "1")) => self.kraft_version = Some(i16::from(level == "1")),
             ("kraft.version", _) => return Err(format!("{key}={value} is not a feature level; write 0 or 1")),
@@ -127,6 +131,8 @@ impl Scenario {
                 }
                 bandwidth => self.bandwidth = bandwidth,
             },
+            ("remote-storage", "off") => self.set_remote_storage(None)?,
+            ("remote-storage", _) => self.set_remote_storage(Some(us()?))?,
             ("fsync", _) => self.fsync_us = us()?,
             ("opens", _) => self.opens_at = lab_runtime::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
             ("partitions" | "rf", _) => {

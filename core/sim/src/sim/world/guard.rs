@@ -160,6 +160,7 @@ impl World {
             self.guard.shared_at_bytes = on_disks;
         }
         let logs = if on_disks < SHARE_BYTES { on_disks } else { self.distinct_disk_bytes() };
+        let logs = logs + self.remote.bytes();
         let (logs, max_mib) = match self.guard.has_keyframes {
             true => (logs.max(self.guard.produced_bytes), MAX_TIMELINE_MIB),
             false => (logs, MAX_MIB),
@@ -171,6 +172,8 @@ impl World {
             ));
         } else if self.nodes.iter().map(|node| node.disk.files().count()).sum::<usize>() > MAX_FILES {
             self.halt(format!("the disks hold more than {MAX_FILES} files; use fewer partitions or larger segments"));
+        } else if self.remote.objects().len() > MAX_FILES {
+            self.halt(format!("remote storage holds more than {MAX_FILES} objects; use larger segments"));
         }
     }
 

@@ -2,7 +2,8 @@
 //! number.
 //!
 //! This file defines the state and its accessors. `queue` advances time, `processes` and `connections` simulate nodes
-//! and the network, `traffic` generates client commands, `outputs` performs the state machines' outputs, `invariants`
+//! and the network, `remote` simulates the object store,
+//! `traffic` generates client commands, `outputs` performs the state machines' outputs, `invariants`
 //! runs the checkers, `guard` halts runaway simulations, and `hash` hashes the run.
 
 mod queue;
@@ -14,6 +15,7 @@ mod redeploy;
 mod connections;
 mod external;
 mod outputs;
+mod remote;
 mod security;
 mod wire;
 
@@ -86,6 +88,7 @@ pub struct World {
     /// index in this list never changes.
     pub(in crate::sim) nodes: Vec<Node>,
     pub(in crate::sim) net: Network,
+    pub(in crate::sim) remote: remote::RemoteStore,
     /// The random number generator for the jitter that is added to network latency.
     rng: fastrand::Rng,
     pub(in crate::sim) fault_rng: fastrand::Rng,
@@ -240,6 +243,7 @@ impl World {
             queue: BinaryHeap::new(),
             next_entry: 0,
             net: Network::new(),
+            remote: remote::RemoteStore::default(),
             nodes: roles.into_iter().map(|(id, role)| Node::new(id, role, true)).collect(),
             rng: rng(u64::MAX),
             fault_rng: rng(u64::MAX - 1),

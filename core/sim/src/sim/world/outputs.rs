@@ -58,7 +58,7 @@ impl World {
                 let at = Time(self.now.0 + self.scenario.job_us);
                 self.enqueue(at, ScheduledTask::JobDone { node: ix, incarnation, token, result });
             }
-            Output::Remote { .. } => {}
+            Output::Remote { token, request } => self.start_remote(ix, token, request),
             // Simulated links already know their nodes.
             Output::Identified { .. } | Output::Authenticated { .. } => {}
             Output::Exit => self.handle_exit(ix),

@@ -75,6 +75,8 @@ pub(super) enum ScheduledTask {
     Load(usize),
     Accident(usize),
     StartMirror,
+    /// The operation on the object store with this ID arrives there, or times out.
+    Remote(u64),
 }
 
 impl PartialEq for Entry {
@@ -141,6 +143,7 @@ impl World {
                 }
             }
             ScheduledTask::StartAfterExit { node, starts } => self.start_after_exit(node, starts),
+            ScheduledTask::Remote(id) => self.continue_remote(id),
             ScheduledTask::Traffic(i) => self.traffic(i),
             ScheduledTask::Accident(i) => self.inject_fault(i),
             // The user may have started it already.
