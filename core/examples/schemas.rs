@@ -24,6 +24,7 @@ fn main() {
         .chain(lab_core::wire::consumer_group_records::SCHEMAS.iter().copied())
         .chain(lab_core::wire::share_group_records::SCHEMAS.iter().copied())
         .chain(lab_core::wire::share_state_records::SCHEMAS.iter().copied())
+        .chain(lab_core::wire::streams_group_records::SCHEMAS.iter().copied())
         .chain(transaction_records::SCHEMAS.iter().copied())
         .map(|schema| {
             json!({

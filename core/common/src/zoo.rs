@@ -263,6 +263,20 @@ bugs! {
         /// Injected bug: A consumer group accepts an offset commit from a member that no longer owns the partition.
         StaleEpochCommits,
     }
+    "streams groups" {
+        /// Injected bug: A streams group assigns an active task before its previous owner has revoked it (KIP-1071).
+        TaskAssignedBeforeRevoked,
+        /// Injected bug: A member receives a task that another member of its process still has in a different role.
+        TaskTwiceInProcess,
+        /// Injected bug: The sticky assignor puts a standby task in a process that already has the task.
+        StandbyBesideActive,
+        /// Injected bug: The sticky assignor assigns only the tasks whose state a member already has, and the first task.
+        TaskLeftUnassigned,
+        /// Injected bug: The coordinator ignores a member's acknowledgement that it has revoked its tasks.
+        TaskRevocationIgnored,
+        /// Injected bug: A streams group accepts an offset commit from a member that does not own the task.
+        StaleTaskCommits,
+    }
     "share groups" {
         /// Injected bug: A share-partition delivers records that another member has acquired (KIP-932).
         ShareRecordAcquiredTwice,

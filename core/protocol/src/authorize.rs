@@ -190,6 +190,8 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             | Api::ConsumerGroupDescribe
             | Api::ShareGroupHeartbeat
             | Api::ShareGroupDescribe
+            | Api::StreamsGroupHeartbeat
+            | Api::StreamsGroupDescribe
             | Api::DescribeShareGroupOffsets
             | Api::DescribeTopicPartitions => Describe,
             Api::DescribeConfigs => DescribeConfigs,
@@ -208,6 +210,8 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             | Api::AddOffsetsToTxn
             | Api::TxnOffsetCommit
             | Api::ConsumerGroupHeartbeat
+            | Api::StreamsGroupHeartbeat
+            | Api::StreamsGroupTopologyDescriptionUpdate
             | Api::ShareGroupHeartbeat
             | Api::ShareFetch
             | Api::ShareAcknowledge
@@ -218,6 +222,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             | Api::ConsumerGroupDescribe
             | Api::ShareGroupDescribe
             | Api::DescribeShareGroupOffsets
+            | Api::StreamsGroupDescribe
             | Api::DescribeGroups
             | Api::ListGroups => Describe,
             Api::DescribeConfigs => DescribeConfigs,

@@ -16,6 +16,7 @@ mod remote_storage;
 mod replicas;
 mod security;
 mod state;
+mod tasks;
 mod terminal;
 mod transactions;
 
@@ -42,6 +43,7 @@ pub use self::{
     replicas::{FollowerView, InTransaction, RecordView, ReplicaView},
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
     state::{BrokerState, NodeState, replication_factor},
+    tasks::{MemberTasks, TaskId, Tasks},
     terminal::TerminalCommand,
     transactions::TransactionRecordView,
 };
@@ -309,6 +311,8 @@ pub enum GroupState {
     Reconciling,
     Stable,
     Dead,
+    /// The topics of a streams group are missing or wrongly partitioned (KIP-1071).
+    NotReady,
 }
 
 impl GroupState {
@@ -346,6 +350,9 @@ pub struct GroupView {
     /// The offsets that open transactions have committed, which take effect with their commit markers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pending: Vec<(TopicPartition, i64)>,
+    /// The reason why a streams group is `NotReady`, as its members receive it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_ready: Option<String>,
 }
 
 /// A transactional ID, as seen by its coordinator.
@@ -388,6 +395,9 @@ pub struct MemberView {
     /// The member's progress toward its target assignment. `None` in a classic group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reconciliation: Option<Reconciliation>,
+    /// The member's tasks in a streams group. `partitions` then lists the input of its active tasks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tasks: Option<Box<MemberTasks>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -223,6 +223,12 @@ macro_rules! for_each_message {
             share_fetch::ShareFetchResponse;
             share_group_describe::ShareGroupDescribeRequest;
             share_group_describe::ShareGroupDescribeResponse;
+            streams_group_heartbeat::StreamsGroupHeartbeatRequest;
+            streams_group_heartbeat::StreamsGroupHeartbeatResponse;
+            streams_group_describe::StreamsGroupDescribeRequest;
+            streams_group_describe::StreamsGroupDescribeResponse;
+            streams_group_topology_description_update::StreamsGroupTopologyDescriptionUpdateRequest;
+            streams_group_topology_description_update::StreamsGroupTopologyDescriptionUpdateResponse;
             share_group_heartbeat::ShareGroupHeartbeatRequest;
             share_group_heartbeat::ShareGroupHeartbeatResponse;
             share_group_records::ShareGroupMemberMetadataKey;

@@ -180,11 +180,12 @@ apis! {
     WriteShareGroupState = 85, flexible from 0 => write_share_group_state::{WriteShareGroupStateRequest, WriteShareGroupStateResponse};
     DeleteShareGroupState = 86, flexible from 0 => delete_share_group_state::{DeleteShareGroupStateRequest, DeleteShareGroupStateResponse};
     ReadShareGroupStateSummary = 87, flexible from 0 => read_share_group_state_summary::{ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse};
-    StreamsGroupHeartbeat = 88, flexible from 0;
-    StreamsGroupDescribe = 89, flexible from 0;
+    StreamsGroupHeartbeat = 88, flexible from 0 => streams_group_heartbeat::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
+    StreamsGroupDescribe = 89, flexible from 0 => streams_group_describe::{StreamsGroupDescribeRequest, StreamsGroupDescribeResponse};
     DescribeShareGroupOffsets = 90, flexible from 0 => describe_share_group_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
     AlterShareGroupOffsets = 91, flexible from 0 => alter_share_group_offsets::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse};
     DeleteShareGroupOffsets = 92, flexible from 0 => delete_share_group_offsets::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse};
+    StreamsGroupTopologyDescriptionUpdate = 93, flexible from 0 => streams_group_topology_description_update::{StreamsGroupTopologyDescriptionUpdateRequest, StreamsGroupTopologyDescriptionUpdateResponse};
 }
 
 impl ApiKey {

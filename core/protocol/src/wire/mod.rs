@@ -76,6 +76,12 @@ pub mod share_group_records;
 pub mod share_state_records;
 pub mod write_share_group_state;
 
+// Streams groups.
+pub mod streams_group_describe;
+pub mod streams_group_heartbeat;
+pub mod streams_group_records;
+pub mod streams_group_topology_description_update;
+
 // Administration.
 pub mod alter_configs;
 pub mod alter_partition_reassignments;

@@ -1,4 +1,4 @@
-//! The events of consumer groups (KIP-848) and share groups (KIP-932), with their sentences.
+//! The events of consumer groups (KIP-848), share groups (KIP-932) and streams groups (KIP-1071), with their sentences.
 
 use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,7 @@ use super::{
     EventKind,
     text::{count, joined},
 };
-use crate::view::GroupType;
+use crate::view::{GroupType, MemberTasks};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "change", rename_all = "snake_case")]
@@ -61,6 +61,19 @@ pub enum GroupEvent {
         outcome: ShareOutcome,
         archived: bool,
     },
+    /// A member of a streams group took a step toward its target.
+    TasksReconciled {
+        group: String,
+        member: String,
+        client: String,
+        epoch: i32,
+        tasks: Box<MemberTasks>,
+    },
+    /// A streams group cannot assign tasks, because its topics are missing or wrongly partitioned.
+    NotReady {
+        group: String,
+        why: String,
+    },
 }
 
 /// Consecutive records of a share-partition, and the member to which they were delivered.
@@ -106,6 +119,8 @@ impl GroupEvent {
             | Self::MemberReconciled { group, .. }
             | Self::Stable { group, .. }
             | Self::Converted { group, .. }
+            | Self::TasksReconciled { group, .. }
+            | Self::NotReady { group, .. }
             | Self::ShareLoaded { group, .. } => group,
             Self::Acquired { records, .. } | Self::Settled { records, .. } => &records.group,
         }
@@ -121,7 +136,7 @@ impl GroupEvent {
 
     pub(super) fn is_interesting(&self) -> bool {
         match self {
-            Self::EpochBumped { .. } | Self::Stable { .. } | Self::Converted { .. } => true,
+            Self::EpochBumped { .. } | Self::Stable { .. } | Self::Converted { .. } | Self::NotReady { .. } => true,
             Self::Settled { outcome: ShareOutcome::Gap, .. } => false,
             Self::Settled { outcome, archived, .. } => *archived || *outcome == ShareOutcome::LockExpired,
             _ => false,
@@ -132,6 +147,8 @@ impl GroupEvent {
         match self {
             Self::EpochBumped { .. } | Self::Stable { .. } | Self::Converted { .. } => "GroupMetadataManager, KIP-848",
             Self::TargetComputed { .. } => "TargetAssignmentBuilder, KIP-848",
+            Self::TasksReconciled { .. } => "CurrentAssignmentBuilder, KIP-1071",
+            Self::NotReady { .. } => "InternalTopicManager, KIP-1071",
             Self::MemberReconciled { .. } => "CurrentAssignmentBuilder, KIP-848",
             Self::ShareLoaded { .. } | Self::Acquired { .. } | Self::Settled { .. } => "SharePartition, KIP-932",
         }
@@ -153,6 +170,13 @@ impl GroupEvent {
                     if waiting.is_empty() { String::new() } else { format!("; it waits for {}", joined(waiting)) };
                 format!("{who} moved {client} to member epoch {epoch} of group {group}, with {assigned}{waits}")
             }
+            Self::TasksReconciled { group, client, tasks, .. } if !tasks.revoking.is_empty() => {
+                format!("{who} asked {client} to revoke {} in group {group}", tasks.revoking)
+            }
+            Self::TasksReconciled { group, client, epoch, tasks, .. } => {
+                format!("{who} moved {client} to member epoch {epoch} of group {group}, with {}", tasks.assigned)
+            }
+            Self::NotReady { group, why } => format!("group {group} is not ready: {why}"),
             Self::Stable { group, epoch } => {
                 format!("group {group} is stable in epoch {epoch}: every member has its target assignment")
             }

@@ -58,6 +58,7 @@ impl GroupCoordinator {
                 session_ends: self.session_ends(partition, &group.id, &m.id),
                 partitions: partitions.collect(),
                 reconciliation: None,
+                tasks: None,
             }
         });
         GroupView {

@@ -46,7 +46,9 @@ pub(super) fn group(view: &ClusterView, id: &str) -> bool {
         c.process == ProcessState::Alive
             && member.is_some_and(|member| match group.group_type {
                 GroupType::Classic => c.generation == group.generation,
-                GroupType::Consumer => c.generation == group.generation && has_assignment(c, member),
+                GroupType::Consumer | GroupType::Streams => {
+                    c.generation == group.generation && has_assignment(c, member)
+                }
                 GroupType::Share => true,
             })
     };

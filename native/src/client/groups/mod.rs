@@ -73,7 +73,7 @@ pub(crate) fn describe_all(
             let groups = client.call(&ShareGroupDescribeRequest { group_ids, ..Default::default() })?.groups;
             groups.into_iter().filter(|g| g.error_code == 0).map(|g| (g.group_id.clone(), g.into())).collect()
         }
-        GroupType::Consumer | GroupType::Share => Vec::new(),
+        GroupType::Consumer | GroupType::Share | GroupType::Streams => Vec::new(),
     })
 }
 

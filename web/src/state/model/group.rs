@@ -405,6 +405,7 @@ impl Reader<'_> {
                 format!("{}{}", status.unwrap_or_default(), begun())
             }
             GroupState::Empty => "no members".into(),
+            GroupState::NotReady => group.not_ready.clone().unwrap_or_default(),
             _ => String::new(),
         }
     }

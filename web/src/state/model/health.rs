@@ -262,7 +262,7 @@ impl Cluster<'_> {
         let is_reported = |group: &&GroupView| services().all(|it| it.consumer.group_id.as_ref() != Some(&group.id));
         self.view.groups().iter().filter(is_reported).find_map(|group| match group.group_type {
             GroupType::Classic => self.dead_member(group).or_else(|| self.rebalance(group)),
-            GroupType::Consumer => self.dead_member(group).or_else(|| self.reconciliation(group)),
+            GroupType::Consumer | GroupType::Streams => self.dead_member(group).or_else(|| self.reconciliation(group)),
             GroupType::Share => self.dead_share_member(group),
         })
     }

@@ -30,7 +30,7 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, P
         let title = format!("Lag of group {}, all partitions", group.id);
         let points = match group.group_type {
             GroupType::Share => share_lag(events, past, group),
-            GroupType::Classic | GroupType::Consumer => group_lag(events, group),
+            GroupType::Classic | GroupType::Consumer | GroupType::Streams => group_lag(events, group),
         };
         (title, ending_at(points, group.lag))
     };

@@ -40,6 +40,7 @@ pub fn description(group: &Group) -> String {
         GroupType::Classic => None,
         GroupType::Consumer => Some("consumer protocol".to_owned()),
         GroupType::Share => Some("share group".to_owned()),
+        GroupType::Streams => Some("streams group".to_owned()),
     });
     words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
     words.extend((!group.protocol.is_empty()).then(|| format!("assignor {}", group.protocol)));

@@ -140,6 +140,7 @@ impl GroupCoordinator {
                 revoking: named(image, member.current.revoking.keys()),
                 is_classic: member.is_classic(),
             }),
+            tasks: None,
         });
         GroupView {
             id: group.id.clone(),
