@@ -143,6 +143,7 @@ impl Scene {
                 "lock",
                 "delivery-count",
                 "heartbeat",
+                "dead-letters",
             ],
             Self::Quorum => {
                 &["quorum", "controller", "election-timer", "votes", "epoch", "metadata-log", "broker", "link"]
@@ -175,6 +176,7 @@ impl Scene {
                 "queue",
                 "registry",
                 "schema-editor",
+                "standby",
                 // In a scenario with connectors.
                 "connector",
                 "converter",
