@@ -21,7 +21,7 @@ pub use {
     lab_client::external,
     lab_common::{hash, printable, random},
     lab_history as history,
-    lab_protocol::{acl, assign, config},
+    lab_protocol::{acl, assign, config, release},
     lab_runtime::{job, metrics, net, quota, remote, reply, seam, stats},
     lab_server::{node, raft},
     lab_sim::{fidelity, program, recording},

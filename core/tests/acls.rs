@@ -199,7 +199,7 @@ fn an_unauthorized_topic_of_an_offset_commit_is_listed_once_even_without_partiti
     assert_eq!(cluster.call_as_alice(BROKER, 8, &commit).topics.len(), 1);
     for count in [0, 1] {
         let partitions = vec![TxnOffsetCommitRequestPartition::default(); count];
-        let topics = vec![TxnOffsetCommitRequestTopic { name: "t".into(), partitions }; 2];
+        let topics = vec![TxnOffsetCommitRequestTopic { name: "t".into(), partitions, ..Default::default() }; 2];
         let (transactional_id, group_id) = ("x".into(), "g".into());
         let commit = TxnOffsetCommitRequest { transactional_id, group_id, topics, ..Default::default() };
         let topics = cluster.call_as_alice(BROKER, 3, &commit).topics;

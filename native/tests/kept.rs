@@ -117,7 +117,9 @@ fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
     let connect = || Client::connect(&bootstrap).expect("it listens");
     let level = || {
         let (client_software_name, client_software_version) = ("test".into(), "1".into());
-        let response = connect().call(&ApiVersionsRequest { client_software_name, client_software_version }).unwrap();
+        let response = connect()
+            .call(&ApiVersionsRequest { client_software_name, client_software_version, ..Default::default() })
+            .unwrap();
         response.finalized_features.iter().find(|feature| feature.name == FEATURE).map_or(0, |f| f.max_version_level)
     };
     assert_eq!(level(), 0);

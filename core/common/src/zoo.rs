@@ -308,6 +308,14 @@ bugs! {
         ShareAbortedDelivered,
         /// Injected bug: A share-partition ignores `share.partition.max.record.locks`.
         ShareLockLimitIgnored,
+        /// Injected bug: A rejected record is archived without a dead letter (KIP-1191).
+        ShareRejectionNotDeadLettered,
+        /// Injected bug: A new leader treats a record that was being written to the dead-letter topic as archived.
+        ShareArchivingNotResumed,
+        /// Injected bug: A share-partition archives a record although the request with its dead letter was lost.
+        ShareLostDeadLetterNotRetried,
+        /// Injected bug: A dead letter carries the key and value of another record of the same batch.
+        ShareDeadLetterCopiesWrongRecord,
     }
     "transactions" {
         /// Injected bug: A fenced producer may end the transaction that its successor started (KIP-98).

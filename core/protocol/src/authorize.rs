@@ -161,6 +161,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             | Api::AlterUserScramCredentials
             | Api::UpdateFeatures
             | Api::UnregisterBroker
+            | Api::UnregisterController
             | Api::AddRaftVoter
             | Api::RemoveRaftVoter => Alter,
             Api::DescribeConfigs | Api::ListConfigResources | Api::DescribeClientQuotas => DescribeConfigs,

@@ -1,12 +1,12 @@
 //! Configuration: the table of Kafka's config keys, and a typed struct of the node settings that Kafka Lab implements,
-//! with Kafka 4.3.1's defaults.
+//! with Kafka 4.4.0's defaults.
 
 use std::collections::BTreeMap;
 
 use lab_common::id::{Endpoint, NodeId, Uuid};
 use serde::{Deserialize, Serialize};
 
-use crate::{authorize::Acl, security::Secret};
+use crate::{authorize::Acl, release::Release, security::Secret};
 
 pub mod fields;
 pub mod table;
@@ -87,6 +87,9 @@ pub struct NodeConfig {
     /// in earlier recordings, and in a scenario that does not set `kraft.version`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub supports_dynamic_quorum: bool,
+    /// The release of Kafka as which the node behaves. Only the replay of a recording changes it.
+    #[serde(skip)]
+    pub release: Release,
     /// The keys and values of the node's properties file, exactly as written. They are kept so that the node can report
     /// its static configuration.
     pub properties: BTreeMap<String, String>,
@@ -192,6 +195,8 @@ pub struct NodeConfig {
     pub share_coordinator_state_topic_replication_factor: i16,
     pub share_coordinator_state_topic_segment_bytes: u32,
     pub share_coordinator_write_timeout_ms: u64,
+    pub errors_deadletterqueue_auto_create_topics_enable: bool,
+    pub errors_deadletterqueue_topic_name_prefix: String,
 }
 
 impl Default for NodeConfig {
@@ -215,6 +220,7 @@ impl Default for NodeConfig {
             voters: Vec::new(),
             quorum_bootstrap_servers: Vec::new(),
             supports_dynamic_quorum: false,
+            release: Release::LATEST,
             properties: BTreeMap::new(),
             acls: None,
             controller_quorum_election_timeout_ms: 1000,
@@ -310,6 +316,8 @@ impl Default for NodeConfig {
             share_coordinator_state_topic_replication_factor: 3,
             share_coordinator_state_topic_segment_bytes: 100 << 20,
             share_coordinator_write_timeout_ms: 5000,
+            errors_deadletterqueue_auto_create_topics_enable: false,
+            errors_deadletterqueue_topic_name_prefix: "dlq.".into(),
         }
     }
 }

@@ -7,6 +7,7 @@ pub mod assign;
 pub mod authorize;
 pub mod config;
 pub mod features;
+pub mod release;
 pub mod security;
 pub mod wire;
 

@@ -10,6 +10,7 @@ pub use lab_common::{
     id::Listener,
     time::{Now, Time},
 };
+use lab_protocol::release::Release;
 pub use lab_storage::disk::Part;
 use lab_storage::disk::{Disk, DiskError, SyncTarget};
 use serde::{Deserialize, Serialize};
@@ -165,6 +166,7 @@ pub struct Outbox {
     next_conn: u64,
     next_token: u64,
     cause: Option<EventId>,
+    release: Release,
 }
 
 impl Outbox {
@@ -183,6 +185,7 @@ impl Outbox {
             next_conn: base,
             next_token: 0,
             cause: None,
+            release: Release::LATEST,
         }
     }
 
@@ -190,6 +193,17 @@ impl Outbox {
     /// operations continue from an earlier queue's counters.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
+    }
+
+    /// Makes the state machine behave as it did when Kafka Lab followed `release`, to replay a recording.
+    #[must_use]
+    pub fn with_release(self, release: Release) -> Self {
+        Self { release, ..self }
+    }
+
+    /// Returns the release of Kafka as which the state machine must behave.
+    pub fn release(&self) -> Release {
+        self.release
     }
 
     pub fn numbering(&self) -> Numbering {

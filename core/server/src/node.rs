@@ -179,7 +179,14 @@ pub fn format_with_voters(
     let meta =
         MetaProperties { cluster_id: config.cluster_id.clone(), node_id: config.node_id.to_string(), directory_id };
     let mut records = bootstrap_records();
-    // `metadata.version` stays first. The lab has only one level of it. `kraft.version` is stored with the voters.
+    if let Some(&feature_level) = features.get(configs::METADATA_VERSION) {
+        records[0] = FeatureLevelRecord { name: configs::METADATA_VERSION.into(), feature_level }.into();
+        // The other defaults follow the metadata version (`Feature.defaultLevel`), and 4.4-IV0 is level 31.
+        if feature_level < 31 {
+            records[3] = FeatureLevelRecord { name: configs::SHARE_VERSION.into(), feature_level: 1 }.into();
+        }
+    }
+    // `metadata.version` stays first. `kraft.version` is stored with the voters.
     let has_record = |name: &str| name != configs::METADATA_VERSION && name != configs::KRAFT_VERSION;
     for (name, &feature_level) in features.iter().filter(|(name, _)| has_record(name)) {
         records.retain(|record| !matches!(record, MetadataRecord::FeatureLevel(default) if default.name == *name));
@@ -228,15 +235,15 @@ fn check_config(config: &NodeConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Returns the `FeatureLevelRecord`s with which a new cluster starts, at Kafka 4.3's levels. Kafka also enables
-/// `streams.version`, for streams groups, which are not implemented here.
+/// Returns the `FeatureLevelRecord`s with which a new cluster starts, at Kafka 4.4's levels.
 pub fn bootstrap_records() -> Vec<MetadataRecord> {
     let level = |name: &str, feature_level| FeatureLevelRecord { name: name.into(), feature_level }.into();
     vec![
         level(configs::METADATA_VERSION, METADATA_VERSION_LEVEL),
         level(configs::ELR_VERSION, 1),
         level(configs::GROUP_VERSION, 1),
-        level(configs::SHARE_VERSION, 1),
+        level(configs::SHARE_VERSION, 2),
+        level(configs::STREAMS_VERSION, 1),
         level(configs::TRANSACTION_VERSION, TRANSACTION_VERSION_LEVEL),
     ]
 }

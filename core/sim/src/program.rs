@@ -74,7 +74,10 @@ impl Program {
 
     /// Starts the program and returns the running process. For a broker or controller, the disk in `ctx` must already
     /// be formatted.
-    pub fn start(self, ctx: &mut Ctx<'_>) -> Result<Process, StartError> {
+    pub fn start(mut self, ctx: &mut Ctx<'_>) -> Result<Process, StartError> {
+        if let Self::Controller(config) | Self::Broker(config) = &mut self {
+            config.release = ctx.out.release();
+        }
         Ok(match self {
             Self::Controller(config) => Process::Controller(Box::new(Controller::start(*config, ctx)?)),
             Self::Broker(config) => Process::Broker(Box::new(Broker::start(*config, ctx)?)),

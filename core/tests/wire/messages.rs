@@ -179,6 +179,9 @@ macro_rules! for_each_message {
             metadata_records::FenceBrokerRecord;
             metadata_records::UnfenceBrokerRecord;
             metadata_records::ClearElrRecord;
+            metadata_records::UnregisterControllerRecord;
+            unregister_controller::UnregisterControllerRequest;
+            unregister_controller::UnregisterControllerResponse;
             consumer_protocol::ConsumerProtocolSubscription = ConsumerProtocolSubscription;
             consumer_protocol::ConsumerProtocolAssignment = ConsumerProtocolAssignment;
             group_records::OffsetCommitKey;

@@ -146,6 +146,7 @@ impl Client {
         let request = ApiVersionsRequest {
             client_software_name: CLIENT_ID.into(),
             client_software_version: env!("CARGO_PKG_VERSION").into(),
+            ..Default::default()
         };
         let response = self.exchange(3, &request)?;
         match self.parse::<ApiVersionsRequest>(3, &response) {

@@ -46,6 +46,7 @@ pub(super) fn api_versions_of(to: Destination, cluster: &mut Cluster<'_, '_>) ->
     let request = ApiVersionsRequest {
         client_software_name: "kafka-lab".into(),
         client_software_version: lab_runtime::net::CLIENT_SOFTWARE_VERSION.into(),
+        ..Default::default()
     };
     let response = cluster.request("apiVersions", to, &request, |response| response.error_code)?;
     check(response.error_code, None)?;

@@ -246,6 +246,7 @@ fn add_partitions(request: AddPartitionsToTxnRequest, partition_error_code: i16)
 fn txn_offset_commit(request: TxnOffsetCommitRequest, error_code: i16) -> TxnOffsetCommitResponse {
     let topics = map(request.topics, |it| TxnOffsetCommitResponseTopic {
         name: it.name,
+        topic_id: it.topic_id,
         partitions: map(it.partitions, |it| TxnOffsetCommitResponsePartition {
             partition_index: it.partition_index,
             error_code,

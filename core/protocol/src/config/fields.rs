@@ -31,6 +31,7 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "compression.gzip.level",
     "compression.type",
     "delete.retention.ms",
+    "errors.deadletterqueue.group.enable",
     "file.delete.delay.ms",
     "flush.messages",
     "flush.ms",
@@ -217,6 +218,8 @@ pub static FIELDS: &[Field] = fields! {
     "controller.socket.timeout.ms" controller_socket_timeout_ms number;
     "default.replication.factor" default_replication_factor number;
     "delete.topic.enable" delete_topic_enable flag;
+    "errors.deadletterqueue.auto.create.topics.enable" errors_deadletterqueue_auto_create_topics_enable flag;
+    "errors.deadletterqueue.topic.name.prefix" errors_deadletterqueue_topic_name_prefix text;
     "fetch.max.bytes" fetch_max_bytes number;
     "group.consumer.assignors" group_consumer_assignors text;
     "group.consumer.heartbeat.interval.ms" group_consumer_heartbeat_interval_ms number;

@@ -1,4 +1,4 @@
-//! The table of config keys that Apache Kafka 4.3.1 defines for topics, brokers, groups and client metrics. A Java
+//! The table of config keys that Apache Kafka 4.4.0 defines for topics, brokers, groups and client metrics. A Java
 //! program generates `keys.txt` from Kafka's jars, and `docs.txt` describes each key (Kafka: `LogConfig`,
 //! `AbstractKafkaConfig`, `GroupConfig`, `ClientMetricsConfigs`, `DynamicBrokerConfig`).
 
@@ -121,7 +121,7 @@ impl ConfigKey {
                         .chain(keys(Scope::Group))
                         .any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
             }
-            Scope::Group => !self.name.starts_with("streams."),
+            Scope::Group => !self.name.starts_with("streams.") && !self.name.ends_with(".offload.enable"),
             Scope::Quota => self.name.ends_with(".replication.throttled.rate"),
             Scope::ClientMetrics => false,
         }
@@ -292,7 +292,7 @@ mod tests {
                 assert_eq!(key.parse(default).as_deref(), Ok(default), "{}", key.name);
             }
         }
-        assert_eq!(ALL.map(|scope| keys(scope).len()), [34, 360, 3, 17, 3]);
+        assert_eq!(ALL.map(|scope| keys(scope).len()), [38, 379, 3, 27, 3]);
     }
 
     #[test]

@@ -25,7 +25,7 @@ macro_rules! apis {
     };
     ($($name:ident = $code:literal, $($flexible:ident)+ $($from:literal)?
         $(=> $module:ident::{$request:ident, $response:ident})?;)*) => {
-        /// The key that identifies each API of Kafka 4.3.1, such as Produce or Fetch. Not all are implemented here:
+        /// The key that identifies each API of Kafka 4.4.0, such as Produce or Fetch. Not all are implemented here:
         /// [`ApiKey::versions`] returns `None` for those that are not.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(i16)]
@@ -186,6 +186,7 @@ apis! {
     AlterShareGroupOffsets = 91, flexible from 0 => alter_share_group_offsets::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse};
     DeleteShareGroupOffsets = 92, flexible from 0 => delete_share_group_offsets::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse};
     StreamsGroupTopologyDescriptionUpdate = 93, flexible from 0 => streams_group_topology_description_update::{StreamsGroupTopologyDescriptionUpdateRequest, StreamsGroupTopologyDescriptionUpdateResponse};
+    UnregisterController = 94, flexible from 0 => unregister_controller::{UnregisterControllerRequest, UnregisterControllerResponse};
 }
 
 impl ApiKey {
@@ -210,7 +211,7 @@ impl ApiKey {
             // librdkafka disables features unless it sees Produce 0 (KAFKA-18659), so Kafka advertises versions 0-2 but
             // rejects them.
             Self::Produce => 0..=*versions.end(),
-            // Version 6 (two-phase transactions, KIP-939) is not stable in 4.3 and hidden by default.
+            // Version 6 (two-phase transactions, KIP-939) is not stable in 4.4 and hidden by default.
             Self::InitProducerId => *versions.start()..=5,
             _ => versions,
         })
@@ -306,6 +307,7 @@ const BROKER_APIS: &[ApiKey] = &[
     ApiKey::DescribeTransactions,
     ApiKey::ListTransactions,
     ApiKey::UnregisterBroker,
+    ApiKey::UnregisterController,
     ApiKey::DescribeTopicPartitions,
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
@@ -362,6 +364,7 @@ const CONTROLLER_APIS: &[ApiKey] = &[
     ApiKey::BrokerRegistration,
     ApiKey::BrokerHeartbeat,
     ApiKey::UnregisterBroker,
+    ApiKey::UnregisterController,
     ApiKey::AllocateProducerIds,
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
@@ -372,29 +375,29 @@ const CONTROLLER_APIS: &[ApiKey] = &[
 mod tests {
     use super::*;
 
-    /// The key, minimum version and maximum version of each API that Apache Kafka 4.3.1 advertises on its broker
+    /// The key, minimum version and maximum version of each API that Apache Kafka 4.4.0 advertises on its broker
     /// listener.
     #[rustfmt::skip]
     const KAFKA_BROKER: &[(i16, i16, i16)] = &[
         (0, 0, 13), (1, 4, 18), (2, 1, 11), (3, 0, 13), (8, 2, 10), (9, 1, 10), (10, 0, 6), (11, 0, 9), (12, 0, 4),
-        (13, 0, 5), (14, 0, 5), (15, 0, 6), (16, 0, 5), (17, 0, 1), (18, 0, 4), (19, 2, 7), (20, 1, 6), (21, 0, 2),
-        (22, 0, 5), (23, 2, 4), (24, 0, 5), (25, 0, 4), (26, 0, 5), (27, 1, 2), (28, 0, 5), (29, 1, 3), (30, 1, 3),
+        (13, 0, 5), (14, 0, 5), (15, 0, 6), (16, 0, 5), (17, 0, 1), (18, 0, 5), (19, 2, 7), (20, 1, 6), (21, 0, 2),
+        (22, 0, 5), (23, 2, 4), (24, 0, 5), (25, 0, 4), (26, 0, 5), (27, 1, 2), (28, 0, 6), (29, 1, 3), (30, 1, 3),
         (31, 1, 3), (32, 1, 4), (33, 0, 2), (34, 1, 2), (35, 1, 5), (36, 0, 2), (37, 0, 3), (38, 1, 3), (39, 1, 2),
-        (40, 1, 2), (41, 1, 3), (42, 0, 2), (43, 0, 2), (44, 0, 1), (45, 0, 1), (46, 0, 0), (47, 0, 0), (48, 0, 1),
+        (40, 1, 2), (41, 1, 3), (42, 0, 3), (43, 0, 2), (44, 0, 1), (45, 0, 1), (46, 0, 0), (47, 0, 0), (48, 0, 1),
         (49, 0, 1), (50, 0, 0), (51, 0, 0), (55, 0, 2), (57, 0, 2), (60, 0, 2), (61, 0, 0), (64, 0, 0), (65, 0, 0),
         (66, 0, 2), (68, 0, 1), (69, 0, 1), (74, 0, 1), (75, 0, 0), (76, 1, 1), (77, 1, 1), (78, 1, 2), (79, 1, 2),
-        (80, 0, 1), (81, 0, 0), (83, 0, 0), (84, 0, 0), (85, 0, 1), (86, 0, 0), (87, 0, 1), (88, 0, 0), (89, 0, 0),
-        (90, 0, 1), (91, 0, 0), (92, 0, 0),
+        (80, 0, 1), (81, 0, 0), (83, 0, 0), (84, 0, 0), (85, 0, 1), (86, 0, 0), (87, 0, 1), (88, 0, 1), (89, 0, 1),
+        (90, 0, 1), (91, 0, 0), (92, 0, 0), (93, 0, 0), (94, 0, 0),
     ];
-    /// The key, minimum version and maximum version of each API that Apache Kafka 4.3.1 advertises on its controller
+    /// The key, minimum version and maximum version of each API that Apache Kafka 4.4.0 advertises on its controller
     /// listener.
     #[rustfmt::skip]
     const KAFKA_CONTROLLER: &[(i16, i16, i16)] = &[
-        (1, 4, 18), (17, 0, 1), (18, 0, 4), (19, 2, 7), (20, 1, 6), (29, 1, 3), (30, 1, 3), (31, 1, 3), (32, 1, 4),
+        (1, 4, 18), (17, 0, 1), (18, 0, 5), (19, 2, 7), (20, 1, 6), (29, 1, 3), (30, 1, 3), (31, 1, 3), (32, 1, 4),
         (33, 0, 2), (36, 0, 2), (37, 0, 3), (38, 1, 3), (39, 1, 2), (40, 1, 2), (41, 1, 3), (43, 0, 2), (44, 0, 1),
         (45, 0, 1), (46, 0, 0), (49, 0, 1), (50, 0, 0), (51, 0, 0), (52, 0, 2), (53, 0, 1), (54, 0, 1), (55, 0, 2),
         (56, 2, 3), (57, 0, 2), (58, 0, 0), (59, 0, 1), (60, 0, 2), (62, 0, 4), (63, 0, 2), (64, 0, 0), (67, 0, 0),
-        (70, 0, 0), (73, 0, 0), (80, 0, 1), (81, 0, 0), (82, 0, 0),
+        (70, 0, 0), (73, 0, 0), (80, 0, 1), (81, 0, 0), (82, 0, 0), (94, 0, 0),
     ];
 
     #[test]

@@ -1,18 +1,23 @@
-//! ApiVersions (key 18): the supported API versions and the finalized features (KIP-511, KIP-584).
+//! ApiVersions (key 18): the supported API versions and the finalized features (KIP-511, KIP-584, KIP-1242).
 
 use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 18, versions = "0-4", flexible = "3+")]
+#[message(api_key = 18, versions = "0-5", flexible = "3+")]
 pub struct ApiVersionsRequest {
     #[wire(versions = "3+", ignorable)]
     pub client_software_name: String,
     #[wire(versions = "3+", ignorable)]
     pub client_software_version: String,
+    /// The cluster that the client means to reach. It is given together with `node_id`, or not at all.
+    #[wire(versions = "5+", nullable = "5+", default = "null", ignorable)]
+    pub cluster_id: Option<String>,
+    #[wire(versions = "5+", default = "-1", ignorable)]
+    pub node_id: i32,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 18, versions = "0-4", flexible = "3+")]
+#[message(api_key = 18, versions = "0-5", flexible = "3+")]
 pub struct ApiVersionsResponse {
     #[wire(versions = "0+")]
     pub error_code: i16,

@@ -3,14 +3,14 @@
 use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 42, versions = "0-2", flexible = "2+")]
+#[message(api_key = 42, versions = "0-3", flexible = "2+")]
 pub struct DeleteGroupsRequest {
     #[wire(versions = "0+")]
     pub groups_names: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 42, versions = "0-2", flexible = "2+")]
+#[message(api_key = 42, versions = "0-3", flexible = "2+")]
 pub struct DeleteGroupsResponse {
     #[wire(versions = "0+")]
     pub throttle_time_ms: i32,
@@ -24,4 +24,6 @@ pub struct DeletableGroupResult {
     pub group_id: String,
     #[wire(versions = "0+")]
     pub error_code: i16,
+    #[wire(versions = "3+", nullable = "3+", default = "null", ignorable)]
+    pub error_message: Option<String>,
 }

@@ -8,7 +8,7 @@ macro_rules! error_codes {
     (@retriable retriable) => { true };
     (@retriable fatal) => { false };
     ($($variant:ident = $code:literal, $name:literal, $retriable:ident, $message:literal;)*) => {
-        /// The error codes of the Kafka protocol, as of Kafka 4.3.1 (`org.apache.kafka.common.protocol.Errors`).
+        /// The error codes of the Kafka protocol, as of Kafka 4.4.0 (`org.apache.kafka.common.protocol.Errors`).
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(i16)]
         pub enum ErrorCode {
@@ -189,6 +189,9 @@ error_codes! {
     StreamsInvalidTopologyEpoch = 131, "STREAMS_INVALID_TOPOLOGY_EPOCH", fatal, "the epoch of the topology is not valid";
     StreamsTopologyFenced = 132, "STREAMS_TOPOLOGY_FENCED", fatal, "a newer topology is known";
     ShareSessionLimitReached = 133, "SHARE_SESSION_LIMIT_REACHED", retriable, "there are too many share sessions";
+    GroupDeletionFailed = 134, "GROUP_DELETION_FAILED", fatal, "the group could not be deleted";
+    StreamsTopologyDescriptionUpdateFailed = 135, "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED", fatal, "the topology description could not be stored";
+    ControllerIdNotRegistered = 136, "CONTROLLER_ID_NOT_REGISTERED", fatal, "the controller is not registered";
 }
 
 impl ErrorCode {
@@ -228,7 +231,7 @@ mod tests {
     #[test]
     fn codes_are_complete_and_go_both_ways() {
         let codes: Vec<i16> = ErrorCode::ALL.iter().map(|error| error.code()).collect();
-        assert_eq!(codes, (-1..=133).collect::<Vec<_>>());
+        assert_eq!(codes, (-1..=136).collect::<Vec<_>>());
         for &error in ErrorCode::ALL {
             assert_eq!(ErrorCode::from_code(error.code()), error);
         }

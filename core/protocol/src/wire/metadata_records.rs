@@ -37,6 +37,7 @@ pub const SCHEMAS: &[&Schema] = &[
     FenceBrokerRecord::SCHEMA,
     UnfenceBrokerRecord::SCHEMA,
     ClearElrRecord::SCHEMA,
+    UnregisterControllerRecord::SCHEMA,
 ];
 
 #[derive(Clone, Debug, PartialEq, Message)]
@@ -384,4 +385,11 @@ pub struct ClearElrRecord {
     /// The topic whose eligible leader replicas are cleared, or an empty string for all topics.
     #[wire(versions = "0+")]
     pub topic_name: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Message)]
+#[message(api_key = 29, versions = "0", flexible = "0+")]
+pub struct UnregisterControllerRecord {
+    #[wire(versions = "0+")]
+    pub controller_id: i32,
 }

@@ -101,6 +101,7 @@ pub mod list_partition_reassignments;
 pub mod list_transactions;
 pub mod push_telemetry;
 pub mod unregister_broker;
+pub mod unregister_controller;
 pub mod update_features;
 
 // Quotas and security.

@@ -1,9 +1,11 @@
-//! TxnOffsetCommit (key 28): commits offsets that take effect when their transaction commits (KIP-98, KIP-447).
+//! TxnOffsetCommit (key 28): commits offsets that take effect when their transaction commits (KIP-98, KIP-447,
+//! KIP-1319).
 
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 28, versions = "0-5", flexible = "3+")]
+#[message(api_key = 28, versions = "0-6", flexible = "3+")]
 pub struct TxnOffsetCommitRequest {
     #[wire(versions = "0+")]
     pub transactional_id: String,
@@ -13,6 +15,7 @@ pub struct TxnOffsetCommitRequest {
     pub producer_id: i64,
     #[wire(versions = "0+")]
     pub producer_epoch: i16,
+    /// The generation of a classic group, or else the member epoch (`GenerationIdOrMemberEpoch`).
     #[wire(versions = "3+", default = "-1")]
     pub generation_id: i32,
     #[wire(versions = "3+", default = "")]
@@ -25,8 +28,10 @@ pub struct TxnOffsetCommitRequest {
 
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct TxnOffsetCommitRequestTopic {
-    #[wire(versions = "0+")]
+    #[wire(versions = "0-5", ignorable)]
     pub name: String,
+    #[wire(versions = "6+", ignorable)]
+    pub topic_id: Uuid,
     #[wire(versions = "0+")]
     pub partitions: Vec<TxnOffsetCommitRequestPartition>,
 }
@@ -44,7 +49,7 @@ pub struct TxnOffsetCommitRequestPartition {
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-#[message(api_key = 28, versions = "0-5", flexible = "3+")]
+#[message(api_key = 28, versions = "0-6", flexible = "3+")]
 pub struct TxnOffsetCommitResponse {
     #[wire(versions = "0+")]
     pub throttle_time_ms: i32,
@@ -54,8 +59,10 @@ pub struct TxnOffsetCommitResponse {
 
 #[derive(Clone, Debug, PartialEq, Message)]
 pub struct TxnOffsetCommitResponseTopic {
-    #[wire(versions = "0+")]
+    #[wire(versions = "0-5", ignorable)]
     pub name: String,
+    #[wire(versions = "6+", ignorable)]
+    pub topic_id: Uuid,
     #[wire(versions = "0+")]
     pub partitions: Vec<TxnOffsetCommitResponsePartition>,
 }

@@ -2,7 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
+use lab_protocol::{
+    release::Release,
+    wire::{
+        api::{ApiKey, Request},
+        api_versions::ApiVersionsResponse,
+    },
+};
 
 /// Returns the version of request `R` to use on connections that skip the ApiVersions exchange. It is the latest
 /// version that this build supports (Kafka: `NodeApiVersions.create`).
@@ -18,8 +24,11 @@ pub fn assumed_version<R: Request>() -> i16 {
 pub(super) struct NodeApiVersions(BTreeMap<i16, (i16, i16)>);
 
 impl NodeApiVersions {
-    pub(super) fn from_response(response: &ApiVersionsResponse) -> Self {
-        Self(response.api_keys.iter().map(|key| (key.api_key, (key.min_version, key.max_version))).collect())
+    /// Reads the versions that a node lists, without those that are newer than the client's own `release`.
+    pub(super) fn from_response(response: &ApiVersionsResponse, release: Release) -> Self {
+        let known = |code| ApiKey::from_code(code).map_or(-1, |api| release.max_version(api));
+        let listed = response.api_keys.iter();
+        Self(listed.map(|key| (key.api_key, (key.min_version, key.max_version.min(known(key.api_key))))).collect())
     }
 
     /// Returns the highest version of the request type `R` that both this client and the remote node support, and that

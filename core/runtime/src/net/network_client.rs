@@ -255,7 +255,8 @@ impl<T> NetworkClient<T> {
         let Some(id) = self.node_of(conn) else { return };
         if self.settings.discover_broker_versions {
             self.set_state(id, ConnectionState::CheckingApiVersions);
-            self.send_api_versions(ctx, id, *ApiVersionsRequest::versions().end());
+            let known = ctx.out.release().max_version(ApiKey::ApiVersions);
+            self.send_api_versions(ctx, id, known.min(*ApiVersionsRequest::versions().end()));
         } else {
             self.versions_known(ctx, id, None);
         }
@@ -286,6 +287,7 @@ impl<T> NetworkClient<T> {
         let request = ApiVersionsRequest {
             client_software_name: "kafka-lab".into(),
             client_software_version: CLIENT_SOFTWARE_VERSION.into(),
+            ..Default::default()
         };
         let request = self.new_request(version, &request);
         self.transmit(ctx, node, request, None, self.settings.request_timeout_ms);
@@ -297,7 +299,8 @@ impl<T> NetworkClient<T> {
         let read = |version| frame::parse_response::<ApiVersionsRequest>(version, bytes).map(|(_, response)| response);
         match read(version).or_else(|_| read(0)) {
             Ok(response) if response.error_code == 0 => {
-                self.versions_known(ctx, node, Some(NodeApiVersions::from_response(&response)));
+                let versions = NodeApiVersions::from_response(&response, ctx.out.release());
+                self.versions_known(ctx, node, Some(versions));
             }
             Ok(response) if response.error_code == ErrorCode::UnsupportedVersion as i16 && version > 0 => {
                 let versions = response.api_keys.iter().find(|k| k.api_key == ApiKey::ApiVersions.code());

@@ -61,6 +61,23 @@ pub enum GroupEvent {
         outcome: ShareOutcome,
         archived: bool,
     },
+    /// A partition's leader wrote the records from `first` to `last` to the dead-letter partition `to`, from `offset` on.
+    DeadLettered {
+        group: String,
+        partition: TopicPartition,
+        first: i64,
+        last: i64,
+        to: TopicPartition,
+        offset: i64,
+    },
+    /// A partition's leader could not write the records to the dead-letter topic, and archived them without it.
+    DeadLetterFailed {
+        group: String,
+        partition: TopicPartition,
+        first: i64,
+        last: i64,
+        why: String,
+    },
     /// A member of a streams group took a step toward its target.
     TasksReconciled {
         group: String,
@@ -121,6 +138,8 @@ impl GroupEvent {
             | Self::Converted { group, .. }
             | Self::TasksReconciled { group, .. }
             | Self::NotReady { group, .. }
+            | Self::DeadLettered { group, .. }
+            | Self::DeadLetterFailed { group, .. }
             | Self::ShareLoaded { group, .. } => group,
             Self::Acquired { records, .. } | Self::Settled { records, .. } => &records.group,
         }
@@ -137,6 +156,7 @@ impl GroupEvent {
     pub(super) fn is_interesting(&self) -> bool {
         match self {
             Self::EpochBumped { .. } | Self::Stable { .. } | Self::Converted { .. } | Self::NotReady { .. } => true,
+            Self::DeadLettered { .. } | Self::DeadLetterFailed { .. } => true,
             Self::Settled { outcome: ShareOutcome::Gap, .. } => false,
             Self::Settled { outcome, archived, .. } => *archived || *outcome == ShareOutcome::LockExpired,
             _ => false,
@@ -151,6 +171,7 @@ impl GroupEvent {
             Self::NotReady { .. } => "InternalTopicManager, KIP-1071",
             Self::MemberReconciled { .. } => "CurrentAssignmentBuilder, KIP-848",
             Self::ShareLoaded { .. } | Self::Acquired { .. } | Self::Settled { .. } => "SharePartition, KIP-932",
+            Self::DeadLettered { .. } | Self::DeadLetterFailed { .. } => "ShareGroupDLQStateManager, KIP-1191",
         }
     }
 
@@ -188,18 +209,30 @@ impl GroupEvent {
                 format!("{who} locked {} for {}, delivery {}", records.text(), records.client, records.delivery_count)
             }
             Self::Settled { records, outcome, archived } => settled(who, records, *outcome, *archived),
+            Self::DeadLettered { partition, first, last, to, offset, .. } => {
+                format!(
+                    "{who} wrote {} to the dead-letter queue {to}, at offset {offset}",
+                    offsets(partition, *first, *last)
+                )
+            }
+            Self::DeadLetterFailed { partition, first, last, why, .. } => {
+                format!("{who} archived {} without a dead letter: {why}", offsets(partition, *first, *last))
+            }
         }
     }
 }
 
 impl ShareRecords {
     fn text(&self) -> String {
-        let Self { first, last, partition, .. } = self;
-        if first == last {
-            format!("offset {first} of {partition}")
-        } else {
-            format!("offsets {first}-{last} of {partition}")
-        }
+        offsets(&self.partition, self.first, self.last)
+    }
+}
+
+fn offsets(partition: &TopicPartition, first: i64, last: i64) -> String {
+    if first == last {
+        format!("offset {first} of {partition}")
+    } else {
+        format!("offsets {first}-{last} of {partition}")
     }
 }
 

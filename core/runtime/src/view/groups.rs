@@ -55,6 +55,8 @@ pub enum DeliveryState {
     Acknowledged = 2,
     /// The record is never delivered again: it was rejected, reached the delivery count limit, or was skipped.
     Archived = 4,
+    /// The record is never delivered again, and is being written to the group's dead-letter topic (KIP-1191).
+    Archiving = 3,
 }
 
 impl DeliveryState {
@@ -80,6 +82,9 @@ pub struct SharePartitionView {
     pub start_offset: i64,
     /// The records from the start offset on that have been delivered at least once, in order.
     pub ranges: Vec<ShareRangeView>,
+    /// The group's dead-letter topic, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dead_letter_topic: Option<String>,
 }
 
 /// Consecutive records of a share-partition that are in the same state.

@@ -187,6 +187,7 @@ pub(super) fn handler(key: ApiKey) -> Option<Handler> {
         | ApiKey::ListPartitionReassignments
         | ApiKey::UpdateFeatures
         | ApiKey::UnregisterBroker
+        | ApiKey::UnregisterController
         | ApiKey::AddRaftVoter
         | ApiKey::RemoveRaftVoter
         | ApiKey::DescribeQuorum => handle_forwarded,

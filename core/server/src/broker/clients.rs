@@ -47,7 +47,7 @@ impl Client {
     }
 
     pub(super) fn record_software(&mut self, request: &ApiVersionsRequest) {
-        let ApiVersionsRequest { client_software_name: name, client_software_version: version } = request;
+        let ApiVersionsRequest { client_software_name: name, client_software_version: version, .. } = request;
         let text = format!("{name} {version}");
         // Truncated, because it is stored for the lifetime of the connection and only displayed.
         self.software = text.trim().chars().take(SOFTWARE_CHARS).collect();

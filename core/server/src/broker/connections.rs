@@ -151,7 +151,7 @@ impl Broker {
         reply.host = self.conns.get(conn).and_then(|c| self.authorizer.host_of(&c.peer));
         let served = key.served(Listener::Broker).ok_or(FrameError::UnknownApiKey(key.code()))?;
         let handler = api::handler(key).ok_or(FrameError::UnknownApiKey(key.code()))?;
-        if served.contains(&version) {
+        if served.contains(&version) && version <= self.config.release.max_version(key) {
             return handler(self, ctx, RawRequest { reply, frame, body });
         }
         // This includes versions that can be decoded but are not stable yet (InitProducerId 6).
@@ -160,7 +160,9 @@ impl Broker {
         }
         // ApiVersions is the only API that responds to an unsupported version (KIP-511).
         reply.version = 0;
-        self.conns.respond::<ApiVersionsRequest>(ctx, &reply, &controller::api_versions::unsupported());
+        let mut response = controller::api_versions::unsupported();
+        controller::api_versions::limit_to_release(&mut response, self.config.release);
+        self.conns.respond::<ApiVersionsRequest>(ctx, &reply, &response);
         Ok(())
     }
 }

@@ -101,7 +101,7 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
             error_code: error(&topic.name, partition_index).code(),
         };
         let partitions = topic.partitions.iter().map(|p| partition(p.partition_index)).collect();
-        TxnOffsetCommitResponseTopic { name: topic.name.clone(), partitions }
+        TxnOffsetCommitResponseTopic { name: topic.name.clone(), topic_id: topic.topic_id, partitions }
     });
     TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
 }

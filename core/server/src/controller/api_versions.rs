@@ -1,25 +1,30 @@
 //! ApiVersions (key 18) on the controller's listener (KIP-511, KIP-584; Kafka: `ControllerApis`).
 
-use lab_protocol::config::NodeConfig;
 use lab_protocol::wire::{
     api::ApiKey,
     api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey},
     error::ErrorCode,
 };
+use lab_protocol::{config::NodeConfig, release::Release};
 use lab_runtime::seam::Listener;
 
-use crate::metadata::{configs::KRAFT_VERSION, features::SUPPORTED, image::MetadataImage};
+use crate::metadata::{
+    configs::KRAFT_VERSION,
+    features::{SUPPORTED, supported_by},
+    image::MetadataImage,
+};
 
 /// Builds the ApiVersions response for a broker or controller `listener`: its API versions, and the supported and
 /// finalized features. The request's `version` must be a supported one. The response is INVALID_REQUEST if the client
-/// software name or version is invalid.
+/// software name or version is invalid, or if the request has only one of a cluster ID and a node ID (KIP-1242).
 pub fn describe(
     image: &MetadataImage,
     version: i16,
     request: &ApiVersionsRequest,
     listener: Listener,
 ) -> ApiVersionsResponse {
-    if version >= 3 && !(is_valid(&request.client_software_name) && is_valid(&request.client_software_version)) {
+    let has_software = is_valid(&request.client_software_name) && is_valid(&request.client_software_version);
+    if (version >= 3 && !has_software) || request.cluster_id.is_some() != (request.node_id != -1) {
         return ApiVersionsResponse { error_code: ErrorCode::InvalidRequest.code(), ..Default::default() };
     }
     let supported = |(name, min_version, max_version): &(&str, i16, i16)| SupportedFeatureKey {
@@ -48,11 +53,13 @@ pub fn describe(
     }
 }
 
-/// Completes `response` with the node's support for `kraft.version`, and with its finalized `level`, which the quorum
-/// stores instead of the metadata image (KIP-853).
-pub(crate) fn set_kraft_version(response: &mut ApiVersionsResponse, config: &NodeConfig, level: i16) {
-    if let Some(supported) = response.supported_features.iter_mut().find(|feature| feature.name == KRAFT_VERSION) {
-        supported.max_version = config.supports_dynamic_quorum.into();
+/// Completes `response` with the APIs and feature levels that the node with this `config` supports, and with the
+/// finalized `level` of `kraft.version`, which the quorum stores instead of the metadata image (KIP-853).
+pub(crate) fn adapt_to_node(response: &mut ApiVersionsResponse, config: &NodeConfig, level: i16) {
+    limit_to_release(response, config.release);
+    for (name, _, max) in supported_by(config) {
+        let listed = response.supported_features.iter_mut().filter(|feature| feature.name == name);
+        listed.for_each(|feature| feature.max_version = max);
     }
     if level > 0 && response.error_code == ErrorCode::None.code() {
         let name = KRAFT_VERSION.into();
@@ -62,6 +69,15 @@ pub(crate) fn set_kraft_version(response: &mut ApiVersionsResponse, config: &Nod
             min_version_level: level,
         });
     }
+}
+
+/// Removes the APIs and versions that are newer than `release` from `response`.
+pub(crate) fn limit_to_release(response: &mut ApiVersionsResponse, release: Release) {
+    response.api_keys.retain_mut(|key| {
+        key.max_version =
+            key.max_version.min(ApiKey::from_code(key.api_key).map_or(-1, |api| release.max_version(api)));
+        key.max_version >= key.min_version
+    });
 }
 
 /// Builds the UNSUPPORTED_VERSION response to an ApiVersions request whose version this node does not support. The

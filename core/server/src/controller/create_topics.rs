@@ -255,5 +255,9 @@ fn effective_configs(topic: &CreatableTopic, state: &State<'_>) -> Vec<Creatable
             is_sensitive: key.kind.is_sensitive(),
         })
     };
-    table::keys(Scope::Topic).iter().filter_map(describe).collect()
+    table::keys(Scope::Topic)
+        .iter()
+        .filter(|key| state.config.release.has_config_key(key.name))
+        .filter_map(describe)
+        .collect()
 }

@@ -88,7 +88,8 @@ pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     use ApiKey::{
         AddRaftVoter, AlterClientQuotas, AlterConfigs, AlterPartitionReassignments, AlterUserScramCredentials,
         CreateAcls, CreatePartitions, CreateTopics, DeleteAcls, DeleteTopics, DescribeQuorum, ElectLeaders,
-        IncrementalAlterConfigs, ListPartitionReassignments, RemoveRaftVoter, UnregisterBroker, UpdateFeatures,
+        IncrementalAlterConfigs, ListPartitionReassignments, RemoveRaftVoter, UnregisterBroker, UnregisterController,
+        UpdateFeatures,
     };
     matches!(
         key,
@@ -107,6 +108,7 @@ pub(super) const fn is_forwardable(key: ApiKey) -> bool {
             | ListPartitionReassignments
             | UpdateFeatures
             | UnregisterBroker
+            | UnregisterController
             | AddRaftVoter
             | RemoveRaftVoter
     )

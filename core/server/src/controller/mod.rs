@@ -34,6 +34,7 @@ mod elect_leaders;
 mod list_partition_reassignments;
 mod producer_ids;
 mod unregister_broker;
+mod unregister_controller;
 mod update_features;
 mod user_scram_credentials;
 
@@ -81,6 +82,7 @@ use lab_protocol::{
         incremental_alter_configs::IncrementalAlterConfigsRequest,
         list_partition_reassignments::ListPartitionReassignmentsRequest,
         unregister_broker::UnregisterBrokerRequest,
+        unregister_controller::UnregisterControllerRequest,
         update_features::UpdateFeaturesRequest,
     },
 };
@@ -138,6 +140,7 @@ pub fn error_response(
         ApiKey::ListPartitionReassignments => of::<ListPartitionReassignmentsRequest>,
         ApiKey::UpdateFeatures => of::<UpdateFeaturesRequest>,
         ApiKey::UnregisterBroker => of::<UnregisterBrokerRequest>,
+        ApiKey::UnregisterController => of::<UnregisterControllerRequest>,
         ApiKey::AddRaftVoter => raft_voters::add_voter_error_response,
         ApiKey::RemoveRaftVoter => raft_voters::remove_voter_error_response,
         _ => return None,
@@ -385,6 +388,7 @@ impl Controller {
             ApiKey::ListPartitionReassignments => self.read::<ListPartitionReassignmentsRequest>(ctx, to, body),
             ApiKey::UpdateFeatures => self.read::<UpdateFeaturesRequest>(ctx, to, body),
             ApiKey::UnregisterBroker => self.read::<UnregisterBrokerRequest>(ctx, to, body),
+            ApiKey::UnregisterController => self.read::<UnregisterControllerRequest>(ctx, to, body),
             ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter | ApiKey::UpdateRaftVoter => {
                 self.change_voters(ctx, &to, body)
             }
@@ -471,14 +475,17 @@ impl Controller {
     }
 
     fn api_versions(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
-        if !ApiKey::ApiVersions.versions()?.contains(&to.version) {
-            let parts = response_parts::<ApiVersionsRequest>(0, to.correlation_id, &api_versions::unsupported());
+        let release = self.config.release;
+        if !ApiKey::ApiVersions.versions()?.contains(&to.version) || to.version > release.max_version(to.api_key) {
+            let mut response = api_versions::unsupported();
+            api_versions::limit_to_release(&mut response, release);
+            let parts = response_parts::<ApiVersionsRequest>(0, to.correlation_id, &response);
             self.conns.respond_now(ctx, to, parts);
             return Some(());
         }
         self.respond_locally(ctx, to, body, |controller, request| {
             let mut response = api_versions::describe(&controller.committed, to.version, request, Listener::Controller);
-            api_versions::set_kraft_version(&mut response, &controller.config, controller.raft.kraft_version());
+            api_versions::adapt_to_node(&mut response, &controller.config, controller.raft.kraft_version());
             response
         })
     }

@@ -18,7 +18,7 @@ use super::{
 use crate::metadata::{
     alter_configs::is_message_too_long,
     configs,
-    features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, supported_by},
+    features::{KAFKA_FEATURES, OLDEST_METADATA_VERSION, supported_by},
     registration::SupportedFeature,
 };
 
@@ -27,8 +27,8 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest `metadata.version` level that Apache Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade, so this
-/// only selects the error message: a level below it is reported as an unsupported version.
+/// The lowest `metadata.version` level that Apache Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade below
+/// 4.3, so this only selects the error message: a level below it is reported as an unsupported version.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.
@@ -98,9 +98,9 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     if level < 0 {
         return invalid("A feature version cannot be less than 0.");
     }
-    // Kafka Lab supports one metadata version. Kafka knows older ones, and rejects a downgrade to any of them.
-    let known_to_kafka = (MINIMUM_METADATA_VERSION..=METADATA_VERSION_LEVEL).contains(&level);
-    if !(name == configs::METADATA_VERSION && known_to_kafka)
+    // Kafka knows older metadata versions than Kafka Lab supports, and rejects a downgrade to any of them below.
+    let is_not_newer = (MINIMUM_METADATA_VERSION..=state.image.feature_level(name)).contains(&level);
+    if !(name == configs::METADATA_VERSION && is_not_newer)
         && let Some(why) = not_supported(name, level, state)
     {
         return invalid(&why);
@@ -116,7 +116,7 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     if level > current && upgrade_type != UPGRADE {
         return invalid("Can't downgrade to a newer version.");
     }
-    if name == configs::METADATA_VERSION && level < current {
+    if name == configs::METADATA_VERSION && level < current && changes_metadata(level, current) {
         let why = match upgrade_type {
             SAFE_DOWNGRADE => {
                 "Refusing to perform the requested downgrade because it might delete metadata information."
@@ -137,6 +137,12 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
         return invalid(&format!("Feature {name} not found."));
     }
     Ok(())
+}
+
+/// Whether a metadata version above `level`, up to `current`, changed the metadata records, which rules out a downgrade
+/// (`MetadataVersion.checkIfMetadataChanged`). Of those that Kafka Lab supports, only 4.4-IV0 did not.
+fn changes_metadata(level: i16, current: i16) -> bool {
+    (level, current) != (OLDEST_METADATA_VERSION, OLDEST_METADATA_VERSION + 1)
 }
 
 /// Checks whether every controller and broker supports `level` of the feature `name`. Returns `None` if all do, or else

@@ -189,6 +189,7 @@ fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
         MetadataRecord::FenceBroker(r) => format!("broker {} is fenced", r.id),
         MetadataRecord::UnfenceBroker(r) => format!("broker {} is unfenced", r.id),
         MetadataRecord::RegisterController(r) => format!("controller {}", r.controller_id),
+        MetadataRecord::UnregisterController(r) => format!("controller {}", r.controller_id),
         MetadataRecord::ClearElr(r) if r.topic_name.is_empty() => "all topics".into(),
         MetadataRecord::ClearElr(r) => r.topic_name.clone(),
         MetadataRecord::BeginTransaction(r) => r.name.clone().unwrap_or_default(),

@@ -26,7 +26,7 @@ impl Shard {
                 }
                 Some(false) => ErrorCode::NonEmptyGroup,
             };
-            DeletableGroupResult { group_id, error_code: error.code() }
+            DeletableGroupResult { group_id, error_code: error.code(), error_message: None }
         });
         let part = Part::Deleted(results.collect());
         env.append(records, Continuation::Part { gather, part });

@@ -107,7 +107,7 @@ impl GroupCoordinator {
         let gather = self.start_gather(reply, groups);
         for group_id in denied {
             let error_code = Resource::Group(&group_id).denied().code();
-            let part = Part::Deleted(vec![DeletableGroupResult { group_id, error_code }]);
+            let part = Part::Deleted(vec![DeletableGroupResult { group_id, error_code, error_message: None }]);
             self.runtime.emit(Effect::Gathered(gather, part));
         }
         for (partition, groups) in by_partition {
@@ -116,7 +116,11 @@ impl GroupCoordinator {
                 self.runtime.serve(ctx, image, partition, |shard, env| shard.delete_groups(env, groups, gather));
             if let Err(error) = served {
                 let error_code = error.code();
-                let rejected = requested.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
+                let rejected = requested.into_iter().map(|group_id| DeletableGroupResult {
+                    group_id,
+                    error_code,
+                    error_message: None,
+                });
                 self.runtime.emit(Effect::Gathered(gather, Part::Deleted(rejected.collect())));
             }
         }

@@ -158,7 +158,7 @@ impl ResourceQuery<'_> {
     /// key list asks for all configs.
     fn wants(&self, name: &str) -> bool {
         let keys = self.resource.configuration_keys.as_deref().unwrap_or_default();
-        keys.is_empty() || keys.iter().any(|key| key == name)
+        (keys.is_empty() || keys.iter().any(|key| key == name)) && self.context.node.release.has_config_key(name)
     }
 
     fn of_table(&self, scope: Scope, describe: impl Fn(&ConfigKey) -> Value) -> Vec<DescribeConfigsResourceResult> {

@@ -9,7 +9,8 @@ use lab_protocol::wire::{
         ClearElrRecord, ClientQuotaRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, FenceBrokerRecord,
         NoOpRecord, PartitionChangeRecord, PartitionRecord, ProducerIdsRecord, RegisterBrokerRecord,
         RegisterControllerRecord, RemoveAccessControlEntryRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord,
-        TopicRecord, UnfenceBrokerRecord, UnregisterBrokerRecord, UserScramCredentialRecord,
+        TopicRecord, UnfenceBrokerRecord, UnregisterBrokerRecord, UnregisterControllerRecord,
+        UserScramCredentialRecord,
     },
     primitive::{DecodeError, Reader, Writer},
 };
@@ -112,11 +113,12 @@ metadata_records! {
     AbortTransaction(AbortTransactionRecord) = 25, "TA";
     RegisterController(RegisterControllerRecord) = 27, "CR";
     ClearElr(ClearElrRecord) = 28, "CE";
+    UnregisterController(UnregisterControllerRecord) = 29, "CU";
 }
 
 impl MetadataRecord {
-    /// Returns the schema version in which to encode this record. It matches the version that Kafka 4.3.1 writes at
-    /// metadata version 4.3.
+    /// Returns the schema version in which to encode this record. It matches the version that Kafka 4.4.0 writes at
+    /// metadata versions 4.3 and 4.4.
     pub fn version(&self) -> i16 {
         match self {
             Self::RegisterBroker(_) => 4,

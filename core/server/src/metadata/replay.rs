@@ -68,6 +68,11 @@ impl MetadataImage {
                 controllers.insert(NodeId(r.controller_id), ControllerRegistration::from_record(r));
                 Change::Nothing
             }
+            MetadataRecord::UnregisterController(r) => {
+                let removed = Arc::make_mut(&mut self.controllers).remove(&NodeId(r.controller_id));
+                removed.ok_or_else(|| fail(format!("controller {} is unknown", r.controller_id)))?;
+                Change::Nothing
+            }
             MetadataRecord::NoOp(_)
             | MetadataRecord::BeginTransaction(_)
             | MetadataRecord::EndTransaction(_)

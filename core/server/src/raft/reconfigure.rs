@@ -168,6 +168,7 @@ impl Raft {
                         let request = ApiVersionsRequest {
                             client_software_name: "kafka-lab".into(),
                             client_software_version: CLIENT_SOFTWARE_VERSION.into(),
+                            ..Default::default()
                         };
                         self.send_request(ctx, NEW_VOTER, RequestKind::ApiVersions, &request);
                     }

@@ -186,6 +186,7 @@ impl Shard {
                 lock: None,
             });
             Some(SharePartitionView {
+                dead_letter_topic: None,
                 group: key.group.clone(),
                 name: TopicPartition::new(
                     image.topic_by_id(key.partition.topic_id)?.name.as_str(),

@@ -277,6 +277,7 @@ impl SharePartition {
             leader_epoch: self.leader_epoch,
             start_offset: self.start_offset,
             ranges: ranges.collect(),
+            dead_letter_topic: None,
         }
     }
 }

@@ -3,6 +3,7 @@
 //! never allocates more than the file's size.
 
 use bytes::{Buf, Bytes};
+use lab_protocol::release::Release;
 use lab_runtime::seam::{Input, Now, Numbering, Outbox};
 use lab_storage::disk::DiskError;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -30,13 +31,20 @@ pub struct Header {
     /// connections, disk syncs and background jobs. They may be nonzero, because a simulated node keeps counting across
     /// restarts.
     pub numbering: Numbering,
+    /// The release of Apache Kafka that the program followed. Recordings that name none followed 4.3.
+    #[serde(default = "first_release")]
+    pub release: Release,
+}
+
+fn first_release() -> Release {
+    Release::Kafka4_3
 }
 
 impl Header {
     /// Creates the header for recording `program`, which is about to start. It saves the ID counters from `out`, so
     /// that a replay gives events, connections and asynchronous operations the same IDs.
     pub fn new(program: Program, out: &Outbox) -> Self {
-        Self { made_by: VERSION.into(), program, numbering: out.numbering() }
+        Self { made_by: VERSION.into(), program, numbering: out.numbering(), release: out.release() }
     }
 }
 

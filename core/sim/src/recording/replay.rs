@@ -75,7 +75,7 @@ impl Recording {
                 other => break other,
             }
         };
-        let out = Outbox::resume(self.header.program.node(), self.header.numbering);
+        let out = Outbox::resume(self.header.program.node(), self.header.numbering).with_release(self.header.release);
         let mut replay = Replay {
             header: &self.header,
             disk: MemDisk::with_files(files),

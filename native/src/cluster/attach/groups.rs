@@ -73,6 +73,7 @@ pub(super) fn share_partitions(
         for (name, offset) in admin::share_offsets_in(&group) {
             let complete = high_watermarks.get(&name).copied().filter(|_| offset.lag == Some(0));
             views.push(SharePartitionView {
+                dead_letter_topic: None,
                 group: group.group_id.clone(),
                 name,
                 is_stored: true,

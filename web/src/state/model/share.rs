@@ -151,7 +151,7 @@ impl Delivery {
             DeliveryState::Available => Some("replay"),
             DeliveryState::Acquired => None,
             DeliveryState::Acknowledged => Some("check"),
-            DeliveryState::Archived => Some("x"),
+            DeliveryState::Archived | DeliveryState::Archiving => Some("x"),
         }
     }
 

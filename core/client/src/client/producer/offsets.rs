@@ -45,7 +45,11 @@ impl GroupOffsets {
                 committed_metadata: Some(String::new()),
             });
         }
-        let topic = |(name, partitions): (&str, _)| TxnOffsetCommitRequestTopic { name: name.to_owned(), partitions };
+        let topic = |(name, partitions): (&str, _)| TxnOffsetCommitRequestTopic {
+            name: name.to_owned(),
+            partitions,
+            ..Default::default()
+        };
         topics.into_iter().map(topic).collect()
     }
 }
@@ -67,7 +71,7 @@ impl Producer {
             return;
         }
         let Some(coordinator) = self.find_coordinator(ctx, CoordinatorType::Group, &group_id) else { return };
-        let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, 5) else { return };
         let offsets = self.offsets.as_ref().expect("checked above");
         let request = TxnOffsetCommitRequest {
             transactional_id: self.config.transactional_id.clone().unwrap_or_default(),

@@ -140,7 +140,11 @@ fn what_cannot_be_read_or_is_not_served_closes_the_connection() {
 #[test]
 fn api_versions_tells_features_and_answers_what_it_does_not_serve() {
     let mut bench = Bench::new(config());
-    let request = ApiVersionsRequest { client_software_name: "t".into(), client_software_version: "1.0".into() };
+    let request = ApiVersionsRequest {
+        client_software_name: "t".into(),
+        client_software_version: "1.0".into(),
+        ..Default::default()
+    };
     let response = bench.call(&request);
     assert_eq!(response.error_code, 0);
     let levels: Vec<(&str, i16)> =

@@ -48,7 +48,11 @@ impl StateThen {
             Self::Initialized(Some((reply, response))) => Continuation::Answer(reply, response.into()),
             Self::OffsetsDeleted(reply, response) => Continuation::Answer(reply, response.into()),
             Self::GroupDeleted { gather } => {
-                let part = Part::Deleted(vec![DeletableGroupResult { group_id: group.to_owned(), error_code: 0 }]);
+                let part = Part::Deleted(vec![DeletableGroupResult {
+                    group_id: group.to_owned(),
+                    error_code: 0,
+                    error_message: None,
+                }]);
                 Continuation::Part { gather, part }
             }
         }

@@ -269,6 +269,7 @@ impl World {
     /// pid=7 t-0=5`, client `A` commits offset 5 for partition `t-0` in the transaction of producer id 7.
     fn txn_offset_commit(&mut self, line: Line<'_>) {
         let topic = |(p, offset): &(TopicPartition, i64)| TxnOffsetCommitRequestTopic {
+            topic_id: Default::default(),
             name: p.topic.clone(),
             partitions: vec![TxnOffsetCommitRequestPartition {
                 partition_index: p.partition,
@@ -278,6 +279,7 @@ impl World {
             }],
         };
         let result = |(p, _): &(TopicPartition, i64)| TxnOffsetCommitResponseTopic {
+            topic_id: Default::default(),
             name: p.topic.clone(),
             partitions: vec![TxnOffsetCommitResponsePartition { partition_index: p.partition, error_code: 0 }],
         };

@@ -95,7 +95,7 @@ fn records(
             match delivery.state {
                 DeliveryState::Acknowledged => Chip { look: Look::Read, ..chip },
                 DeliveryState::Archived => Chip { is_faded: true, ..chip },
-                DeliveryState::Available | DeliveryState::Acquired => chip,
+                DeliveryState::Available | DeliveryState::Acquired | DeliveryState::Archiving => chip,
             }
         }
         None if offset >= log.high_watermark => chip.hollow(true),
