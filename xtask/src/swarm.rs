@@ -15,13 +15,14 @@ use crate::{
 };
 
 /// The families of scenarios, each with its number of seeds in `cargo xtask test --full`.
-const FAMILIES: [(&str, u64); 10] = [
+const FAMILIES: [(&str, u64); 11] = [
     ("all", 100),
     ("any", 400),
     ("built", 1000),
     ("pipelines,T3.aborts=25", 40),
     ("any-consumer-groups", 100),
     ("any-share-groups", 100),
+    ("any-streams-groups", 48),
     ("any-operations", 100),
     ("any-quorum", 50),
     ("any-storage", 100),

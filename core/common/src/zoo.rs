@@ -276,6 +276,12 @@ bugs! {
         TaskRevocationIgnored,
         /// Injected bug: A streams group accepts an offset commit from a member that does not own the task.
         StaleTaskCommits,
+        /// Injected bug: A member of a streams group acknowledges the revocation of an active task, but keeps running it.
+        RevokedTaskRunsOn,
+        /// Injected bug: A standby task becomes active without reading the rest of its changelog.
+        StandbyPromotedAsIs,
+        /// Injected bug: A standby task applies aborted changelog records too.
+        StandbyReadsAborted,
     }
     "share groups" {
         /// Injected bug: A share-partition delivers records that another member has acquired (KIP-932).
@@ -409,12 +415,6 @@ bugs! {
         StoreKeptAfterAbort,
         /// Injected bug: An application restores its state store from aborted changelog records too.
         RestoreReadsAborted,
-        /// Injected bug: A member of a streams group acknowledges the revocation of an active task, but keeps running it.
-        RevokedTaskRunsOn,
-        /// Injected bug: A standby task becomes active without reading the rest of its changelog.
-        StandbyPromotedAsIs,
-        /// Injected bug: A standby task applies aborted changelog records too.
-        StandbyReadsAborted,
         /// Injected bug: The database compares a new row only with the last one when it checks a unique constraint.
         UniqueAgainstLastRow,
     }

@@ -38,7 +38,8 @@ pub(super) struct FuzzArgs {
     /// First seed
     #[arg(long, default_value_t = 0)]
     start: u64,
-    /// A scenario name, or one of: any (a random scenario per seed), any-consumer-groups and any-share-groups (the same
+    /// A scenario name, or one of: any (a random scenario per seed), any-consumer-groups, any-share-groups and
+    /// any-streams-groups (the same
     /// with those group types), any-operations (the same with racks, throttles and cordons),
     /// any-storage (failed syncs and disks, added brokers, lost racks), any-security (SASL, ACLs and quotas),
     /// any-quorum (a dynamic quorum whose voters change),

@@ -55,6 +55,7 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
         Some("security") => &[fuzz::ANY_SECURITY],
         Some("applications") => &[fuzz::PIPELINES],
         Some("consumer groups") => &[fuzz::ANY_CONSUMER_GROUPS],
+        Some("streams groups") => &[fuzz::ANY_STREAMS_GROUPS],
         Some("share groups") => &[fuzz::ANY_SHARE_GROUPS],
         _ => &SCENARIOS,
     };

@@ -2,7 +2,7 @@
 
 use lab_runtime::view::{
     ApplicationView, AttemptCounts, ClusterView, ExternalKind, ExternalView, JoinKind, JoinView, ProcessState,
-    ServiceView, StoreView,
+    ServiceView, StoreView, TaskView,
 };
 
 use super::Value;
@@ -16,6 +16,12 @@ pub(super) fn number_or_text(text: &str) -> Value {
 /// Returns the application's state stores, or none if the application's process is down.
 pub(super) fn stores(application: &ApplicationView) -> impl Iterator<Item = &StoreView> {
     application.topology.iter().filter(|_| application.consumer.process != ProcessState::Down).flat_map(|it| &it.stores)
+}
+
+/// Returns the application's standby tasks or its active ones, or none if its process is down.
+pub(super) fn tasks(application: &ApplicationView, are_standby: bool) -> impl Iterator<Item = &TaskView> {
+    let running = application.streams.iter().filter(|_| application.consumer.process != ProcessState::Down);
+    running.flat_map(|it| &it.tasks).filter(move |task| task.is_standby == are_standby)
 }
 
 pub(super) fn entries(application: &ApplicationView) -> impl Iterator<Item = &(String, String)> {

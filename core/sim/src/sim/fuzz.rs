@@ -15,6 +15,7 @@ mod quorum;
 mod security;
 mod shrink;
 mod storage;
+mod streams;
 
 use lab_common::id::NodeId;
 use lab_runtime::{
@@ -89,6 +90,9 @@ pub const ANY_CONSUMER_GROUPS: &str = "any-consumer-groups";
 /// Like [`ANY`], with share groups (KIP-932).
 pub const ANY_SHARE_GROUPS: &str = "any-share-groups";
 
+/// Like [`ANY`], with applications in streams groups (KIP-1071).
+pub const ANY_STREAMS_GROUPS: &str = "any-streams-groups";
+
 /// Like [`ANY`], with racks, follower fetching, throttled reassignments and cordoned brokers.
 pub const ANY_OPERATIONS: &str = "any-operations";
 
@@ -146,6 +150,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY => Some(any::generate(seed, |_| {})),
         ANY_CONSUMER_GROUPS => Some(any::generate(seed, any::Generator::consumer_groups)),
         ANY_SHARE_GROUPS => Some(any::generate(seed, any::Generator::share_groups)),
+        ANY_STREAMS_GROUPS => Some(any::generate(seed, any::Generator::streams_groups)),
         ANY_OPERATIONS => Some(any::generate(seed, any::Generator::operations)),
         ANY_STORAGE => Some(any::generate(seed, any::Generator::storage)),
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
@@ -244,7 +249,8 @@ type Inject = fn(&mut Fuzz) -> Vec<Action>;
 
 impl Fuzz {
     fn new(seed: u64, name: &str, until: Time) -> Result<Self, String> {
-        let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_OPERATIONS].contains(&resolve_name(seed, name));
+        let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_STREAMS_GROUPS, ANY_OPERATIONS]
+            .contains(&resolve_name(seed, name));
         let family_fault: Option<Inject> = match name {
             ANY_STORAGE => Some(Self::inject_storage_fault),
             ANY_SECURITY => Some(Self::inject_security_fault),

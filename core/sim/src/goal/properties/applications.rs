@@ -39,6 +39,10 @@ properties! { call;
         "succeeded": pipelines::attempts(a).map(|counts| counts.succeeded).sum::<u64>(),
         "failed": pipelines::attempts(a).map(|counts| counts.failed).sum::<u64>(),
         "tasks": pipelines::stores(a).map(|store| store.task).collect::<Vec<_>>(),
+        "active_tasks": pipelines::tasks(a, false).map(|task| task.id.as_str()).collect::<Vec<_>>(),
+        "standby_tasks": pipelines::tasks(a, true).map(|task| task.id.as_str()).collect::<Vec<_>>(),
+        "standby_state(": pipelines::tasks(a, true).flat_map(|task| &task.replica).flat_map(|store| &store.entries)
+            .find(|(key, _)| *key == call.text()).map(|(_, value)| number_or_text(value)),
         "keys": pipelines::entries(a).map(|(key, _)| key.as_str()).collect::<Vec<_>>(),
         "state(": pipelines::entries(a).find(|(key, _)| *key == call.text()).map(|(_, value)| number_or_text(value)),
         "stream_time": pipelines::stores(a).filter_map(|store| store.stream_time).max(),

@@ -1,5 +1,6 @@
 //! Invariants of the consumer protocol (KIP-848): a partition has one owner, both in the coordinator's state and among
 //! the consumers themselves. Members have different epochs, so this holds at every moment, not just per generation.
+//! The members of a streams group are checked alike, by the input partitions of their active tasks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,12 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::GroupType;
 use lab_server::broker::Broker;
 
-use super::{Exemption, Findings, losses::Losses, rewinds::Rewinds};
+use super::{
+    Exemption, Findings,
+    losses::Losses,
+    rewinds::Rewinds,
+    streams_groups::{ONE_TASK_OWNER, StreamsGroups},
+};
 
 const ONE_OWNER: &str = "no partition has two owners";
 
@@ -19,6 +25,7 @@ pub(super) struct ConsumerGroups {
     groups: BTreeMap<String, (i32, BTreeMap<String, i32>)>,
     /// The partitions that each running consumer believes that it owns.
     claims: BTreeMap<NodeId, Claim>,
+    pub(super) streams: StreamsGroups,
 }
 
 #[derive(Clone, Debug)]
@@ -48,7 +55,8 @@ impl ConsumerGroups {
         }
         for group in broker.group_views() {
             let is_consumer = group.group_type == GroupType::Consumer;
-            if !is_consumer && !self.groups.contains_key(&group.id) {
+            self.streams.group(id, &group, found);
+            if !is_consumer && !self.streams.contains(&group.id) && !self.groups.contains_key(&group.id) {
                 continue;
             }
             let mut owned = BTreeSet::new();
@@ -119,7 +127,7 @@ impl ConsumerGroups {
                 {
                     let other = format!("{other} (epoch {})", it.epoch);
                     found.add(
-                        ONE_OWNER,
+                        if self.streams.contains(group) { ONE_TASK_OWNER } else { ONE_OWNER },
                         format!("consumers {id} (epoch {epoch}) and {other} of {group} read {partition}"),
                     );
                 }
@@ -129,6 +137,7 @@ impl ConsumerGroups {
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.claims.remove(&id);
+        self.streams.ended(id);
     }
 }
 

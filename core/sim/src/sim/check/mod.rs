@@ -36,6 +36,7 @@ mod deletions;
 mod groups;
 mod sessions;
 mod shares;
+mod streams_groups;
 
 // Server responses.
 mod authorization;
@@ -495,6 +496,7 @@ impl Checks {
         } else if let Process::Broker(broker) = process {
             self.retention.request(broker, frame);
             self.rewinds.request(broker, frame);
+            self.consumer_groups.streams.request(id, broker, conn, frame);
             self.deletions.request(id, broker, conn, frame, &self.losses);
             self.shares.iter_mut().for_each(|shares| shares.request((id, broker), conn, frame, (now, &self.losses)));
         }
@@ -512,6 +514,9 @@ impl Checks {
         let server = Server { id, process, disk };
         self.responses.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
         self.deletions.response(id, conn, frame, found);
+        if let Process::Broker(broker) = process {
+            self.consumer_groups.streams.response((id, broker), conn, frame, found);
+        }
         self.shares.iter_mut().for_each(|shares| shares.response(id, conn, frame, &self.losses));
     }
 

@@ -68,9 +68,9 @@ impl World {
         }
     }
 
-    /// Checks an application that counts its input records by key. Each count in its state stores must equal the number
-    /// of committed input records with that key; any violation is added to `found`. Does nothing unless the application
-    /// uses transactions and counts all of its input records.
+    /// Checks an application that counts its input records by key. Each count in its state stores, and in the replicas
+    /// of its standby tasks, must equal the number of committed input records with that key. Does nothing unless the
+    /// application uses transactions and counts all of its input records.
     fn check_counts(&self, config: &ApplicationConfig, application: &Application, found: &mut Findings) {
         let topology = config.topology();
         if !config.uses_transactions() || !topology.counts_all_records() {
@@ -81,7 +81,7 @@ impl World {
             let Some(key) = &record.key else { continue };
             *expected.entry((record.partition.partition, String::from_utf8_lossy(key).into())).or_default() += 1;
         }
-        for (task, entries) in application.stores() {
+        for (task, entries) in application.stores().chain(application.standby_stores()) {
             let own = expected.iter().filter(|((partition, _), _)| *partition == task);
             let counts: BTreeMap<String, String> =
                 own.map(|((_, key), count)| (key.clone(), count.to_string())).collect();

@@ -17,6 +17,7 @@ pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions:
         .or_else(|| transaction_problem(view, exemptions))
         .or_else(|| rebalancing(view, |group| exemptions.may_stay_assigning(group)))
         .or_else(|| assignment_problem(view, scenario, exemptions))
+        .or_else(|| super::streams::task_problem(view, scenario))
         .or_else(|| client_problem(view, exemptions))
         .or_else(|| share_problem(view, exemptions))
 }

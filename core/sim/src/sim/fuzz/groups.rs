@@ -81,7 +81,7 @@ impl Generator {
         self.text = kept.collect::<Vec<_>>().join(",");
     }
 
-    fn has_client(&self, name: &str) -> bool {
+    pub(super) fn has_client(&self, name: &str) -> bool {
         match MEMBERS.contains(&name) {
             true => !self.text.split(',').any(|option| option.strip_prefix("without=") == Some(name)),
             false => self.text.contains(&format!("application {name} ")),

@@ -14,8 +14,9 @@ impl Scenario {
 
     /// Returns the error of the first consumer with a setting that its group protocol does not support, if any.
     fn unsupported_settings(&self) -> Option<String> {
-        let mut consumers = self.consumers().chain(self.applications().map(|application| &application.consumer));
-        consumers.find_map(|consumer| Some(format!("{}: {}", consumer.name, consumer.check().err()?)))
+        let consumers = self.consumers().map(|it| (&it.name, it.check()));
+        let mut all = consumers.chain(self.applications().map(|it| (&it.consumer.name, it.check_group_protocol())));
+        all.find_map(|(name, checked)| Some(format!("{name}: {}", checked.err()?)))
     }
 
     /// Returns Kafka's error message for the first producer with conflicting idempotence or timeout settings, if any.

@@ -11,7 +11,7 @@ use lab_protocol::config::{
 use super::{Choice, Scenario, parts::pair};
 use crate::goal::closest;
 
-/// The configs of a consumer group or share group, which are set before the scenario's topics are created.
+/// The configs of a consumer group, share group or streams group, which are set before the scenario's topics are created.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupSpec {
     pub name: String,
@@ -101,9 +101,16 @@ pub(in crate::sim) fn widen_group_bounds(config: &mut NodeConfig) {
     }
 }
 
-/// The group configs that have an effect. Streams groups are not implemented.
+/// The group configs that have an effect on the simulator's clients.
 fn group_keys() -> impl Iterator<Item = &'static ConfigKey> {
-    table::keys(Scope::Group).iter().filter(|key| !key.name.starts_with("streams."))
+    const OF_STREAMS: [&str; 5] = [
+        "streams.assignment.interval.ms",
+        "streams.heartbeat.interval.ms",
+        "streams.initial.rebalance.delay.ms",
+        "streams.num.standby.replicas",
+        "streams.session.timeout.ms",
+    ];
+    table::keys(Scope::Group).iter().filter(|key| !key.name.starts_with("streams.") || OF_STREAMS.contains(&key.name))
 }
 
 fn group_key(name: &str) -> Result<&'static ConfigKey, String> {

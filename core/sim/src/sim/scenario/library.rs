@@ -23,6 +23,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("compaction", include_str!("library/compaction.txt")),
     ("consumer-groups", include_str!("library/consumer-groups.txt")),
     ("share-groups", include_str!("library/share-groups.txt")),
+    ("streams-groups", include_str!("library/streams-groups.txt")),
     ("secure", include_str!("library/secure.txt")),
     ("quotas", include_str!("library/quotas.txt")),
     ("tiered", include_str!("library/tiered.txt")),
@@ -45,6 +46,7 @@ const STARTS: &[&str] = &[
     "compaction",
     "consumer-groups",
     "share-groups",
+    "streams-groups",
 ];
 
 /// Returns (name, scenario text) for each scenario that the cluster builder offers as a starting template.

@@ -62,7 +62,8 @@ impl Scenario {
         let topics = inputs(SourceKind::Topics).chain(&view.outputs).chain(&view.dead_letter).chain(&view.changelog);
         let topics = topics.chain(view.retry_topics.iter().map(|(topic, _)| topic));
         let topics = topics.chain(&view.joined).chain(view.service.iter().flat_map(|service| &service.topics));
-        self.require("topic", topics, self.topics.iter().map(|it| &it.name))?;
+        let internal = application.internal_topics();
+        self.require("topic", topics, self.topics.iter().map(|it| &it.name).chain(&internal))?;
         self.require("table", inputs(SourceKind::Table).chain(&view.tables), self.tables.iter().map(|it| &it.name))?;
         self.require("queue", inputs(SourceKind::Queue).chain(&view.queues), self.queues.iter())?;
 
@@ -180,6 +181,8 @@ mod tests {
             ("steps=parse calls=T2", "write wiring=direct"),
             ("wiring=direct steps=\"to out\"", "is a destination"),
             ("wiring=direct source=requests steps=\"to out\" calls=T2", "T2 is not a destination"),
+            ("group.protocol=streams steps=\"count | to counted\" changelog=log", "there is no topic \"counted\""),
+            ("group.protocol=stream", "expected classic, consumer or streams"),
             ("steps=count", "write changelog=TOPIC or exactly-once=off"),
             ("steps=\"count | sum\"", "one state store"),
             ("steps=parse retry-topics=orders", "a topic of its own"),
