@@ -11,7 +11,9 @@ use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_groups::ListedGroup,
-    offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
+    offset_delete::{
+        OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic, OffsetDeleteResponse,
+    },
 };
 
 use super::{
@@ -155,8 +157,12 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
     Ok(())
 }
 
-fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
-    let partitions = reset::named_partitions(flags, "consumer", cluster)?;
+/// Sends OffsetDelete, and returns the response with its errors.
+pub(super) fn request_offset_deletion(
+    group: &str,
+    partitions: &[TopicPartition],
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<OffsetDeleteResponse, Stop> {
     let topic = |partition: &TopicPartition| OffsetDeleteRequestTopic {
         name: partition.topic.clone(),
         partitions: vec![OffsetDeleteRequestPartition { partition_index: partition.partition }],
@@ -165,6 +171,11 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
     let response = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
         cluster.request("deleteConsumerGroupOffsets", Destination::Broker(coordinator), &request, |r| r.error_code)
     })?;
+    Ok(response)
+}
+
+fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let response = request_offset_deletion(group, &reset::named_partitions(flags, "consumer", cluster)?, cluster)?;
     check(response.error_code, None)?;
     let results: Vec<_> = response.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
     match results.iter().all(|(_, p)| p.error_code == 0) {

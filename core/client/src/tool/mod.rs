@@ -38,6 +38,7 @@ mod offsets;
 mod quorum;
 mod quorum_voters;
 mod share_groups;
+mod streams_groups;
 
 mod acls;
 mod election;
@@ -78,7 +79,7 @@ use self::{
 use crate::client::AdminConfig;
 
 /// All available tools.
-const TOOLS: [&Spec; 20] = [
+const TOOLS: [&Spec; 21] = [
     &topics::TOPICS,
     &produce::CONSOLE_PRODUCER,
     &consume::CONSOLE_CONSUMER,
@@ -86,6 +87,7 @@ const TOOLS: [&Spec; 20] = [
     &group_list::GROUPS,
     &groups::CONSUMER_GROUPS,
     &share_groups::SHARE_GROUPS,
+    &streams_groups::STREAMS_GROUPS,
     &configs::CONFIGS,
     &acls::ACLS,
     &offsets::GET_OFFSETS,

@@ -11,6 +11,7 @@ mod offsets_file;
 mod quorum;
 mod reset;
 mod share_groups;
+mod streams_groups;
 mod topics;
 
 pub use configs::{BROKER, DEFAULT_CONFIG, TOPIC, alter_configs, describe_configs};
@@ -29,6 +30,7 @@ pub use share_groups::{
     ShareOffset, ShareOffsets, alter_share_offsets, delete_share_offsets, describe_share_group, share_offsets,
     share_offsets_in,
 };
+pub(super) use streams_groups::describe_streams_group;
 pub use topics::{create_topic, delete_topic, describe_topics, list_topics};
 
 /// Sends the requests of admin operations to a cluster.

@@ -60,14 +60,14 @@ pub(in crate::tool) fn target(flags: &Flags, now_ms: i64) -> Result<ResetTarget,
 }
 
 /// The source of the new offsets.
-enum Scenario {
+pub(in crate::tool) enum Scenario {
     Target(ResetTarget),
     /// The offsets of each group in the file of `--from-file`.
     File(OffsetsFile),
 }
 
 impl Scenario {
-    fn of(flags: &Flags, now_ms: i64) -> Result<Self, Stop> {
+    pub(in crate::tool) fn of(flags: &Flags, now_ms: i64) -> Result<Self, Stop> {
         let Some(path) = flags.value("from-file") else { return target(flags, now_ms).map(Self::Target) };
         flags.exclude("from-file", &TO)?;
         let file = OffsetsFile::parse(&flags.offsets_csv, only_group(flags));
@@ -101,7 +101,7 @@ impl Scenario {
 }
 
 /// Returns the value of `--group`, if the command names exactly one.
-fn only_group(flags: &Flags) -> Option<&str> {
+pub(in crate::tool) fn only_group(flags: &Flags) -> Option<&str> {
     flags.value("group").filter(|_| flags.values("group").count() == 1)
 }
 
@@ -161,14 +161,15 @@ pub(super) fn reset(
 }
 
 /// Returns the sorted partitions that the flags select. `--topic orders` selects a whole topic, and
-/// `--topic orders:0,1` some of its partitions. `kind` is the kind of group, for the error message.
+/// `--topic orders:0,1` some of its partitions. For a streams group, the flag is `--input-topic`. `kind` is the kind of
+/// group, for the error message.
 pub(in crate::tool) fn named_partitions(
     flags: &Flags,
     kind: &str,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<TopicPartition>, Stop> {
     let mut all = Vec::new();
-    for text in flags.values("topic") {
+    for text in flags.values("topic").chain(flags.values("input-topic")) {
         let (topic, only) = text.split_once(':').map_or((text, None), |(topic, only)| (topic, Some(only)));
         let topics = admin::describe_topics(cluster, Some(&[topic]))?;
         if let code @ 1.. = first(&topics, |topic| topic.error_code) {
