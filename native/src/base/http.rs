@@ -1,4 +1,4 @@
-//! The HTTP and HTTPS client, for identity providers and schema registries. Its requests block.
+//! The HTTP and HTTPS client, for identity providers, schema registries and S3. Its requests block.
 
 use std::{
     io::{self, Read, Write},
@@ -72,7 +72,8 @@ pub(crate) fn shown(url: &str) -> String {
     lab_core::printable::printable(&format!("{scheme}{rest}")).into_owned()
 }
 
-fn explain(error: Error) -> String {
+/// Returns the cause of a failed request, without its URL.
+pub(crate) fn explain(error: Error) -> String {
     match error {
         Error::Timeout(_) => "the request timed out".into(),
         Error::HostNotFound => "the host name is unknown".into(),

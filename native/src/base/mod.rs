@@ -10,4 +10,5 @@ pub(crate) mod oauth;
 pub(crate) mod origin;
 pub mod properties;
 pub(crate) mod random;
+pub(crate) mod remote;
 pub(crate) mod tls;

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     base::failure::{Failure, Outcome, While},
-    cluster::http,
+    cluster::{http, supervisor::tiered},
     server::node,
     testing::TestCluster,
 };
@@ -46,6 +46,9 @@ pub(super) struct DevArgs {
     /// KAFKA_LAB_CREDENTIALS and KAFKA_LAB_CLIENT_CONFIG
     #[arg(long)]
     secure: bool,
+    /// Enable tiered storage, with the remote tier in the cluster's temporary directory
+    #[arg(long)]
+    tiered: bool,
     #[command(flatten)]
     registry: RegistryOptions,
     /// Serve the web page on this address, to browse topics, records and groups
@@ -71,7 +74,8 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
     for (name, partitions) in &args.topic {
         builder = builder.topic_with(name, *partitions);
     }
-    for (key, value) in &args.config {
+    let config = if args.tiered { tiered::settings(args.brokers, &args.config, None) } else { args.config.clone() };
+    for (key, value) in &config {
         builder = builder.config(key, value);
     }
     let registry = args.registry.bind(args.port == 0)?;

@@ -3,7 +3,10 @@
 use std::{path::Path, time::Duration};
 
 use clap::Args;
-use lab_core::{id::NodeId, view::Action};
+use lab_core::{
+    id::NodeId,
+    view::{Action, RemoteStorageFault},
+};
 use serde_json::json;
 
 use super::{OneNode, Running, duration_ms, print};
@@ -25,6 +28,28 @@ pub(super) struct StartArgs {
     /// How long --wait waits
     #[arg(long, default_value = "60s", value_name = "DURATION", value_parser = duration_ms, requires = "wait")]
     timeout: u64,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct RemoteStorageArgs {
+    /// With cut, requests time out. With fail, they fail immediately. With lose-responses, they take effect, but seem
+    /// to fail
+    #[arg(value_parser = ["cut", "fail", "slow", "lose-responses", "heal"])]
+    fault: String,
+    /// Delay that slow adds to each request, in milliseconds
+    #[arg(required_if_eq("fault", "slow"))]
+    ms: Option<u64>,
+    #[command(flatten)]
+    on: Running,
+}
+
+pub(super) fn remote_storage(args: &RemoteStorageArgs) -> Outcome {
+    let fault = match (args.fault.as_str(), args.ms) {
+        ("slow", Some(ms)) => RemoteStorageFault::Slow { ms },
+        (name, Some(_)) => return Err(Failure::usage(format!("{name} takes no delay; only slow does"))),
+        (name, None) => RemoteStorageFault::parse(&[name]).map_err(Failure::usage)?,
+    };
+    links(&args.on, &Action::RemoteStorage { fault })
 }
 
 pub(super) fn start(args: &StartArgs) -> Outcome {

@@ -134,7 +134,9 @@ enum Command {
         #[command(flatten)]
         on: Running,
     },
-    /// Restore all cut or slowed network links
+    /// Cut off, fail or slow the object store of a tiered cluster
+    RemoteStorage(faults::RemoteStorageArgs),
+    /// Restore all cut or slowed network links, and the object store
     Heal(Running),
     /// Fail, delay or drop requests to the running cluster
     #[command(subcommand)]
@@ -399,6 +401,7 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Resume(one) => faults::node(&one, |node| Action::Resume { node }),
         Command::Cut { a, b, one_way, on } => faults::links(&on, &Action::Cut { a: NodeId(a), b: NodeId(b), one_way }),
         Command::Slow { a, b, ms, on } => faults::links(&on, &Action::Slow { a: NodeId(a), b: NodeId(b), ms }),
+        Command::RemoteStorage(args) => faults::remote_storage(&args),
         Command::Heal(on) => faults::links(&on, &Action::Heal),
         Command::Topics(command) => topics::run(command).map_err(Failure::escaped),
         Command::Tool(args) => tool::run(&args),

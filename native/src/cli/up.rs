@@ -29,7 +29,7 @@ use crate::{
             Supervisor, control, credentials,
             fresh::OldCluster,
             layout::{self, ClusterSpec, Layout},
-            metrics_port,
+            metrics_port, tiered,
         },
     },
     server::node::{self, endpoint},
@@ -59,6 +59,9 @@ pub(super) struct UpArgs {
     /// Enable TLS, SASL and ACLs in a new cluster, and write its certificates and client files to DIR/credentials
     #[arg(long)]
     secure: bool,
+    /// Enable tiered storage, with the remote tier in DIR/remote-storage
+    #[arg(long)]
+    tiered: bool,
     /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
@@ -114,12 +117,14 @@ impl UpArgs {
             secure: false,
         };
         let base = stored.unwrap_or_else(new);
+        let brokers = self.brokers.unwrap_or(base.brokers);
+        let existing = Some(dir).filter(|_| !self.fresh);
         Ok(ClusterSpec {
-            brokers: self.brokers.unwrap_or(base.brokers),
+            brokers,
             controllers: self.controllers.unwrap_or(base.controllers),
             combined: self.combined || base.combined,
             port: self.port.unwrap_or(base.port),
-            config: self.config.clone(),
+            config: if self.tiered { tiered::settings(brokers, &self.config, existing) } else { self.config.clone() },
             host: self.host.clone(),
             bind: self.bind.clone(),
             secure: self.secure || base.secure,

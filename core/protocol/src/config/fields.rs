@@ -76,6 +76,12 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "log.dirs",
     "node.id",
     "process.roles",
+    "remote.log.manager.copier.thread.pool.size",
+    "remote.log.manager.expiration.thread.pool.size",
+    "remote.log.metadata.manager.class.name",
+    "remote.log.reader.threads",
+    "remote.log.storage.manager.class.name",
+    "remote.log.storage.manager.impl.prefix",
     "security.inter.broker.protocol",
 ];
 

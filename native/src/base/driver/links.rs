@@ -5,7 +5,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use lab_core::id::{Endpoint, NodeId};
+use lab_core::{
+    id::{Endpoint, NodeId},
+    view::RemoteStorageFault,
+};
 use serde::{Deserialize, Serialize};
 
 /// The injected network faults (cut or delayed links) that a node must apply. Faults name nodes by ID, but outbound
@@ -14,6 +17,9 @@ use serde::{Deserialize, Serialize};
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,
     pub endpoints: Vec<(Endpoint, NodeId)>,
+    /// The fault between every broker and the object store.
+    #[serde(default)]
+    pub remote_storage: RemoteStorageFault,
 }
 
 /// An injected network fault that cuts or delays the traffic from one node to another, in that direction only.
@@ -73,7 +79,7 @@ mod tests {
     fn each_end_sees_its_half_of_a_one_way_cut() {
         let (a, b) = (NodeId(1), NodeId(101));
         let fault = LinkFault { from: a, to: b, cut: true, delay_ms: 0 };
-        let table = LinkTable { faults: vec![fault], endpoints: Vec::new() };
+        let table = LinkTable { faults: vec![fault], ..LinkTable::default() };
         let at_a = Links::new(a, &table).state(Some(b));
         let at_b = Links::new(b, &table).state(Some(a));
         assert!(at_a.cut_out && !at_a.cut_in);

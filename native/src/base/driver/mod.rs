@@ -10,6 +10,7 @@ mod files;
 mod frame;
 mod links;
 mod peers;
+mod remote;
 mod socket;
 #[cfg(test)]
 mod tests;
@@ -40,7 +41,7 @@ use tokio::{
 };
 use tracing::{error, info};
 
-use crate::base::{clock::Clock, tls::Connector};
+use crate::base::{clock::Clock, remote::RemoteStore, tls::Connector};
 use conn::Conn;
 pub use files::{Files, NoFiles};
 pub use links::{LinkFault, LinkTable, Links};
@@ -177,6 +178,7 @@ struct Shared<M, D> {
     clock: Clock,
     limits: Limits,
     run_job: RefCell<Arc<dyn Fn(Job) -> JobResult + Send + Sync>>,
+    remote: RefCell<Option<Rc<RemoteStore>>>,
     me: NodeId,
     timer: Notify,
     /// The time at which the timer task will next wake the state machine, or `None` if no wake-up is scheduled.
@@ -238,6 +240,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             clock,
             limits,
             run_job: RefCell::new(Arc::new(run_job)),
+            remote: RefCell::default(),
             me,
             timer: Notify::new(),
             armed: Cell::new(None),
@@ -426,6 +429,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     pub fn set_links(&self, table: &LinkTable) {
         let mut state = self.0.state.borrow_mut();
         state.links = Links::new(self.0.me, table);
+        self.0.remote.borrow().iter().for_each(|store| store.set_fault(table.remote_storage));
         for conn in state.conns.values() {
             conn.link.set(state.links.state(conn.peer.get()));
             conn.changed.notify_one();
@@ -526,7 +530,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     }
                     self.0.traced.notify_one();
                 }
-                Output::Remote { .. } => {}
+                Output::Remote { token, request } => self.start_remote(token, request, disk),
                 Output::Listen => listens = true,
                 Output::Exit => self.exit(),
             }

@@ -219,7 +219,7 @@ fn a_cut_link_stalls_and_a_healed_one_delivers() {
         assert_eq!(receive(&mut stream).unwrap(), b"i am node 2");
         for (from, to) in [(1, 2), (2, 1)] {
             let fault = LinkFault { from: NodeId(from), to: NodeId(to), cut: true, delay_ms: 0 };
-            links.0.send(LinkTable { faults: vec![fault], endpoints: Vec::new() }).unwrap();
+            links.0.send(LinkTable { faults: vec![fault], ..LinkTable::default() }).unwrap();
             // The cut takes effect asynchronously, so send frames until one gets no response.
             let mut waiting = 0;
             loop {

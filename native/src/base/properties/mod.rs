@@ -37,6 +37,7 @@ pub(crate) use self::{
     sasl::open_oauth,
     security::secured_only_by,
 };
+use super::remote;
 
 /// The complete configuration for starting a node.
 #[derive(Clone, Debug, PartialEq)]
@@ -126,6 +127,10 @@ fn read_resolved(pairs: &[(String, String)], environment: &Environment) -> Resul
     security::check_spelling(pairs)?;
     let mut config = reader.finish()?;
     security::finish(&mut config, environment)?;
+    if config.broker {
+        let settings = remote::Settings::read(&config.node.properties).map_err(BadValue::of_settings)?;
+        config.warnings.extend(settings.into_iter().flat_map(|settings| settings.warnings));
+    }
     Ok(config)
 }
 
@@ -211,6 +216,9 @@ impl Reader<'_> {
                 self.node.properties.insert(key.clone(), value.to_owned());
             }
             let Some(known) = table::key(Scope::Broker, security::plain_key(key)) else {
+                if remote::is_plugin_key(key, self.get("remote.log.storage.manager.impl.prefix")) {
+                    continue;
+                }
                 self.warnings.extend((!security::AUTHORIZER_KEYS.contains(&key.as_str())).then(|| unknown(key)));
                 continue;
             };

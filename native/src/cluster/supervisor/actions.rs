@@ -3,7 +3,7 @@
 use lab_core::{
     id::NodeId,
     trace::EventKind,
-    view::{Action, LinkView, ProcessState},
+    view::{Action, LinkView, ProcessState, RemoteStorageFault},
 };
 use rustix::process::Signal;
 use tokio::{sync::oneshot, time::Instant};
@@ -55,10 +55,12 @@ impl Supervisor {
                 .link(LinkView { a, b, cut: false, one_way: false, extra_ms: ms }, EventKind::LinkSlowed { a, b, ms }),
             Action::Heal => {
                 self.links.clear();
+                self.remote_storage = self.remote_storage.and(Some(RemoteStorageFault::None));
                 self.send_links();
                 self.record_event(NodeId(0), EventKind::LinksHealed);
                 Ok(())
             }
+            Action::RemoteStorage { fault } => self.set_remote_fault(fault),
             Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => {
                 // Run it as an ordinary Kafka client, on a blocking thread.
                 let target = SecuritySource::of(&self.layout).target(&self.layout.file.bootstrap);
@@ -178,6 +180,14 @@ impl Supervisor {
         Ok(())
     }
 
+    fn set_remote_fault(&mut self, fault: RemoteStorageFault) -> Result<(), String> {
+        fault.check()?;
+        *self.remote_storage.as_mut().ok_or("this cluster has no remote storage; start it with --tiered")? = fault;
+        self.send_links();
+        self.record_event(NodeId(0), EventKind::RemoteStorageFault { fault });
+        Ok(())
+    }
+
     pub(super) fn link_table(&self) -> LinkTable {
         let mut faults = Vec::new();
         for link in &self.links {
@@ -186,7 +196,11 @@ impl Supervisor {
                 faults.push(LinkFault { from: link.b, to: link.a, cut: link.cut, delay_ms: link.extra_ms });
             }
         }
-        LinkTable { faults, endpoints: self.layout.endpoints() }
+        LinkTable {
+            faults,
+            endpoints: self.layout.endpoints(),
+            remote_storage: self.remote_storage.unwrap_or_default(),
+        }
     }
 
     pub(super) fn send_links(&self) {

@@ -9,6 +9,7 @@ use std::{
 use super::{
     credentials,
     layout::{self, CLUSTER_FILE, CONFIG_FILE, Layout},
+    tiered,
 };
 use crate::{
     base::failure::{Outcome, While},
@@ -59,8 +60,8 @@ impl OldCluster {
         })
     }
 
-    /// Deletes the node directories, the generated credentials and `cluster.json`. Fails without deleting anything if the cluster or one of its
-    /// nodes is running.
+    /// Deletes the node directories, the remote tier, the generated credentials and `cluster.json`. Fails without
+    /// deleting anything if the cluster or one of its nodes is running.
     pub(crate) fn remove(self) -> Outcome {
         let _cluster_lock = Layout::lock_for_removal(&self.dir)?;
         let mut node_locks = Vec::new();
@@ -71,6 +72,7 @@ impl OldCluster {
                 node_locks.push(DirLock::take_existing(&data)?);
             }
         }
+        tiered::remove_store(&self.dir).doing(|| format!("cannot remove the remote tier in {}", self.dir.display()))?;
         // `cluster.json` goes last, so that an interrupted removal can be repeated.
         let credentials = Some(self.dir.join(credentials::DIRECTORY)).filter(|dir| credentials::is_generated(dir));
         for path in self.node_dirs.iter().chain(&credentials).chain([&self.dir.join(CLUSTER_FILE)]) {

@@ -24,6 +24,7 @@ mod reports;
 mod shutdown;
 pub mod status;
 pub(crate) mod temporary;
+pub(crate) mod tiered;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -75,6 +76,8 @@ pub struct Supervisor {
     clock: Clock,
     nodes: BTreeMap<NodeId, NodeProcess>,
     links: Vec<LinkView>,
+    /// The injected fault of the object store, or `None` if the cluster has no tiered storage.
+    remote_storage: Option<lab_core::view::RemoteStorageFault>,
     faults: Vec<CountedFault>,
     messages: mpsc::UnboundedSender<Message>,
     inbox: mpsc::UnboundedReceiver<Message>,
@@ -123,6 +126,7 @@ struct PendingFrame {
 
 impl Supervisor {
     pub fn new(layout: Layout) -> (Self, Handle) {
+        let remote_storage = tiered::is_enabled(&layout.dir).then(Default::default);
         let (messages, inbox) = mpsc::unbounded_channel();
         let (publish_view, view) = watch::channel(Arc::default());
         let (events, _) = broadcast::channel(64);
@@ -146,6 +150,7 @@ impl Supervisor {
             clock: Clock::start(),
             nodes,
             links: Vec::new(),
+            remote_storage,
             faults: Vec::new(),
             messages,
             inbox,

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use lab_core::{
     id::NodeId,
-    view::{ActiveView, BrokerState, ClusterView, NodeState, NodeView, ProcessState},
+    view::{ActiveView, BrokerState, ClusterView, NodeState, NodeView, ProcessState, RemoteStorageView},
 };
 use tokio::{sync::oneshot, time::Instant};
 
@@ -119,6 +119,9 @@ impl Supervisor {
             nodes: nodes.collect(),
             clients: self.clients.clone(),
             links: self.links.clone(),
+            remote_storage: self
+                .remote_storage
+                .map(|fault| Box::new(RemoteStorageView { fault, ..Default::default() })),
             presets: self.layout.file.presets.iter().cloned().map(Into::into).collect(),
             ..ClusterView::default()
         }

@@ -110,6 +110,11 @@ pub fn of(view: &ClusterView) -> Status {
         let what = if link.cut { "cut".to_owned() } else { format!("{} ms slower", link.extra_ms) };
         status.links.push(format!("{} {arrow} {}: {what}", link.a, link.b));
     }
+    let fault = view.remote_storage.as_ref().map(|store| store.fault).filter(|fault| *fault != Default::default());
+    status.links.extend(fault.map(|fault| match fault.delay_ms() {
+        0 => format!("brokers <-> remote storage: {}", fault.name()),
+        ms => format!("brokers <-> remote storage: {ms} ms slower"),
+    }));
     status
 }
 

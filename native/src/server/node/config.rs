@@ -16,6 +16,7 @@ use crate::base::{
         self, ServerConfig,
         environment::{self, Environment},
     },
+    remote,
 };
 
 /// The marker that identifies a `server.properties` written by `kafka-lab up`. It appears in the comment on the file's
@@ -96,6 +97,7 @@ fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &
         }
     })?;
     config.warnings.extend(properties::encoding_warnings(bytes));
+    node_dir.inspect(|node_dir| remote::resolve_directory(&mut config.node.properties, node_dir));
     if let Some(node_dir) = node_dir.filter(|_| config.data_dir.is_relative()) {
         config.data_dir = node_dir.join(&config.data_dir);
         config.node.log_dir = config.data_dir.display().to_string();

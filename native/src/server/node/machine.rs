@@ -37,6 +37,7 @@ use crate::base::{
     clock::Clock,
     disk::FileDisk,
     driver::{Acceptor, Counters, Driver, Limits, LinkTable, Tap, Traced},
+    remote::RemoteStore,
     tls::NodeTls,
 };
 
@@ -141,6 +142,7 @@ pub(super) struct Plan {
     pub(super) ports: Vec<(TcpSocket, Acceptor)>,
     pub(super) tls: Arc<NodeTls>,
     pub(super) recorder: Option<Recording>,
+    pub(super) remote: Option<RemoteStore>,
     /// A number that identifies this run of the node. It is mixed into event IDs, so that they differ after a restart.
     pub(super) incarnation: u64,
     pub(super) events: mpsc::Sender<Vec<Event>>,
@@ -196,6 +198,7 @@ async fn run<M: Viewed>(
         Err(error) => return drop(tell_started.send(Err(error))),
     };
     security::enable_tls(&driver, plan.id, plan.tls);
+    driver.set_remote_store(plan.remote);
     for (port, acceptor) in plan.ports {
         driver.serve_as(port, acceptor);
     }

@@ -385,6 +385,7 @@ fn start(
             ports: listen::acceptors(config, kind, ports, &tls),
             tls,
             recorder: record.transpose()?,
+            remote: security::open_remote_store(config, kind)?,
             incarnation: u64::from(process::id()),
             events: events.clone(),
         })

@@ -24,6 +24,7 @@ use crate::base::{
     failure::{Failure, Outcome},
     properties::{self, ServerConfig},
     random::random_secret,
+    remote::{self, RemoteStore},
     tls::NodeTls,
 };
 
@@ -55,9 +56,10 @@ pub(super) fn with_oauth(mut config: ServerConfig) -> Outcome<ServerConfig> {
     Ok(config)
 }
 
-/// Gives `node` the key for its SCRAM nonces. Fails if the node would write secrets into a recording, which holds its
+/// Gives `node` the key for its SCRAM nonces, and removes the object store's credentials from it. Fails if the node would write secrets into a recording, which holds its
 /// configuration and every frame.
 pub(super) fn prepare(config: &ServerConfig, options: &Options, node: &mut NodeConfig) -> Outcome {
+    remote::hide_secrets(&mut node.properties);
     match (config.secret_source(), &options.record) {
         (Some(source), Some(_)) => {
             return Err(Failure::new(format!(
@@ -69,6 +71,15 @@ pub(super) fn prepare(config: &ServerConfig, options: &Options, node: &mut NodeC
         (None, _) => {}
     }
     Ok(())
+}
+
+/// Opens the object store with its credentials, or returns `None` unless `kind` is a broker with tiered storage.
+pub(super) fn open_remote_store(config: &ServerConfig, kind: Listener) -> Outcome<Option<RemoteStore>> {
+    if kind != Listener::Broker {
+        return Ok(None);
+    }
+    let store = remote::Settings::read(&config.node.properties).and_then(|it| it.map(RemoteStore::open).transpose());
+    store.map_err(|why| Failure::new(why).escaped().next("Correct the settings of remote storage and start again."))
 }
 
 /// Reads the TLS stores of the node's broker or controller.
