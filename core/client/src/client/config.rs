@@ -163,6 +163,8 @@ pub enum GroupProtocol {
     Classic,
     /// ConsumerGroupHeartbeat: the coordinator computes the assignment (KIP-848).
     Consumer,
+    /// StreamsGroupHeartbeat: the coordinator assigns the tasks of an application's topology (KIP-1071).
+    Streams,
 }
 
 impl GroupProtocol {
@@ -170,10 +172,11 @@ impl GroupProtocol {
         match self {
             Self::Classic => "classic",
             Self::Consumer => "consumer",
+            Self::Streams => "streams",
         }
     }
 
-    /// Parses a value of `group.protocol`, in any letter case.
+    /// Parses a consumer's `group.protocol`, in any letter case. Only an application may use `streams`.
     pub fn parse(text: &str) -> Option<Self> {
         [Self::Classic, Self::Consumer].into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(text))
     }
@@ -304,6 +307,9 @@ impl ConsumerConfig {
             }
             GroupProtocol::Classic => (vec!["group.remote.assignor", "share.acquire.mode"], "group.protocol=CLASSIC"),
             GroupProtocol::Consumer => ([&OF_CLASSIC[..], &["share.acquire.mode"]].concat(), "group.protocol=CONSUMER"),
+            GroupProtocol::Streams => {
+                ([&OF_CLASSIC[..], &["group.remote.assignor"]].concat(), "group.protocol=STREAMS")
+            }
         };
         let default = Self::default();
         let set: Vec<&str> = unsupported.into_iter().filter(|name| self.get(name) != default.get(name)).collect();

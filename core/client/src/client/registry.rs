@@ -216,7 +216,7 @@ pub(super) fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
         process: ProcessState::Down,
         group_id: config.group_id.clone(),
         generation: -1,
-        consumer_protocol: config.group_protocol == GroupProtocol::Consumer,
+        consumer_protocol: config.group_protocol != GroupProtocol::Classic,
         share: config.share.enabled.then(ShareConsumerView::default),
         access: AccessView::of(&config.security),
         ..ConsumerView::default()

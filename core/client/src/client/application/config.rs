@@ -10,7 +10,7 @@ use super::{
     topology_config::{AT_MOST_ONCE, SERVICE_SETTINGS, Source},
     topology_settings,
 };
-use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, PRODUCER_SETTINGS, ProducerConfig};
+use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, GroupProtocol, PRODUCER_SETTINGS, ProducerConfig};
 
 /// The names of an application's client settings. The last five are specific to Kafka Lab; the others are Kafka's
 /// consumer and producer settings.
@@ -113,13 +113,17 @@ impl ApplicationConfig {
     /// Returns the config of the consumer that reads the application's input, including retry topics and joined topics.
     /// It has no group ID if the application reads no topic, or rereads its input at every start.
     pub fn main_consumer(&self) -> ConsumerConfig {
+        // A request for the metadata of an internal topic must not create it with the default partition count.
+        let creates_topics =
+            self.consumer.allow_auto_topic_creation && self.consumer.group_protocol != GroupProtocol::Streams;
+        let consumer = ConsumerConfig { allow_auto_topic_creation: creates_topics, ..self.consumer.clone() };
         if self.topology.is_default() {
-            return self.consumer.clone();
+            return consumer;
         }
         let topics = self.topology().subscription();
         let replays = self.topology.replays && self.topology.source == Source::Topics;
         let group_id = self.consumer.group_id.clone().filter(|_| !topics.is_empty() && !replays);
-        ConsumerConfig { topics, group_id, ..self.consumer.clone() }
+        ConsumerConfig { topics, group_id, ..consumer }
     }
 
     /// Returns the value of the setting `name`, in the format that [`Self::set`] accepts. `name` is one of
@@ -153,6 +157,12 @@ impl ApplicationConfig {
             }
             "group.id" | "transactional.id" if value.is_empty() => {
                 return Err(format!("{name} must not be empty for an application"));
+            }
+            "group.protocol" => {
+                let streams = value.eq_ignore_ascii_case("streams").then_some(GroupProtocol::Streams);
+                let protocol = GroupProtocol::parse(value).or(streams);
+                self.consumer.group_protocol =
+                    protocol.ok_or_else(|| format!("{name}={value}: expected classic, consumer or streams"))?;
             }
             "connector" if !value.is_empty() => {
                 self.topology.set(name, value)?;

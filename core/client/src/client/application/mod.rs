@@ -10,6 +10,7 @@ mod config;
 mod expression;
 mod label;
 mod step;
+mod subtopologies;
 mod topology;
 mod topology_config;
 
@@ -20,6 +21,7 @@ mod recovery;
 mod run;
 mod service;
 mod source;
+mod standby;
 mod store;
 mod view;
 mod work;
@@ -50,6 +52,7 @@ use self::{
     link::Link,
     run::Run,
     service::Service,
+    standby::Standbys,
     store::{Restoration, Store},
     topology_config::Source,
     work::State,
@@ -129,6 +132,7 @@ pub struct Application {
     /// The consumer that reads changelogs. It starts with the first restoration.
     restore_consumer: Option<Consumer>,
     restoration: Option<Restoration>,
+    standbys: Standbys,
 
     /// The offset of the last record read from the application's source, or -1 if none has been read. For a database
     /// table or a message queue, this is the sequence number of the change or message.
@@ -156,8 +160,8 @@ pub struct Application {
 
 impl Application {
     pub fn start(config: ApplicationConfig, ctx: &mut Ctx<'_>) -> Self {
-        let (topology, consumer, exactly_once) =
-            (config.topology(), config.main_consumer(), config.uses_transactions());
+        let (topology, consumer, streams) = (config.topology(), config.main_consumer(), config.streams_member());
+        let exactly_once = config.uses_transactions();
         let ApplicationConfig { producer, processing_ms, .. } = config;
         let transactional_id = producer.transactional_id.clone().filter(|_| exactly_once);
         let producer = ProducerConfig { transactional_id, seed: consumer.seed.rotate_left(32), ..producer };
@@ -165,7 +169,7 @@ impl Application {
         producer.init_transactions(ctx);
         let restore_config = Arc::new(store::restore_config(&consumer));
         Self {
-            consumer: Consumer::start(consumer, ctx),
+            consumer: Consumer::start_with(consumer, streams, ctx),
             producer,
             processing_ms,
             exactly_once,
@@ -197,6 +201,7 @@ impl Application {
             stores: BTreeMap::new(),
             restore_consumer: None,
             restoration: None,
+            standbys: Standbys::default(),
             given_to: -1,
             read_at_ms: ctx.ms(),
             flush_at_ms: ctx.ms() + topology.config.offset_flush_interval_ms,
@@ -263,7 +268,11 @@ impl Machine for Application {
             input if self.serve(ctx, &input) => {}
             input => {
                 self.links.iter_mut().chain(&mut self.service.callees).for_each(|link| link.handle(ctx, &input));
-                let others = self.restore_consumer.iter_mut().chain(&mut self.join.global_consumer);
+                let others = self
+                    .restore_consumer
+                    .iter_mut()
+                    .chain(&mut self.join.global_consumer)
+                    .chain(&mut self.standbys.consumer);
                 others.for_each(|consumer| consumer.handle(ctx, input.clone()));
                 self.producer.handle(ctx, input.clone());
                 self.consumer.handle(ctx, input);
@@ -275,7 +284,8 @@ impl Machine for Application {
     fn deadline(&self) -> Option<Time> {
         let links = self.links.iter().chain(&self.service.callees).filter_map(|link| link.deadline_ms);
         let own = links.chain(self.timer_ms()).map(Time::from_ms);
-        let others = self.restore_consumer.iter().chain(&self.join.global_consumer).filter_map(Machine::deadline);
+        let others = self.restore_consumer.iter().chain(&self.join.global_consumer).chain(&self.standbys.consumer);
+        let others = others.filter_map(Machine::deadline);
         self.consumer.deadline().into_iter().chain(self.producer.deadline()).chain(others).chain(own).min()
     }
 }

@@ -6,7 +6,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use lab_common::{bug, id::TopicPartition};
-use lab_runtime::{command::OffsetReset, seam::Ctx, trace::PipelineEvent, view::WindowedRecord};
+use lab_runtime::{
+    command::OffsetReset,
+    seam::Ctx,
+    trace::PipelineEvent,
+    view::{StoreView, WindowedRecord},
+};
 
 use super::{Application, run::text, work::State};
 use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
@@ -16,6 +21,7 @@ pub(super) const MAX_ENTRIES: usize = 10_000;
 /// The changelog record header that lets a state store restore its stream time, the largest record timestamp seen.
 const STREAM_TIME: &str = "stream-time";
 const WINDOWED_IN_VIEW: usize = 16;
+const ENTRIES_IN_VIEW: usize = 64;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Store {
@@ -32,6 +38,8 @@ pub(super) struct Store {
     /// The last consumer group generation in which this instance owned the store's partition. If the instance misses a
     /// generation, the store is discarded, because another instance may have changed the state.
     generation: i32,
+    /// The offset after the last changelog record that was restored into this store.
+    restored_to: Option<i64>,
 }
 
 impl Store {
@@ -69,7 +77,30 @@ impl Store {
         }
     }
 
-    fn restore(&mut self, record: &FetchedRecord) {
+    pub(super) fn view(&self, task: i32) -> StoreView {
+        StoreView {
+            task,
+            entries: self
+                .entries
+                .iter()
+                .take(ENTRIES_IN_VIEW)
+                .map(|(key, value)| (key.clone(), value.clone()))
+                .collect(),
+            size: self.entries.len(),
+            stream_time: self.stream_time,
+            windowed: self.windowed.iter().cloned().collect(),
+        }
+    }
+
+    /// Makes `consumer` skip the records of the `changelog` partition that this store already has.
+    pub(super) fn resume(&self, ctx: &mut Ctx<'_>, consumer: &mut Consumer, changelog: &TopicPartition) {
+        if let Some(offset) = self.restored_to {
+            consumer.seek(ctx, changelog, OffsetReset::Offset(offset)).expect("the changelog partition is assigned");
+        }
+    }
+
+    pub(super) fn restore(&mut self, record: &FetchedRecord) {
+        self.restored_to = Some(record.offset + 1);
         self.put(text(record.key.as_ref()), record.value.as_ref().map(|value| text(Some(value))));
         self.stream_time = self.stream_time.max(super::run::header(record, STREAM_TIME).and_then(|ms| ms.parse().ok()));
     }
@@ -108,6 +139,8 @@ impl Application {
         let is_current = |since: i32| is_incremental || (0..=1).contains(&(generation - since));
         self.stores.retain(|task, store| tasks.contains(task) && is_current(store.generation));
         let new: Vec<i32> = tasks.iter().copied().filter(|task| !self.stores.contains_key(task)).collect();
+        self.stores.extend(self.standbys.stores.extract_if(.., |task, _| new.contains(task)));
+        bug!(StandbyPromotedAsIs => new = new.into_iter().filter(|task| !self.stores.contains_key(task)).collect::<Vec<_>>());
         tasks.into_iter().for_each(|task| self.stores.entry(task).or_default().generation = generation);
         let Some(changelog) = self.topology.config.changelog.as_ref().filter(|_| !new.is_empty()) else { return false };
         let partitions: Vec<_> = new.into_iter().map(|task| TopicPartition::new(changelog, task)).collect();
@@ -145,6 +178,7 @@ impl Application {
                 OffsetReset::Earliest,
                 read_committed,
             );
+            partitions.keys().for_each(|name| self.stores[&name.partition].resume(ctx, consumer, name));
             *is_reading = true;
         }
         while let records @ [_, ..] = &consumer.poll(ctx)[..] {

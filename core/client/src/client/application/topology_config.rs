@@ -121,6 +121,10 @@ impl TopologyConfig {
         *self == Self::default()
     }
 
+    pub(super) fn reads_topics(&self) -> bool {
+        self.source == Source::Topics
+    }
+
     pub(super) fn get(&self, name: &str) -> String {
         match name {
             "source" => match &self.source {

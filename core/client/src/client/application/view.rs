@@ -1,7 +1,7 @@
 //! The displayed state of an application.
 
 use lab_runtime::view::{
-    ApplicationPhase, ApplicationView, AttemptCounts, ConsumerView, ProducerView, RecordInProgress, StoreView,
+    ApplicationPhase, ApplicationView, AttemptCounts, ConsumerView, ProducerView, RecordInProgress, StreamsView,
     TopologyView,
 };
 
@@ -12,7 +12,6 @@ use super::{
 };
 use crate::client::registry::{waiting_consumer, waiting_producer};
 
-const ENTRIES_IN_VIEW: usize = 64;
 const BYTES_IN_VIEW: usize = 64;
 
 impl ApplicationConfig {
@@ -27,6 +26,7 @@ impl ApplicationConfig {
             into: topology.outputs.first().cloned().unwrap_or_default(),
             exactly_once,
             topology: (!self.topology.is_default()).then(|| Box::new(topology)),
+            streams: self.streams_member().map(|_| StreamsView::default()),
             ..ApplicationView::default()
         }
     }
@@ -57,7 +57,7 @@ impl Application {
             committed: self.committed,
             aborted: self.aborted,
             topology: (!self.topology.is_copier).then(|| Box::new(self.topology_view())),
-            streams: None,
+            streams: self.streams_view(),
         }
     }
 
@@ -77,13 +77,6 @@ impl Application {
     }
 
     fn topology_view(&self) -> TopologyView {
-        let store = |(task, entries): (i32, &std::collections::BTreeMap<String, String>)| StoreView {
-            task,
-            entries: entries.iter().take(ENTRIES_IN_VIEW).map(|(key, value)| (key.clone(), value.clone())).collect(),
-            size: entries.len(),
-            stream_time: self.stores[&task].stream_time,
-            windowed: self.stores[&task].windowed.iter().cloned().collect(),
-        };
         let counts = |(topic, &(succeeded, failed)): (&String, &(u64, u64))| AttemptCounts {
             topic: topic.clone(),
             succeeded,
@@ -101,7 +94,11 @@ impl Application {
             service: view.service.take().map(|it| self.service_view(it)),
             record: waiting.as_ref().or(self.run.as_ref()).map(record),
             attempts: self.counts.iter().map(counts).collect(),
-            stores: self.stores().filter(|_| self.source_table().is_none()).map(store).collect(),
+            stores: self
+                .stores()
+                .filter(|_| self.source_table().is_none())
+                .map(|(task, _)| self.stores[&task].view(task))
+                .collect(),
             position: self.table_position(),
             ..view
         }

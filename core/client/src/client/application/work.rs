@@ -53,6 +53,7 @@ impl Application {
     /// fenced.
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) {
         while self.failed.is_none() && self.step(ctx) {}
+        self.update_standbys(ctx);
         if self.failed.is_none() && self.producer.is_fenced() {
             self.fail(ctx, "another producer has taken over its transactional.id".into());
         }
@@ -170,7 +171,8 @@ impl Application {
             self.fail(ctx, why);
             return false;
         }
-        if let Some(why) = self.copartitioning_error() {
+        let of_group = self.consumer.streams().map(|(member, _)| member.exception(ctx.ms()));
+        if let Some(why) = of_group.unwrap_or_else(|| self.copartitioning_error()) {
             self.fail(ctx, why);
             return false;
         }

@@ -23,7 +23,7 @@ use lab_runtime::{
     command::Command,
     net::{NetworkEvent, backoff_ms},
     seam::{Ctx, Input, Machine, Output, Time},
-    view::{ConsumerView, PositionView, ProcessState},
+    view::{ConsumerView, PositionView, ProcessState, Tasks},
 };
 
 pub use self::application::{OffsetCommits, PollingConfig};
@@ -31,7 +31,7 @@ use self::{application::Application, metrics::Sensors, position::Position, read_
 use super::security::AccessError;
 use super::{
     ConsumerConfig, GroupProtocol,
-    group::Membership,
+    group::{Membership, StreamsMember},
     links::{Links, Peer},
     metadata::Metadata,
 };
@@ -91,9 +91,17 @@ pub struct Consumer {
 
 impl Consumer {
     pub fn start(config: ConsumerConfig, ctx: &mut Ctx<'_>) -> Self {
+        Self::start_with(config, None, ctx)
+    }
+
+    /// Starts an application's consumer, which has a topology if it joins a streams group.
+    pub(super) fn start_with(config: ConsumerConfig, streams: Option<StreamsMember>, ctx: &mut Ctx<'_>) -> Self {
         let mut rng = fastrand::Rng::with_seed(config.seed);
         let mut metadata = Metadata::new(config.metadata());
-        let failed = config.check().err();
+        let lacks_topology =
+            config.group_protocol == GroupProtocol::Streams && config.group_id.is_some() && streams.is_none();
+        let failed =
+            config.check().err().or_else(|| lacks_topology.then(|| "group.protocol=streams needs a topology".into()));
         config.topics.iter().for_each(|topic| metadata.add_topic(topic));
         config.partitions.iter().for_each(|p| metadata.add_topic(&p.topic));
         let mut consumer = Self {
@@ -101,7 +109,7 @@ impl Consumer {
             membership: config
                 .group_id
                 .as_deref()
-                .map(|group_id| Membership::start(group_id, &config, rng.fork(), ctx.ms())),
+                .map(|group_id| Membership::start(group_id, &config, rng.fork(), ctx.ms()).with_streams(streams)),
             metadata,
             application: config.application.clone().map(Application::new),
             sensors: Sensors::new(config.metrics_sample_window_ms),
@@ -132,10 +140,15 @@ impl Consumer {
         self.config.read_committed
     }
 
-    /// Whether `group.protocol` is `consumer`. The generation of such a consumer is its member epoch, which may differ
-    /// from those of the other members (KIP-848).
+    /// Whether `group.protocol` is `consumer`, or `streams`, which builds on it. The generation of such a consumer is
+    /// its member epoch, which may differ from those of the other members (KIP-848).
     pub fn uses_consumer_protocol(&self) -> bool {
-        self.config.group_protocol == GroupProtocol::Consumer
+        self.config.group_protocol != GroupProtocol::Classic
+    }
+
+    /// Returns the consumer's part in its streams group, and the tasks that it runs.
+    pub(super) fn streams(&self) -> Option<(&StreamsMember, &Tasks)> {
+        self.membership.as_ref()?.streams()
     }
 
     /// Returns up to `max.poll.records` fetched records, in offset order within each partition. A group member must

@@ -1,5 +1,6 @@
-//! The heartbeats of the consumer protocol (KIP-848) and of share groups (KIP-932), with which a member joins, learns its
-//! member epoch and assignment, and leaves (`ConsumerHeartbeatRequestManager`, `ShareHeartbeatRequestManager`).
+//! The heartbeats of the consumer protocol (KIP-848), share groups (KIP-932) and streams groups (KIP-1071), with which a
+//! member joins, learns its member epoch and assignment, and leaves
+//! (`ConsumerHeartbeatRequestManager`, `ShareHeartbeatRequestManager`).
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,7 @@ use lab_protocol::wire::{
     error::ErrorCode,
     frame,
     share_group_heartbeat::ShareGroupHeartbeatRequest,
+    streams_group_heartbeat::StreamsGroupHeartbeatRequest,
 };
 use lab_runtime::seam::Ctx;
 
@@ -109,7 +111,7 @@ impl Membership {
         }
     }
 
-    /// Sends `request`, or for a share group the fields that ShareGroupHeartbeat has. Returns whether it was sent.
+    /// Sends `request`, or its counterpart for a share group or a streams group. Returns whether it was sent.
     fn send_for_group_type(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -117,6 +119,11 @@ impl Membership {
         request: ConsumerGroupHeartbeatRequest,
         tag: Tag,
     ) -> bool {
+        if let Some((streams, tasks)) = self.streams() {
+            let request = streams.heartbeat(request, tasks);
+            let version = self.links.negotiate::<StreamsGroupHeartbeatRequest>(coordinator, i16::MAX);
+            return version.map(|version| self.links.send(ctx, coordinator, version, &request, tag)).is_some();
+        }
         if !self.config.share.enabled {
             let version = self.links.negotiate::<ConsumerGroupHeartbeatRequest>(coordinator, i16::MAX);
             return version.map(|version| self.links.send(ctx, coordinator, version, &request, tag)).is_some();
@@ -129,8 +136,16 @@ impl Membership {
         version.map(|version| self.links.send(ctx, coordinator, version, &request, tag)).is_some()
     }
 
-    /// Parses the response to either kind of heartbeat. Both have the same fields.
-    fn parse_group_heartbeat(&self, version: i16, bytes: &Bytes) -> Option<ConsumerGroupHeartbeatResponse> {
+    /// Reads the response to any kind of heartbeat as that of a consumer.
+    fn read_group_heartbeat(
+        &mut self,
+        ctx: &Ctx<'_>,
+        version: i16,
+        bytes: &Bytes,
+    ) -> Option<ConsumerGroupHeartbeatResponse> {
+        if self.streams.is_some() {
+            return self.receive_streams_heartbeat(ctx, version, bytes);
+        }
         if !self.config.share.enabled {
             return Some(frame::parse_response::<ConsumerGroupHeartbeatRequest>(version, bytes).ok()?.1);
         }
@@ -152,7 +167,7 @@ impl Membership {
         if self.stage == Stage::Unjoined {
             return;
         }
-        let Some(response) = self.parse_group_heartbeat(version, bytes) else {
+        let Some(response) = self.read_group_heartbeat(ctx, version, bytes) else {
             return self.handle_group_heartbeat_error(ctx, ErrorCode::CorruptMessage, None);
         };
         if response.error_code != 0 {

@@ -8,7 +8,7 @@
 //! that no partition is revoked while the application is processing its records.
 //!
 //! `heartbeat.rs` and `rebalance.rs` implement the classic protocol. `epoch.rs` and `reconcile.rs` replace them for the
-//! consumer protocol (KIP-848) and for share groups (KIP-932).
+//! consumer protocol (KIP-848) and for share groups (KIP-932), and `streams.rs` adds the tasks of streams groups (KIP-1071).
 
 mod commit;
 mod coordinator;
@@ -18,6 +18,7 @@ mod leave;
 mod offsets;
 mod rebalance;
 mod reconcile;
+mod streams;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,6 +33,7 @@ use lab_runtime::{
     seam::{Ctx, Input},
 };
 
+pub(super) use self::streams::StreamsMember;
 use self::{commit::ManualCommit, epoch::HeartbeatState, reconcile::Reconciliation};
 use super::{
     ConsumerConfig, GroupProtocol, OffsetAndEpoch,
@@ -80,7 +82,7 @@ enum Tag {
     Join,
     Sync,
     Heartbeat,
-    /// A ConsumerGroupHeartbeat or ShareGroupHeartbeat request.
+    /// A ConsumerGroupHeartbeat, ShareGroupHeartbeat or StreamsGroupHeartbeat request.
     GroupHeartbeat,
     Commit(BTreeMap<TopicPartition, OffsetAndEpoch>),
     FetchOffsets,
@@ -122,6 +124,8 @@ pub(super) struct Membership {
     generation: i32,
     heartbeats: HeartbeatState,
     reconciliation: Reconciliation,
+    /// `None` unless the group is a streams group.
+    streams: Option<StreamsMember>,
     assignor: Option<Assignor>,
     /// Whether the member must send a new JoinGroup request as soon as possible.
     rejoin: bool,
@@ -183,6 +187,7 @@ impl Membership {
             generation: -1,
             heartbeats: HeartbeatState::default(),
             reconciliation: Reconciliation::default(),
+            streams: None,
             assignor: None,
             rejoin: true,
             prepared: false,
@@ -215,9 +220,13 @@ impl Membership {
         membership
     }
 
-    /// Whether the member has a member epoch instead of a generation: it uses the consumer protocol or a share group.
+    pub(super) fn with_streams(self, streams: Option<StreamsMember>) -> Self {
+        Self { streams, ..self }
+    }
+
+    /// Whether the member has a member epoch instead of a generation, as in every group that is not a classic one.
     pub(super) fn has_epochs(&self) -> bool {
-        self.config.group_protocol == GroupProtocol::Consumer || self.config.share.enabled
+        self.config.group_protocol != GroupProtocol::Classic || self.config.share.enabled
     }
 
     pub(super) fn take_changes(&mut self) -> Vec<Change> {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::wire::consumer_group_heartbeat::{Assignment, TopicPartitions};
-use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_runtime::{seam::Ctx, trace::EventKind, view::Tasks};
 
 use super::{Change, Membership};
 use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
@@ -19,10 +19,13 @@ pub(super) struct Reconciliation {
     /// The assignment from the coordinator, until the member has applied all of it.
     target: Option<BTreeSet<PartitionId>>,
     /// Whether the coordinator may be waiting for the owned partitions, even if they do not change.
-    must_acknowledge: bool,
+    pub(super) must_acknowledge: bool,
     /// Whether the member has applied an assignment since it joined.
     is_assigned: bool,
     pub(super) has_commit_failed: bool,
+    /// The counterparts of `owned` and `target` in a streams group.
+    pub(super) tasks: Tasks,
+    pub(super) target_tasks: Option<Tasks>,
 }
 
 impl Reconciliation {
@@ -33,7 +36,7 @@ impl Reconciliation {
     }
 
     pub(super) fn discard_target(&mut self) {
-        self.target = None;
+        (self.target, self.target_tasks) = (None, None);
     }
 
     /// The owned partitions that the target assignment lacks.
@@ -81,7 +84,11 @@ impl Membership {
         positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
     ) {
         // A heartbeat in flight may report that the member lacks a partition, which the coordinator can then reassign.
-        if self.reconciliation.target.is_none() || (self.heartbeat_sent && self.heartbeats.listed_partitions) {
+        if self.heartbeat_sent && self.heartbeats.listed_partitions {
+            return;
+        }
+        self.reconcile_tasks(ctx);
+        if self.reconciliation.target.is_none() {
             return;
         }
         let revoked: Vec<TopicPartition> = self.reconciliation.revoking().cloned().collect();
@@ -129,6 +136,10 @@ impl Membership {
         }
         self.owned = partitions.values().cloned().collect();
         (self.reconciliation.owned, self.reconciliation.is_assigned) = (partitions, true);
+        self.trace_assignment(ctx);
+    }
+
+    pub(super) fn trace_assignment(&self, ctx: &mut Ctx<'_>) {
         ctx.out.trace(|| EventKind::PartitionsAssigned {
             group: self.group_id.clone(),
             generation: self.generation,

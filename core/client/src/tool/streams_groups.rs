@@ -1,0 +1,166 @@
+//! `kafka-streams-groups`: lists, describes and deletes streams groups, and changes their offsets (KIP-1071;
+//! `org.apache.kafka.tools.streams.StreamsGroupCommand`).
+
+mod describe;
+mod internal_topics;
+mod offsets;
+
+use std::{collections::BTreeSet, fmt::Write};
+
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    list_groups::ListedGroup,
+    streams_group_describe::{DescribedGroup, Subtopology},
+};
+
+use super::{
+    Run, Spec,
+    admin::{self, AdminError},
+    cluster::{Cluster, Stop, ToolError, misused},
+    errors::exception,
+    flags::Flags,
+    format::Table,
+    groups::selected,
+    streams::Out,
+};
+
+pub(super) const STREAMS_GROUPS: Spec = Spec {
+    name: "kafka-streams-groups",
+    about: "List, describe or delete streams groups, or reset their offsets",
+    usage: "(--list | --describe | --delete | --reset-offsets | --delete-offsets) [--group GROUP] [OPTIONS]",
+    flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? topology! verbose \
+            input-topic* all-input-topics to-earliest to-latest to-current to-offset= shift-by= to-datetime= by-duration= \
+            from-file= export execute dry-run delete-internal-topic* delete-all-internal-topics timeout=",
+    run: Run::Asks(run),
+    format_error: |error, _| match error.code {
+        ErrorCode::None => format!("\nError: {}", error.text),
+        _ => format!("\nError: Executing streams group command failed due to {}", exception(error)),
+    },
+};
+
+const STATES: [&str; 6] = ["Stable", "Dead", "Empty", "Assigning", "Reconciling", "NotReady"];
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let action = flags.one_action(&["list", "describe", "delete", "reset-offsets", "delete-offsets"], ", or ")?;
+    if action == "delete" && (flags.has("input-topic") || flags.has("all-input-topics")) {
+        return misused("Kafka Streams does not support topic-specific offset deletion from a streams group.");
+    }
+    if action != "reset-offsets" && (flags.has("execute") || flags.has("dry-run")) {
+        return misused("Only Option [reset-offsets] accepts [execute] or [dry-run]");
+    }
+    let used = match action {
+        "list" => "state all-groups timeout",
+        "describe" => "group all-groups members offsets state verbose timeout",
+        "delete" => "group all-groups delete-all-internal-topics timeout",
+        "reset-offsets" => offsets::RESET_FLAGS,
+        _ => "group input-topic all-input-topics timeout",
+    };
+    flags.only(action, used)?;
+    flags.at_most_one(&["group", "all-groups"])?;
+    flags.at_most_one(&["input-topic", "all-input-topics"])?;
+    match action {
+        "list" => list(flags, cluster, out),
+        "describe" => {
+            describe::check_flags(flags)?;
+            let groups = selected_groups(flags, action, cluster)?;
+            groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out))
+        }
+        "delete" => delete(flags, &selected_groups(flags, action, cluster)?, cluster, out),
+        "reset-offsets" => {
+            offsets::check_reset_flags(flags)?;
+            offsets::reset(flags, &selected_groups(flags, action, cluster)?, cluster, out)
+        }
+        _ => offsets::delete(flags, cluster, out),
+    }
+}
+
+fn streams_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
+    let groups = admin::list_groups(cluster)?.into_iter().map(|(group, _)| group);
+    Ok(groups.filter(|group| group.group_type.eq_ignore_ascii_case("streams")).collect())
+}
+
+/// Returns the groups that `--group` or `--all-groups` selects for `action`.
+fn selected_groups(flags: &Flags, action: &str, cluster: &mut Cluster<'_, '_>) -> Result<BTreeSet<String>, Stop> {
+    if flags.has("all-groups") {
+        return Ok(streams_groups(cluster)?.into_iter().map(|group| group.group_id).collect());
+    }
+    if !flags.has("group") {
+        return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
+    }
+    Ok(flags.values("group").map(str::to_owned).collect())
+}
+
+fn description(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<DescribedGroup, Stop> {
+    Ok(admin::with_group_coordinator(cluster, group, |cluster, at| admin::describe_streams_group(cluster, group, at))?)
+}
+
+fn subtopologies(group: &DescribedGroup) -> &[Subtopology] {
+    group.topology.as_ref().and_then(|topology| topology.subtopologies.as_deref()).unwrap_or_default()
+}
+
+/// Writes a table without the empty line with which those of the other group tools begin.
+fn print(table: &Table, out: &mut Out) {
+    out.push_str(table.to_string().trim_start());
+}
+
+fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let states = selected(flags, "state", &STATES)?;
+    let groups = streams_groups(cluster)?;
+    if !flags.has("state") {
+        return Ok(groups.iter().try_for_each(|group| writeln!(out, "{}", printable(&group.group_id)))?);
+    }
+    let mut table = Table::new(&[("GROUP", 15), ("STATE", 0)]);
+    for group in groups.iter().filter(|group| states.is_empty() || states.contains(&group.group_state.as_str())) {
+        table.push(&[&group.group_id, &group.group_state]);
+    }
+    print(&table, out);
+    Ok(())
+}
+
+fn delete(flags: &Flags, groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    // DeleteGroups deletes a group of any type, so the type must be checked first.
+    let listed = streams_groups(cluster)?;
+    let (mut deleted, mut failed) = (Vec::new(), String::new());
+    for group in groups {
+        let name = printable(group);
+        let why = match listed.iter().find(|listed| listed.group_id == *group) {
+            None => {
+                format!("java.lang.IllegalArgumentException: Group '{name}' does not exist or is not a streams group.")
+            }
+            Some(listed) if listed.group_state != "Empty" => exception(&ToolError {
+                code: ErrorCode::NonEmptyGroup,
+                text: format!("Streams group '{name}' is not EMPTY."),
+            }),
+            Some(_) => {
+                // Only the group's topology names its internal topics, so they are looked up first.
+                let topics = match flags.has("delete-all-internal-topics") {
+                    true => internal_topics::inferred(&description(group, cluster)?, out),
+                    false => Vec::new(),
+                };
+                match admin::with_group_coordinator(cluster, group, |cluster, at| {
+                    admin::delete_group(cluster, group, at)
+                }) {
+                    Ok(()) => {
+                        deleted.push((format!("'{name}'"), topics));
+                        continue;
+                    }
+                    Err(AdminError::Rejected { code, .. }) => exception(&ToolError::new(code, None)),
+                    Err(AdminError::Transport(stop)) => return Err(stop),
+                }
+            }
+        };
+        write!(failed, "\n* Group '{name}' could not be deleted due to: {why}")?;
+    }
+    let names = deleted.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
+    if failed.is_empty() {
+        let names = if names.is_empty() { "''" } else { &names };
+        writeln!(out, "Deletion of requested streams groups ({names}) was successful.")?;
+    } else {
+        out.error(&format!("\nError: Deletion of some streams groups failed:{failed}"));
+        if !deleted.is_empty() {
+            writeln!(out, "\nThese streams groups were deleted successfully: {names}.")?;
+        }
+    }
+    internal_topics::delete_of_groups(&deleted, cluster, out)
+}
