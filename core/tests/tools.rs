@@ -7,7 +7,7 @@
 //!
 //! A line that starts with `kafka-` is a command, and `<<< 'TEXT'` is its standard input, with newlines escaped. Values
 //! that vary between runs (IDs, addresses, times) are masked. Stack traces are reduced to the messages not already
-//! printed.
+//! printed. The lines `application T1 starts` and `application T1 stops` control an instance of [`STREAMS_GROUP`].
 
 use std::{collections::VecDeque, env, process::Command};
 
@@ -24,6 +24,11 @@ use lab_testkit::files;
 /// The simulated time within which a tool command must finish, in milliseconds. It covers the longest timeout of any of
 /// Kafka's tools.
 const DONE_WITHIN_MS: u64 = 90_000;
+
+/// The settings of an application in a streams group. Its counterpart for Apache Kafka is in `Tools.java`.
+const STREAMS_GROUP: &str = "group.id=counts group.protocol=streams exactly-once=off runs=later auto.offset.reset=earliest \
+    subscribe=\"lines,counts-words-repartition\" changelog=counts-words-changelog \
+    steps=\"select-key {value} | route counts-words-repartition if topic=lines | count\"";
 
 #[test]
 fn tools_print_what_kafkas_print() {
@@ -62,7 +67,11 @@ fn a_tool_falls_back_to_the_bootstrap_servers_when_its_only_broker_dies() {
 }
 
 fn simulate(text: &str) -> String {
-    let mut scenario = Scenario::parse("controllers=1\ngroup.initial.rebalance.delay.ms=0").expect("three brokers");
+    let mut parts = "controllers=1\ngroup.initial.rebalance.delay.ms=0".to_owned();
+    if text.contains("\napplication ") {
+        parts += &format!("\ntopic lines partitions=2\napplication T1 {STREAMS_GROUP}\napplication T2 {STREAMS_GROUP}");
+    }
+    let mut scenario = Scenario::parse(&parts).expect("three brokers");
     scenario.node_config.offsets_topic_num_partitions = 3;
     if text.contains(STANDARD_AUTHORIZER) {
         let settings = [("authorizer.class.name", STANDARD_AUTHORIZER), ("super.users", "User:ANONYMOUS")];
@@ -71,6 +80,12 @@ fn simulate(text: &str) -> String {
     let mut world = World::new(scenario, 1);
     world.run_for(5000);
     print(text, |line| {
+        if let Some(words) = line.strip_prefix("application T") {
+            let node = NodeId(1200 + words[..1].parse::<i32>().expect("T1 or T2"));
+            world.act(&if words.ends_with("starts") { Action::Start { node } } else { Action::Stop { node } }).unwrap();
+            world.run_for(30_000);
+            return String::new();
+        }
         world.act(&Action::Type { line: line.into() }).expect("a tool");
         let late = world.now().plus_ms(DONE_WITHIN_MS);
         while world.typed().is_some_and(|typed| typed.runs) {
@@ -113,6 +128,9 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     while let Some(line) = lines.next() {
         printed += line;
         printed.push('\n');
+        if line.starts_with("application ") {
+            run(line);
+        }
         if !is_tool(line) {
             continue;
         }
@@ -145,6 +163,7 @@ fn normalize(output: &str, counts: bool) -> String {
         // `kafka-acls` prints sets of ACLs. A common first word gets them sorted below.
         let line = without_paths(line).replace(" \t(principal", "\t(principal").replace("\t(principal", "- (principal");
         let line = line.replace(&format!("--bootstrap-server {} ", env::var("KAFKA_PEER").unwrap_or_default()), "");
+        let line = line.replace("-StreamThread-1-consumer", "");
         let blanked: String = line
             .split_inclusive([' ', '\t'])
             .map(|word| match word.trim_end() {
@@ -183,7 +202,8 @@ fn varies(word: &str) -> bool {
         word.strip_prefix('(').and_then(|word| word.strip_suffix(')')).is_some_and(|id| id.parse::<i32>().is_ok());
     let is_time_ms = word.len() == 13 && word.parse::<u64>().is_ok();
     let is_uuid = word.len() == 22 && word.chars().all(is_id) && word != "LatestCoordinatorEpoch";
-    is_address || is_broker || is_time_ms || is_uuid || word.starts_with("console-consumer-")
+    let is_process = word.len() == 36 && word.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
+    is_process || is_address || is_broker || is_time_ms || is_uuid || word.starts_with("console-consumer-")
 }
 
 /// Whether `word`, from a tool's output, must be masked because it may grow over time, like an offset. This is true of

@@ -3,6 +3,11 @@ import java.lang.reflect.*;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.*;
 import java.util.*;
+import org.apache.kafka.clients.admin.*;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.*;
+import org.apache.kafka.streams.kstream.*;
 import org.apache.kafka.common.utils.internals.Exit;
 
 /** Gives the commands of a file to Kafka's own tools, all in one process, and prints what each says, `====` between them. */
@@ -18,7 +23,7 @@ public class Tools {
         {"kafka-get-offsets", "GetOffsetShell"}, {"kafka-log-dirs", "LogDirsCommand"},
         {"kafka-delete-records", "DeleteRecordsCommand"}, {"kafka-cluster", "ClusterTool"},
         {"kafka-transactions", "TransactionsCommand"}, {"kafka-share-groups", "consumer.group.ShareGroupCommand"},
-        {"kafka-console-share-consumer", "consumer.ConsoleShareConsumer"}};
+        {"kafka-console-share-consumer", "consumer.ConsoleShareConsumer"}, {"kafka-streams-groups", "streams.StreamsGroupCommand"}};
 
     static Class<?> tool(String name) throws Exception {
         if (name.equals("kafka-configs")) return Class.forName("kafka.admin.ConfigCommand");
@@ -47,7 +52,14 @@ public class Tools {
         Exit.setHaltProcedure((code, message) -> { throw new Ended(); });
         List<Runnable> hooks = new ArrayList<>();
         Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
-        for (String line : Files.readAllLines(Path.of(args[1]))) {
+        List<String> lines = Files.readAllLines(Path.of(args[1]));
+        if (lines.stream().anyMatch(line -> line.startsWith("application "))) StreamsInstances.createInput(args[0]);
+        for (String line : lines) {
+            if (line.startsWith("application ")) {
+                StreamsInstances.toggle(args[0], line.split(" ")[1]);
+                out.print("\n====\n");
+                continue;
+            }
             String[] halves = line.split(" <<< ", 2);
             String input = halves.length > 1 ? words(halves[1]).get(0).replace("\\n", "\n") + "\n" : "";
             System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
@@ -88,5 +100,52 @@ public class Tools {
             Thread.sleep(300);
         }
         Runtime.getRuntime().halt(0);
+    }
+}
+
+/** The instances of a word count in the streams group `counts`, like those of `STREAMS_GROUP` in `tools.rs`. */
+class StreamsInstances {
+    static final Map<String, KafkaStreams> RUNNING = new HashMap<>();
+
+    static void createInput(String bootstrap) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            admin.createTopics(List.of(new NewTopic("lines", 2, (short) 1))).all().get();
+        }
+    }
+
+    /** Starts or stops the instance `name`, and waits until the group has settled. */
+    static void toggle(String bootstrap, String name) throws Exception {
+        if (RUNNING.containsKey(name)) {
+            RUNNING.remove(name).close(CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP));
+        } else {
+            RUNNING.put(name, new KafkaStreams(topology(), config(bootstrap, name)));
+            RUNNING.get(name).start();
+        }
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            do Thread.sleep(5000); while (!isSettled(admin));
+        }
+        // Lets the instances process their input and commit.
+        Thread.sleep(10000);
+    }
+
+    static boolean isSettled(Admin admin) throws Exception {
+        if (admin.listGroups().all().get().stream().noneMatch(group -> group.groupId().equals("counts"))) return false;
+        StreamsGroupDescription group = admin.describeStreamsGroups(List.of("counts")).all().get().get("counts");
+        return group.members().size() == RUNNING.size() && (RUNNING.isEmpty() || group.groupState() == GroupState.STABLE);
+    }
+
+    static Topology topology() {
+        StreamsBuilder builder = new StreamsBuilder();
+        builder.stream("lines", Consumed.with(Serdes.String(), Serdes.String()))
+            .groupBy((key, word) -> word, Grouped.with("words", Serdes.String(), Serdes.String()))
+            .count(Materialized.as("words"));
+        return builder.build();
+    }
+
+    static Properties config(String bootstrap, String name) throws Exception {
+        Properties config = new Properties();
+        config.putAll(Map.of("bootstrap.servers", bootstrap, "application.id", "counts", "client.id", name,
+            "group.protocol", "streams", "commit.interval.ms", "100", "state.dir", Files.createTempDirectory("lab").toString()));
+        return config;
     }
 }
