@@ -215,6 +215,29 @@ bugs! {
         /// (`LogManager.truncateTo`).
         RecoveryPointOutlivesTruncation,
     }
+    "log directories" {
+        /// Injected bug: A broker's heartbeats leave out its failed log directories (KIP-858).
+        FailedDirectoryUnreported,
+        /// Injected bug: A broker keeps running although it cannot report a failed log directory
+        /// (`log.dir.failure.timeout.ms`).
+        DirectoryFailureNeverTimesOut,
+        /// Injected bug: The failure of one log directory takes the replicas of all directories offline.
+        DirectoryFailureSpreads,
+        /// Injected bug: The controller elects a replica whose log directory has failed (`LeaderAcceptor`).
+        LeaderInFailedDirectory,
+        /// Injected bug: A broker does not report the directory that it chose for a new replica (AssignReplicasToDirs).
+        PlacementUnreported,
+        /// Injected bug: A broker creates an empty log for a replica whose log directory is offline.
+        OfflineReplicaRecreated,
+        /// Injected bug: A restart counts as clean although a log directory has no clean shutdown marker.
+        OneMarkerSuffices,
+        /// Injected bug: A future replica replaces the current one without copying the latest records.
+        MoveSkipsLatestRecords,
+        /// Injected bug: A future replica keeps the records that the current one has truncated.
+        MoveIgnoresTruncation,
+        /// Injected bug: A move deletes the old log before the new one is on disk.
+        MoveDeletesBeforeSync,
+    }
     "compaction" {
         /// Injected bug: Compaction removes the newest value of a key along with the older ones.
         NewestValueGoes,

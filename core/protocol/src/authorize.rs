@@ -143,6 +143,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             | Api::WriteShareGroupState
             | Api::DeleteShareGroupState
             | Api::ReadShareGroupStateSummary
+            | Api::AssignReplicasToDirs
             | Api::AllocateProducerIds => ClusterAction,
             Api::CreateTopics => Create,
             Api::DeleteTopics => Delete,

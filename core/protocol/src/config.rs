@@ -57,9 +57,12 @@ pub struct NodeConfig {
     pub directory_id: Uuid,
     /// The incarnation ID (KIP-631), generated at each process start from the seed or the system's randomness.
     pub incarnation_id: Uuid,
-    /// The absolute path of the node's only log directory (`log.dirs`). This field is used only for display, because
-    /// the node opens its files with paths relative to the log directory.
+    /// The absolute path of the directory at the root of the node's disk, which holds the metadata log. The node uses
+    /// it only as a name, and opens its files with relative paths.
     pub log_dir: String,
+    /// The absolute paths in `log.dirs`, or none if `log_dir` is the only one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub log_dirs: Vec<String>,
     /// Seed of all randomness inside the node.
     pub seed: u64,
     /// The key of the node's SCRAM nonces. A real node gets it from the system's randomness, independently of `seed`.
@@ -209,6 +212,7 @@ impl Default for NodeConfig {
             directory_id: Uuid::ZERO,
             incarnation_id: Uuid::ZERO,
             log_dir: "/tmp/kafka-logs".into(),
+            log_dirs: Vec::new(),
             seed: 0,
             nonce_key: Secret::default(),
             jwks: BTreeMap::new(),

@@ -3,6 +3,7 @@
 //! reference to the Kafka code behind it ([`EventKind::rule`]).
 
 mod classify;
+mod directory;
 mod election;
 mod frame;
 mod group;
@@ -16,6 +17,7 @@ mod settings;
 mod text;
 mod transaction;
 
+pub use directory::{DirectoryChange, DirectoryEvent};
 pub use election::{Elected, ElectionBasis, ElectionTrigger, QuorumRole};
 pub use frame::{FrameDetail, FrameFacts};
 pub use group::{GroupEvent, ShareOutcome, ShareRecords};
@@ -496,6 +498,8 @@ pub enum EventKind {
     RemoteStorageFault {
         fault: crate::view::RemoteStorageFault,
     },
+    /// An event of a broker with several log directories.
+    Directory(Box<DirectoryEvent>),
 }
 
 impl From<PipelineEvent> for EventKind {

@@ -6,6 +6,7 @@
 
 mod action;
 mod clients;
+mod directories;
 mod failures;
 mod groups;
 mod mirror;
@@ -33,6 +34,7 @@ pub use self::{
         ApplicationPhase, ApplicationView, ClientIdentity, ClientView, ConnectedClient, ConsumerView, HeldRecord,
         PoolView, ProducerView, ShareConsumerView, TransactionPhase,
     },
+    directories::{DirectoryFault, DirectoryView, FutureView},
     failures::{CallbackView, ErrorClass, FailureChannel, ProducerCall, ProducerFailure},
     groups::{DeliveryState, GroupType, Reconciliation, SharePartitionView, ShareRangeView},
     mirror::{Failover, MirrorView, MirroredPartition, OffsetPair},
@@ -257,6 +259,9 @@ pub struct BrokerView {
     /// The counters behind the metrics. `None` for an attached cluster, and on the live page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stats: Option<Box<BrokerStats>>,
+    /// The log directories. Empty if the broker has only one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub directories: Vec<DirectoryView>,
 }
 
 /// A simulated broker's network traffic over the last three whole seconds, in bytes per second.

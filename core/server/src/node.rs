@@ -1,6 +1,8 @@
 //! Formats a node's data directory, and prevents startup on a directory that belongs to another node or cluster (Kafka:
 //! `StorageTool`, `Formatter`, `MetaPropertiesEnsemble`, `BootstrapDirectory`).
 
+mod log_dirs;
+
 use std::{collections::BTreeMap, fmt::Write};
 
 use bytes::Bytes;
@@ -17,6 +19,8 @@ use lab_protocol::{
 use lab_storage::disk::{Disk, DiskError};
 use thiserror::Error;
 
+pub(crate) use self::log_dirs::read_identity;
+pub use self::log_dirs::{format_log_dirs, log_dirs};
 use crate::{
     controller::METADATA_DIR,
     metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord},
@@ -67,6 +71,9 @@ pub enum StartError {
     /// The security settings are invalid. The message holds no secret.
     #[error("{0}")]
     Security(String),
+    /// One of several log directories prevents the start.
+    #[error("log directory {path} {why}")]
+    LogDir { path: String, why: String },
 }
 
 /// The contents of the `meta.properties` file, which records the cluster and node that a data directory belongs to, and
@@ -193,6 +200,7 @@ pub fn format_with_voters(
         records.extend((feature_level > 0).then(|| FeatureLevelRecord { name: name.clone(), feature_level }.into()));
     }
     records.extend(initial);
+    format_log_dirs(disk, config)?;
     disk.replace(BOOTSTRAP_CHECKPOINT, &bootstrap_checkpoint(&records), true)?;
     if !voters.is_empty() {
         disk.replace(&initial_voters_path(), &snapshot::encode_with_voters(0, 0, voters, &[]), true)?;
@@ -220,7 +228,7 @@ pub fn check_formatted(disk: &dyn Disk, config: &mut NodeConfig) -> Result<(), S
         return Err(StartError::WrongNode { found: meta.node_id, wanted: config.node_id });
     }
     config.directory_id = meta.directory_id;
-    Ok(())
+    log_dirs::check(disk, config)
 }
 
 fn check_config(config: &NodeConfig) -> Result<(), StartError> {

@@ -74,6 +74,7 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "listeners",
     "log.dir",
     "log.dirs",
+    "metadata.log.dir",
     "node.id",
     "process.roles",
     "remote.log.manager.copier.thread.pool.size",
@@ -254,6 +255,7 @@ pub static FIELDS: &[Field] = fields! {
     "log.cleaner.max.compaction.lag.ms" log_cleaner_max_compaction_lag_ms number;
     "log.cleaner.min.cleanable.ratio" log_cleaner_min_cleanable_ratio fraction;
     "log.cleaner.min.compaction.lag.ms" log_cleaner_min_compaction_lag_ms number;
+    "log.dir.failure.timeout.ms" properties entry;
     "log.flush.interval.messages" properties entry;
     "log.flush.interval.ms" properties entry;
     "log.flush.scheduler.interval.ms" properties entry;

@@ -122,7 +122,9 @@ impl ConfigKey {
                         .any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
             }
             Scope::Group => !self.name.starts_with("streams.") && !self.name.ends_with(".offload.enable"),
-            Scope::Quota => self.name.ends_with(".replication.throttled.rate"),
+            Scope::Quota => {
+                self.name.ends_with(".replication.throttled.rate") || self.name.starts_with("replica.alter.")
+            }
             Scope::ClientMetrics => false,
         }
     }

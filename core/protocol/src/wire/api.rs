@@ -165,7 +165,7 @@ apis! {
     ControllerRegistration = 70, flexible from 0 => controller_registration::{ControllerRegistrationRequest, ControllerRegistrationResponse};
     GetTelemetrySubscriptions = 71, flexible from 0 => get_telemetry_subscriptions::{GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse};
     PushTelemetry = 72, flexible from 0 => push_telemetry::{PushTelemetryRequest, PushTelemetryResponse};
-    AssignReplicasToDirs = 73, flexible from 0;
+    AssignReplicasToDirs = 73, flexible from 0 => assign_replicas_to_dirs::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
     ListConfigResources = 74, flexible from 0 => list_config_resources::{ListConfigResourcesRequest, ListConfigResourcesResponse};
     DescribeTopicPartitions = 75, flexible from 0 => describe_topic_partitions::{DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
     ShareGroupHeartbeat = 76, flexible from 0 => share_group_heartbeat::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
@@ -366,6 +366,7 @@ const CONTROLLER_APIS: &[ApiKey] = &[
     ApiKey::UnregisterBroker,
     ApiKey::UnregisterController,
     ApiKey::AllocateProducerIds,
+    ApiKey::AssignReplicasToDirs,
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
     ApiKey::UpdateRaftVoter,
@@ -417,7 +418,6 @@ mod tests {
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
         ApiKey::StreamsGroupHeartbeat, ApiKey::StreamsGroupDescribe,
-        ApiKey::AssignReplicasToDirs,
         ApiKey::ControllerRegistration,
     ];
 

@@ -134,6 +134,7 @@ pub mod vote;
 // Brokers and the controller.
 pub mod allocate_producer_ids;
 pub mod alter_partition;
+pub mod assign_replicas_to_dirs;
 pub mod broker_heartbeat;
 pub mod broker_registration;
 pub mod controller_registration;

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
+    alter_replica_log_dirs::{AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest},
     api::Request,
     create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
     delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
@@ -216,6 +217,15 @@ pub fn reassign(
         partitions: vec![ReassignablePartition { partition_index: partition.partition, replicas }],
     };
     AlterPartitionReassignmentsRequest { topics: moves.into_iter().map(requested).collect(), ..Default::default() }
+}
+
+/// Builds an AlterReplicaLogDirs request from (partition, path of the destination) pairs.
+pub fn move_replicas(moves: impl IntoIterator<Item = (TopicPartition, String)>) -> AlterReplicaLogDirsRequest {
+    let requested = |(partition, path): (TopicPartition, String)| AlterReplicaLogDir {
+        path,
+        topics: vec![AlterReplicaLogDirTopic { name: partition.topic, partitions: vec![partition.partition] }],
+    };
+    AlterReplicaLogDirsRequest { dirs: moves.into_iter().map(requested).collect() }
 }
 
 /// Builds a preferred leader election request for these partitions.

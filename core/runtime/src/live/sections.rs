@@ -172,6 +172,7 @@ fn broker_summary(broker: &BrokerView) -> BrokerView {
         groups: broker.groups.clone(),
         transactions: broker.transactions.clone(),
         parked: broker.parked.clone(),
+        directories: broker.directories.clone(),
         delayed_produces: broker.delayed_produces,
         ..BrokerView::default()
     }

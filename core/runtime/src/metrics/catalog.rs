@@ -58,8 +58,22 @@ pub static METRICS: &[Metric] = &[
     ),
     metric(
         "kafka_log_logmanager_offlinelogdirectorycount",
-        "1: the disk is full, or a log has failed",
-        Broker(|b| Some(b.storage_error.is_some().into())),
+        "Offline log directories. At least 1 while the disk is full, or a log has failed",
+        Broker(|b| {
+            Some(b.directories.iter().filter(|d| d.is_offline).count().max(b.storage_error.is_some().into()) as i64)
+        }),
+    ),
+    metric(
+        "kafka_server_replicamanager_offlinereplicacount",
+        "Replicas in offline log directories",
+        Broker(|b| Some(b.directories.iter().map(|d| d.offline.len() as i64).sum())),
+    ),
+    metric(
+        "kafka_server_replicaalterlogdirsmanager_maxlag",
+        "Maximum lag in records of a replica's copy in another log directory",
+        Broker(|b| {
+            b.replicas.iter().filter_map(|r| Some(r.log_end_offset - r.future?.log_end_offset)).max().max(Some(0))
+        }),
     ),
     metric(
         "kafka_server_kafkaserver_brokerstate",

@@ -31,7 +31,7 @@ impl EventKind {
                 | Self::AdminAsked { .. }
                 | Self::Pipeline(PipelineEvent::Configured { .. })
                 | Self::Transaction(TransactionEvent::MarkersHeld { .. })
-        )
+        ) || matches!(self, Self::Directory(event) if event.is_action())
     }
 
     /// Whether the event is notable enough to pause playback at: a user action, an election, an ISR change, a
@@ -40,6 +40,7 @@ impl EventKind {
         self.is_action()
             || matches!(self, Self::Pipeline(event) if event.is_interesting())
             || matches!(self, Self::Group(event) if event.is_interesting())
+            || matches!(self, Self::Directory(event) if event.change != super::DirectoryChange::Placed)
             || matches!(self, Self::Security(event) if event.is_interesting())
             // A callback on the sender thread follows a `BatchFailed`.
             || matches!(self, Self::ProducerFailed(failure) if failure.channel != FailureChannel::SenderCallback)
@@ -116,6 +117,7 @@ impl EventKind {
             | Self::RecordsRead { partition, .. }
             | Self::Transaction(TransactionEvent::MarkerWritten { partition, .. })
             | Self::RecordProcessed { partition, .. } => Some(partition),
+            Self::Directory(event) => event.partition.as_ref(),
             Self::Group(event) => event.records().map(|records| &records.partition),
             _ => None,
         }

@@ -79,4 +79,8 @@ pub enum ElectionTrigger {
     IsrAltered,
     /// The partition's leader reported to the controller that its disk is full (KIP-858).
     DiskFull,
+    /// A broker reported that the log directory of its replica has failed (KIP-858).
+    DirectoryFailed,
+    /// A broker reported the log directory that holds its replica (KIP-858).
+    DirectoryAssigned,
 }

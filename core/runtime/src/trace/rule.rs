@@ -86,6 +86,7 @@ impl EventKind {
             Self::RecordsRead { .. } => "Fetcher",
             Self::Pipeline(event) => event.rule(),
             Self::Group(event) => event.rule(),
+            Self::Directory(event) => event.rule(),
             Self::Security(event) => event.rule(),
             Self::Transaction(event) => event.rule(),
             Self::ProducerFailed(_) => "KafkaProducer",

@@ -328,6 +328,7 @@ impl EventKind {
             Self::RecordsRead { partition, from, to } => format!("{who} read {} of {partition}", span(*from, *to)),
             Self::Pipeline(event) => event.text(&who),
             Self::Group(event) => event.text(&who),
+            Self::Directory(event) => event.text(&who),
             Self::Security(event) => event.text(&who),
             Self::Transaction(event) => event.text(&who),
             Self::ProducerFailed(failure) => failure.text(&who),

@@ -1,6 +1,6 @@
 //! User actions on a cluster.
 
-use lab_common::id::NodeId;
+use lab_common::id::{NodeId, TopicPartition};
 use serde::{Deserialize, Serialize};
 
 use super::RemoteStorageFault;
@@ -78,7 +78,7 @@ pub enum Action {
         node: NodeId,
         full: bool,
     },
-    /// Fails a broker's only disk. The broker halts, and cannot start until the disk is replaced.
+    /// Fails all of a broker's disks. The broker halts, and cannot start until the disk is replaced.
     DiskFail {
         node: NodeId,
     },
@@ -187,5 +187,17 @@ pub enum Action {
     /// Replaces the fault between the brokers and the object store of the remote tier.
     RemoteStorage {
         fault: RemoteStorageFault,
+    },
+    /// Injects or undoes a fault in one of a broker's log directories, which are numbered from 1.
+    Directory {
+        node: NodeId,
+        directory: usize,
+        fault: super::DirectoryFault,
+    },
+    /// Asks a broker to move its replica to another of its log directories, with AlterReplicaLogDirs (KIP-113).
+    MoveReplica {
+        node: NodeId,
+        partition: TopicPartition,
+        directory: usize,
     },
 }

@@ -71,6 +71,12 @@ pub struct ReplicaView {
     /// In `__transaction_state`, the newest records.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub transaction_log: Vec<TransactionRecordView>,
+    /// The number of the log directory, if the broker has several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub directory: Option<usize>,
+    /// The copy in another log directory, while the replica moves there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub future: Option<super::FutureView>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -151,6 +151,9 @@ fn describe_partition(
         isr_nodes: numbers(&p.isr),
         eligible_leader_replicas: Some(numbers(&p.elr)),
         last_known_elr: Some(numbers(&p.last_known_elr)),
-        offline_replicas: numbers(&p.replicas).into_iter().filter(|&id| !is_alive(id)).collect(),
+        offline_replicas: numbers(&p.replicas)
+            .into_iter()
+            .filter(|&id| !is_alive(id) || p.is_lost(NodeId(id)))
+            .collect(),
     }
 }

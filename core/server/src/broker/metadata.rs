@@ -277,6 +277,9 @@ fn describe_partition(
         leader_epoch: p.leader_epoch,
         replica_nodes: list(&p.replicas),
         isr_nodes: list(&p.isr),
-        offline_replicas: numbers(&p.replicas).into_iter().filter(|&id| !is_alive(id)).collect(),
+        offline_replicas: numbers(&p.replicas)
+            .into_iter()
+            .filter(|&id| !is_alive(id) || p.is_lost(lab_common::id::NodeId(id)))
+            .collect(),
     }
 }

@@ -147,7 +147,7 @@ fn check(
         // A broker with a full disk must not rejoin the ISR because of a fetch that it sent before the disk filled up.
         let is_full =
             !partition.isr.contains(&broker.id) && state.sessions.get(broker.id).is_some_and(|s| s.disk_is_full);
-        is_active && is_same_incarnation && !is_full
+        is_active && is_same_incarnation && !is_full && !partition.is_lost(broker.id)
     };
     if requested.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
 }

@@ -17,7 +17,9 @@ use super::{
 };
 use crate::metadata::{
     image::{MetadataImage, TopicImage},
-    registration::{NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
+    registration::{
+        LOST_DIRECTORY, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers,
+    },
 };
 
 /// The type of leader election (Kafka: `PartitionChangeBuilder.Election`).
@@ -56,6 +58,8 @@ pub(super) struct PartitionChange<'a> {
     /// The broker to exclude from the partition's eligible leader replicas (ELR), because it restarted after an unclean
     /// shutdown and may have lost its last writes. `None` if the change has another cause.
     pub unclean_shutdown: Option<NodeId>,
+    /// A replica whose log directory changes, with the ID of the new one.
+    pub target_directory: Option<(NodeId, Uuid)>,
 }
 
 /// The outcome of a partition leader election: the leader stays, no replica can lead, or a replica of the named kind is
@@ -121,6 +125,7 @@ impl<'a> PartitionChange<'a> {
             target: Reassignment::of(partition),
             target_recovery: partition.leader_recovery_state,
             unclean_shutdown: None,
+            target_directory: None,
         }
     }
 
@@ -197,17 +202,21 @@ impl<'a> PartitionChange<'a> {
     /// directories.
     fn assign(&self, record: &mut PartitionChangeRecord) {
         let (before, target) = (self.partition, &self.target);
-        let directory = |id: &NodeId| {
-            let known = before.replicas.iter().position(|r| r == id).and_then(|i| before.directories.get(i));
-            known.copied().unwrap_or_else(|| default_dir(self.image, *id))
-        };
         if !target.replicas.is_empty() {
-            let directories: Vec<Uuid> = target.replicas.iter().map(directory).collect();
+            let directories: Vec<Uuid> = target.replicas.iter().map(|id| self.directory(*id)).collect();
             record.directories = (directories != before.directories).then_some(directories);
             record.replicas = (target.replicas != before.replicas).then(|| numbers(&target.replicas));
         }
         record.removing_replicas = (target.removing != before.removing_replicas).then(|| numbers(&target.removing));
         record.adding_replicas = (target.adding != before.adding_replicas).then(|| numbers(&target.adding));
+    }
+
+    /// Returns the log directory that `replica` has after this change.
+    fn directory(&self, replica: NodeId) -> Uuid {
+        let before = self.partition;
+        let target = self.target_directory.filter(|(id, _)| *id == replica).map(|(_, directory)| directory);
+        let known = before.replicas.iter().position(|r| *r == replica).and_then(|i| before.directories.get(i));
+        target.or(known.copied()).unwrap_or_else(|| default_dir(self.image, replica))
     }
 
     /// Returns the partition's new eligible leader replicas (ELR, KIP-966): replicas outside the ISR that can safely
@@ -236,7 +245,9 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn elect(&self, elr: &[NodeId]) -> (i32, ElectionResult) {
-        let acceptable = |r: NodeId| (self.acceptable)(r);
+        // KIP-858, `ReplicationControlManager.LeaderAcceptor`.
+        let is_online = |r: NodeId| self.directory(r) != LOST_DIRECTORY || bug!(LeaderInFailedDirectory);
+        let acceptable = |r: NodeId| (self.acceptable)(r) && is_online(r);
         let in_sync = |r: NodeId| self.target_isr.contains(&r);
         let eligible = |r: NodeId| self.target_isr.is_empty() && elr.contains(&r);
         let may_lead = |r: NodeId| {

@@ -19,7 +19,7 @@ use lab_runtime::{seam::Time, trace::ElectionTrigger};
 
 use super::{
     api::{Command, Decision, State},
-    election,
+    directories, election,
     write::Batch,
 };
 use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
@@ -39,7 +39,7 @@ pub(super) struct Session {
     /// broker. The broker may exit only when all active brokers have replayed that offset, so that none still directs
     /// clients to it.
     pub controlled_shutdown_offset: Option<i64>,
-    /// Whether the broker's last heartbeat reported its log directory as offline, which is how a Kafka Lab broker
+    /// Whether the broker's last heartbeat reported all its log directories as offline, which is how a Kafka Lab broker
     /// reports a full disk.
     pub disk_is_full: bool,
     /// The trace event of the last heartbeat, which is cited as the cause if the session expires.
@@ -144,9 +144,12 @@ impl Command for BrokerHeartbeatRequest {
         state.sessions.touch(id, broker.epoch, state.now, state.cause);
 
         let current = current_state(&broker, state.sessions);
-        let next = self.next_state(current, &broker, state);
         let mut batch = Batch::default();
-        let disk_is_full = self.offline_log_dirs.iter().any(|dir| broker.log_dirs.contains(dir));
+        directories::take_offline(&broker, &self.offline_log_dirs, state, &mut batch);
+        // A change of state would be computed from the partitions before this batch, so it waits for the next heartbeat.
+        let next = if batch.len() == 0 { self.next_state(current, &broker, state) } else { current };
+        let disk_is_full =
+            !self.offline_log_dirs.is_empty() && broker.log_dirs.iter().all(|dir| self.offline_log_dirs.contains(dir));
         if next != current {
             match next {
                 ControlState::Unfenced => unfence(&broker, state, &mut batch),

@@ -16,6 +16,7 @@ mod registration;
 
 // Partitions: placement, leaders, ISRs, and their index by broker.
 mod alter_partition;
+mod directories;
 mod election;
 mod index;
 mod partitions;
@@ -69,6 +70,7 @@ use lab_protocol::{
         alter_user_scram_credentials::AlterUserScramCredentialsRequest,
         api::{ApiKey, Request},
         api_versions::ApiVersionsRequest,
+        assign_replicas_to_dirs::AssignReplicasToDirsRequest,
         broker_heartbeat::BrokerHeartbeatRequest,
         broker_registration::BrokerRegistrationRequest,
         create_acls::CreateAclsRequest,
@@ -377,6 +379,7 @@ impl Controller {
                 self.read_from_broker(ctx, to, body, |request: &BrokerHeartbeatRequest| request.broker_id)
             }
             ApiKey::AlterPartition => self.read::<AlterPartitionRequest>(ctx, to, body),
+            ApiKey::AssignReplicasToDirs => self.read::<AssignReplicasToDirsRequest>(ctx, to, body),
             ApiKey::AllocateProducerIds => self.read::<AllocateProducerIdsRequest>(ctx, to, body),
             ApiKey::CreateTopics => self.read::<CreateTopicsRequest>(ctx, to, body),
             ApiKey::DeleteTopics => self.read::<DeleteTopicsRequest>(ctx, to, body),

@@ -21,8 +21,7 @@ pub(super) fn all_fenced(factor: usize) -> ApiError {
 }
 
 /// Returns the ID of the log directory for a new replica on `broker`, or the zero ID ("unassigned") unless the broker
-/// has exactly one directory. Kafka Lab's brokers always have one, so they never report directory assignments
-/// (KIP-858).
+/// has exactly one directory. A broker with several reports its choice (KIP-858).
 pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     match image.broker(broker).map(|b| b.log_dirs.as_slice()) {
         Some([only]) => *only,

@@ -115,6 +115,9 @@ fn handle_previous_incarnation(
 ) {
     let id = NodeId(request.broker_id);
     let clean = request.previous_broker_epoch == existing.map_or(UNKNOWN_EPOCH, |b| b.epoch);
+    // Unlike Kafka, distrust a broker that returns without one of its directories: it has lost the logs in there.
+    let clean = clean && existing.is_some_and(|b| b.log_dirs.iter().all(|dir| request.log_dirs.contains(dir)));
+    bug!(OneMarkerSuffices => clean = request.previous_broker_epoch == existing.map_or(UNKNOWN_EPOCH, |b| b.epoch));
     bug!(UncleanStopTrusted => clean = true);
     if clean || !state.elr_enabled() {
         election::remove_from_isrs(

@@ -20,6 +20,8 @@ pub const RECOVERED: i8 = 0;
 /// The leader recovery state of a partition whose leader was elected uncleanly and has not yet recovered its log
 /// (Kafka: `LeaderRecoveryState.RECOVERING`, KIP-704).
 pub const RECOVERING: i8 = 1;
+/// The reserved ID of the log directory of an offline replica (Kafka: `DirectoryId.LOST`).
+pub(crate) const LOST_DIRECTORY: Uuid = Uuid(2u128.to_be_bytes());
 const NO_RECOVERY_CHANGE: i8 = -1;
 
 /// One registered listener of a broker or controller: the listener's name, its host and port, and its security
@@ -266,6 +268,17 @@ pub struct PartitionRegistration {
 impl PartitionRegistration {
     pub fn leader(&self) -> Option<NodeId> {
         (self.leader >= 0).then_some(NodeId(self.leader))
+    }
+
+    /// Returns the ID of the log directory of `replica`, which is zero if it is unassigned.
+    pub(crate) fn directory(&self, replica: NodeId) -> Uuid {
+        let at = self.replicas.iter().position(|id| *id == replica);
+        at.and_then(|at| self.directories.get(at)).copied().unwrap_or(Uuid::ZERO)
+    }
+
+    /// Whether `replica` is in a failed log directory (KIP-858).
+    pub(crate) fn is_lost(&self, replica: NodeId) -> bool {
+        self.directory(replica) == LOST_DIRECTORY
     }
 
     /// Whether the preferred leader, the first assigned replica, is the leader.

@@ -7,7 +7,8 @@ use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 use lab_runtime::{
     seam::Time,
     trace::{
-        Event, EventKind, FrameFacts, GroupEvent, Names, PipelineEvent, SecurityEvent, ShareOutcome, TransactionEvent,
+        DirectoryChange, Event, EventKind, FrameFacts, GroupEvent, Names, PipelineEvent, SecurityEvent, ShareOutcome,
+        TransactionEvent,
     },
     view::FailureChannel,
 };
@@ -507,6 +508,34 @@ events! { event, known;
     "NotAuthorized": EventKind::Security(change), SecurityEvent::NotAuthorized { error } = &**change => {
         client: client(event, known),
         exception: security::exception(Some(error)),
+    }
+    "DirectoryFailed": EventKind::Directory(it), DirectoryChange::Failed { .. } = &it.change => {
+        broker: event.node,
+        directory: it.directory,
+    }
+    "BrokerHalted": EventKind::Directory(it), DirectoryChange::Halted { .. } = &it.change => {
+        broker: event.node,
+        directory: it.directory,
+    }
+    "ReplicaPlaced": EventKind::Directory(it), DirectoryChange::Placed | DirectoryChange::Recreated = &it.change => {
+        broker: event.node,
+        directory: it.directory,
+        topic: it.partition.as_ref().map(|name| name.topic.as_str()),
+        partition: it.partition.as_ref().map(|name| name.partition),
+    }
+    "ReplicaMoveStarted": EventKind::Directory(it), DirectoryChange::MoveStarted { from } = &it.change => {
+        broker: event.node,
+        directory: it.directory,
+        topic: it.partition.as_ref().map(|name| name.topic.as_str()),
+        partition: it.partition.as_ref().map(|name| name.partition),
+        from: *from,
+    }
+    "ReplicaMoved": EventKind::Directory(it), DirectoryChange::Moved { from } = &it.change => {
+        broker: event.node,
+        directory: it.directory,
+        topic: it.partition.as_ref().map(|name| name.topic.as_str()),
+        partition: it.partition.as_ref().map(|name| name.partition),
+        from: *from,
     }
     "AclChanged": EventKind::Security(change), SecurityEvent::AclChanged { acl, created } = &**change => {
         acl: acl.as_str(),

@@ -174,6 +174,10 @@ pub(super) fn registration(view: &ClusterView, broker: NodeId) -> Option<&Regist
     active(view)?.active.as_ref()?.brokers.iter().find(|b| b.id == broker)
 }
 
+pub(super) fn directory<'a>(node: &'a NodeView, call: &PropertyArgs) -> Option<&'a lab_runtime::view::DirectoryView> {
+    node.broker.as_ref()?.directories.get(usize::try_from(call.int(0)?).ok()?.checked_sub(1)?)
+}
+
 pub(super) fn topics(view: &ClusterView) -> Vec<String> {
     let mut topics: Vec<String> = view.headline().into_iter().map(|h| h.partition.name.topic).collect();
     topics.dedup();

@@ -105,6 +105,10 @@ properties! { call;
         "leads": paths::led_by(view, node.id),
         "parked": node.broker.as_ref().map_or(0, |b| b.parked.len()),
         "disk_bytes": node.broker.as_ref().map(|broker| broker.disk_bytes()),
+        "directories": node.broker.as_ref().map(|broker| broker.directories.len().max(1)),
+        "offline_directories": node.broker.as_ref().map(|b| b.directories.iter().filter(|it| it.is_offline).count()),
+        "logs_in(": paths::directory(node, call).map(|directory| directory.logs),
+        "bytes_in(": paths::directory(node, call).map(|directory| directory.size_bytes),
         "sent_rate": view.network.iter().find(|it| it.node == node.id).map(|it| it.sent),
         "received_rate": view.network.iter().find(|it| it.node == node.id).map(|it| it.received),
         "bandwidth": view.network.iter().find(|it| it.node == node.id).map(|it| it.bandwidth),
@@ -146,6 +150,9 @@ properties! { call;
         "keys": r.tail.iter().map(|record| record.key.as_deref()).collect::<Vec<_>>(),
         "values": r.tail.iter().map(|record| record.value.clone()).collect::<Vec<_>>(),
         "cut": r.cut.len(),
+        "directory": r.directory.unwrap_or(1),
+        "future_directory": r.future.map(|future| future.directory),
+        "future_leo": r.future.map(|future| future.log_end_offset),
         "lag_ms": paths::lag_ms(view, node.id, r),
     }
     Quorum: Object::Quorum(view) => {

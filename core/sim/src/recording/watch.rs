@@ -215,12 +215,16 @@ impl Disk for WatchedDisk<'_> {
         time
     }
 
-    // The size of the volume is recorded among the times. A recording that lacks it replays with an unknown size.
     fn volume_bytes(&self) -> Option<(u64, u64)> {
+        self.volume_bytes_at("")
+    }
+
+    // The size of the volume is recorded among the times. A recording that lacks it replays with an unknown size.
+    fn volume_bytes_at(&self, path: &str) -> Option<(u64, u64)> {
         let sizes = if self.watch.is_replay {
             [(); 2].map(|()| self.watch.planned_times.borrow_mut().pop_front().flatten())
         } else {
-            let (total, usable) = self.disk.volume_bytes().unzip();
+            let (total, usable) = self.disk.volume_bytes_at(path).unzip();
             [total, usable].map(|bytes| bytes.map(u64::cast_signed))
         };
         self.watch.times.borrow_mut().extend(sizes);

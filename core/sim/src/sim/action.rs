@@ -2,10 +2,10 @@
 
 use std::str::FromStr;
 
-use lab_common::id::NodeId;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, ProducerCommand},
-    view::{Action, RemoteStorageFault},
+    view::{Action, DirectoryFault, RemoteStorageFault},
 };
 
 use super::limits::check_load;
@@ -41,6 +41,10 @@ pub fn print_action(action: &Action) -> String {
         Action::DiskFull { node, full: false } => format!("disk-free:{node}"),
         Action::DiskFail { node } => format!("disk-fail:{node}"),
         Action::DiskReplace { node } => format!("disk-replace:{node}"),
+        Action::Directory { node, directory, fault } => format!("disk-{}:{node}:{directory}", fault.name()),
+        Action::MoveReplica { node, partition, directory } => {
+            format!("move-replica:{node}:{}:{directory}", escape(&partition.to_string()))
+        }
         Action::FailSync { node, pattern } => format!("fail-sync:{node}:{}", escape(pattern)),
         Action::Reauthenticate { node, user, next_user } => {
             format!("reauthenticate:{node}:{}:{}", escape(user), escape(next_user))
@@ -150,6 +154,12 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
             (Action::Wire { connection: words.parse(0, "connection")?, broker: words.node(1)?, frame }, 3)
         }
         "reauthenticate" => (words.reauthenticate()?, 3),
+        "disk-full" if words.0.len() > 1 => (words.directory(DirectoryFault::Fill)?, 2),
+        "disk-free" if words.0.len() > 1 => (words.directory(DirectoryFault::Free)?, 2),
+        "disk-fail" if words.0.len() > 1 => (words.directory(DirectoryFault::Fail)?, 2),
+        "disk-replace" if words.0.len() > 1 => (words.directory(DirectoryFault::Replace)?, 2),
+        "disk-repair" => (words.directory(DirectoryFault::Repair)?, 2),
+        "move-replica" => (words.move_replica()?, 3),
         "disk-full" => (Action::DiskFull { node: words.node(0)?, full: true }, 1),
         "disk-free" => (Action::DiskFull { node: words.node(0)?, full: false }, 1),
         "disk-fail" => (Action::DiskFail { node: words.node(0)? }, 1),
@@ -187,6 +197,18 @@ struct Arguments<'a>(Vec<&'a str>);
 impl<'a> Arguments<'a> {
     fn word(&self, i: usize, what: &str) -> Result<&'a str, String> {
         self.0.get(i).copied().ok_or_else(|| format!("lacks its {what}"))
+    }
+
+    fn directory(&self, fault: DirectoryFault) -> Result<Action, String> {
+        Ok(Action::Directory { node: self.node(0)?, directory: self.parse(1, "directory number")?, fault })
+    }
+
+    fn move_replica(&self) -> Result<Action, String> {
+        let (node, name) = (self.node(0)?, self.text(1, "partition")?);
+        let partition =
+            name.rsplit_once('-').and_then(|(topic, at)| Some(TopicPartition::new(topic, at.parse().ok()?)));
+        let partition = partition.ok_or_else(|| format!("has {name:?} where a partition belongs"))?;
+        Ok(Action::MoveReplica { node, partition, directory: self.parse(2, "directory number")? })
     }
 
     fn reauthenticate(&self) -> Result<Action, String> {

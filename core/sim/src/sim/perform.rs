@@ -68,6 +68,8 @@ impl World {
             Action::DiskFull { node, full } => self.fill_disk(*node, *full),
             Action::DiskFail { node } => self.fail_disk(*node),
             Action::DiskReplace { node } => self.replace_disk(*node),
+            Action::Directory { node, directory, fault } => self.change_directory(*node, *directory, *fault),
+            Action::MoveReplica { node, partition, directory } => self.move_replica(*node, partition, *directory),
             Action::FailSync { node, pattern } => self.fail_sync(*node, pattern),
             Action::Reauthenticate { node, user, next_user } => self.reauthenticate(*node, [user, next_user]),
             Action::Wire { connection, broker, frame } => self.deliver_wire(*connection, *broker, frame),

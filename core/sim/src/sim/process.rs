@@ -91,6 +91,11 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
         advertised: endpoint(id, role),
         ..scenario.node_config.clone()
     };
+    if role == Role::Broker && scenario.disks > 1 {
+        config.log_dirs = (1..=scenario.disks).map(|number| format!("/disk{number}")).collect();
+        config.log_dir = config.log_dirs[0].clone();
+        config.properties.insert("log.dirs".into(), config.log_dirs.join(","));
+    }
     scenario.apply_own_settings(id, &mut config);
     scenario.place_server(id, &mut config);
     if let Some(level) = scenario.kraft_version {

@@ -176,6 +176,8 @@ pub struct Scenario {
     pub jitter_us: u64,
     /// The bytes per second that each broker can send to clients and other brokers together, or 0 for no limit.
     pub bandwidth: u64,
+    /// The number of log directories of each broker.
+    pub disks: usize,
     /// The time that a simulated disk takes for one fsync, in microseconds. It runs from a node's `Sync` request until
     /// the node receives `Synced`.
     pub fsync_us: u64,
@@ -286,6 +288,7 @@ impl Scenario {
             latency_us: 4000,
             jitter_us: 500,
             bandwidth: 0,
+            disks: 1,
             fsync_us: 2000,
             job_us: 100,
             opens_at: Time::from_ms(5000),

@@ -44,8 +44,22 @@ impl DiskError {
 
 pub type DiskResult<T> = Result<T, DiskError>;
 
+/// Returns the path prefix under which log directory `number` is mounted, such as `@2/`. Directories are numbered from
+/// 1. The one that holds the metadata log is not mounted: it is the root. No topic name contains `@`.
+pub fn mount(number: usize) -> String {
+    format!("@{number}/")
+}
+
+/// Returns the [`mount`] that `path` begins with, or an empty string if `path` is in the root directory.
+pub fn mount_of(path: &str) -> &str {
+    path.starts_with('@').then(|| path.find('/')).flatten().map_or("", |slash| &path[..=slash])
+}
+
 /// A file system. Paths are relative, `/`-separated and never contain `..`. Writes are readable immediately. A process
 /// crash loses no written data; a power loss drops or tears unsynced data.
+///
+/// Each [`mount`] is a volume of its own. It fails, fills up and orders its writes independently, and no file can be
+/// renamed to another.
 pub trait Disk {
     /// Opens a file for reading and appending; creates it (and its directories) when missing.
     fn open(&mut self, path: &str) -> DiskResult<FileId>;
@@ -81,6 +95,10 @@ pub trait Disk {
     fn volume_bytes(&self) -> Option<(u64, u64)> {
         None
     }
+    /// Like [`Self::volume_bytes`], for the volume that holds `path`.
+    fn volume_bytes_at(&self, _path: &str) -> Option<(u64, u64)> {
+        self.volume_bytes()
+    }
     /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
     /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;
@@ -92,6 +110,6 @@ pub trait Disk {
     /// Removes a file, or a directory recursively. A missing path is not an error.
     fn remove(&mut self, path: &str) -> DiskResult<()>;
     /// Returns the sorted names (not paths) of the entries directly in `dir`. Subdirectories with no file at any depth
-    /// are left out. The list is empty if `dir` does not exist.
+    /// are left out. The list is empty if `dir` does not exist. `dir` may be a [`mount`].
     fn list(&self, dir: &str) -> DiskResult<Vec<String>>;
 }

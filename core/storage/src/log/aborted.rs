@@ -75,6 +75,11 @@ impl AbortedTxns {
         &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]
     }
 
+    /// Continues the index at `path`, which is an exact copy of its file.
+    pub(super) fn relocate(&mut self, path: String) {
+        self.path = path;
+    }
+
     pub(super) fn path(&self) -> &str {
         &self.path
     }

@@ -27,6 +27,11 @@ pub struct EpochCache {
 }
 
 impl EpochCache {
+    /// Continues the cache in the log directory `dir`, which has an unsynced copy of its file.
+    pub(super) fn relocate(&mut self, dir: &str) {
+        (self.path, self.dirty) = (Self::new(dir).path, true);
+    }
+
     pub(super) fn new(dir: &str) -> Self {
         Self { path: format!("{dir}/leader-epoch-checkpoint"), ..Self::default() }
     }

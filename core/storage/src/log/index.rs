@@ -59,6 +59,11 @@ impl<E: Entry> Index<E> {
         self.file
     }
 
+    /// Continues the index in `file` at `path`, which is an exact copy of its file.
+    pub(super) fn relocate(&mut self, path: String, file: FileId) {
+        (self.path, self.file) = (path, file);
+    }
+
     pub(super) fn push(&mut self, disk: &mut dyn Disk, entry: E) {
         self.pending.push(entry);
         self.last = Some(entry);

@@ -29,6 +29,7 @@ mod transactions;
 // Operations on a log.
 mod append;
 mod audit;
+mod copy;
 mod read;
 mod recovery;
 mod retention;
@@ -39,6 +40,7 @@ pub use self::{
     append::Appended,
     audit::SegmentSummary,
     config::LogConfig,
+    copy::{CopyError, LogCopy},
     epoch_cache::EpochCache,
     error::{AppendError, LookupError, ReadError},
     partition_log::{Flush, Log},

@@ -107,6 +107,7 @@ fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
         ApiKey::FetchSnapshot => ("FS", Family::Quorum),
         ApiKey::BrokerRegistration => ("Re", Family::Quorum),
         ApiKey::BrokerHeartbeat => ("Bh", Family::Quorum),
+        ApiKey::AssignReplicasToDirs => ("RL", Family::Quorum),
         ApiKey::AllocateProducerIds => ("PI", Family::Quorum),
         _ => return None,
     })

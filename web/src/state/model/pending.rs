@@ -11,6 +11,7 @@ pub fn needs_time(action: &Action) -> Option<String> {
         Action::Load { topic, .. } => format!("a load of records for {topic}"),
         Action::CreateTopic { topic, .. } => format!("the topic {topic}"),
         Action::Admin { command } => admin_operation(command),
+        Action::MoveReplica { partition, directory, .. } => format!("the move of {partition} to disk {directory}"),
         Action::AddBroker { .. } => "the registration of a new broker".into(),
         Action::AddController { node } => format!("the addition of voter {node}"),
         Action::RemoveController { node } => format!("the removal of voter {node}"),

@@ -26,6 +26,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("streams-groups", include_str!("library/streams-groups.txt")),
     ("secure", include_str!("library/secure.txt")),
     ("quotas", include_str!("library/quotas.txt")),
+    ("disks", include_str!("library/disks.txt")),
     ("tiered", include_str!("library/tiered.txt")),
 ];
 

@@ -181,6 +181,7 @@ impl Scenario {
             Choice::new("latency", ms(self.latency_us), ms(otherwise.latency_us)),
             Choice::new("jitter", ms(self.jitter_us), ms(otherwise.jitter_us)),
             Choice::new("fsync", ms(self.fsync_us), ms(otherwise.fsync_us)),
+            Choice::new("disks", self.disks, otherwise.disks),
             Choice::new("bandwidth", self.bandwidth, otherwise.bandwidth),
             Choice::new("remote-storage", self.remote_storage_us.map_or("off".into(), |us| ms(us).to_string()), "off"),
             Choice::new("opens", self.opens_at.as_ms(), otherwise.opens_at.as_ms()),

@@ -18,7 +18,8 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_CONTROLLERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 18] = [
+const KNOWN: [&str; 19] = [
+    "disks",
     "remote-storage",
     "authorizer",
     "bandwidth",
@@ -123,6 +124,10 @@ impl Scenario {
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,
             ("jitter", _) => self.jitter_us = us()?,
+            ("disks", _) => match at_most("log directories", 8)? {
+                0 => return Err(format!("{key}={value} is too small; write at least 1")),
+                disks => self.disks = disks as usize,
+            },
             ("bandwidth", _) => match number("bytes per second")? {
                 1..MIN_BANDWIDTH => {
                     return Err(format!(

@@ -35,6 +35,7 @@ impl World {
             return Err(format!("broker {id} is running; stop it first, because a new cluster.id formats its disk"));
         }
         let mut disk = MemDisk::new();
+        crate::sim::disks::mount_empty(&mut disk, &config(scenario));
         format_with_records(&mut disk, &config(scenario), &Default::default(), Vec::new())
             .map_err(|error| error.to_string())?;
         let paths: Vec<String> = disk.files().map(|(path, _)| path.to_string()).collect();

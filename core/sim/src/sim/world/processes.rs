@@ -50,6 +50,7 @@ impl World {
             let is_controller = node.role == Role::Controller;
             let records = if is_controller { self.scenario.security.bootstrap_records(self.seed) } else { Vec::new() };
             let voters = if is_controller { initial_voters(&self.scenario, self.seed, node.id) } else { Vec::new() };
+            crate::sim::disks::mount_empty(&mut node.disk, config);
             format_with_voters(&mut node.disk, config, &Default::default(), records, &voters)
                 .map_err(|error| error.to_string())?;
         }

@@ -27,13 +27,15 @@ impl MemDisk {
 
     /// Whether the file that is now at `path` has had a failed sync, under this name or an earlier one.
     pub fn has_failed_sync(&self, path: &str) -> bool {
-        self.names.get(path).is_some_and(|file| self.files[file].unwritten.is_some())
+        let volume = self.volume_at(path);
+        volume.names.get(path).is_some_and(|file| volume.files[file].unwritten.is_some())
     }
 
     /// Returns the bytes at `path` that are certain to survive a power loss, or `None` if the path may not. After an
     /// unsynced replacement, they are those of the earlier file.
     pub fn durable(&self, path: &str) -> Option<Bytes> {
-        let file = &self.files[self.synced_names.get(path)?];
+        let volume = self.volume_at(path);
+        let file = &volume.files[volume.synced_names.get(path)?];
         Some(file.content.read(0, file.durable_len()))
     }
 

@@ -11,6 +11,7 @@ impl MemDisk {
         self.evict_unwritten();
         self.handles.clear();
         self.recount();
+        self.mounted().for_each(Self::process_crash);
     }
 
     /// Simulates a power loss. All synced data survives. Each file keeps a random prefix of its unsynced appends,
@@ -41,11 +42,13 @@ impl MemDisk {
         }
         self.names = self.synced_names.clone();
         self.recount();
+        self.mounted().for_each(|volume| volume.power_loss(rng));
     }
 
     /// Sets whether the disk is full. While it is, appends and file replacements fail with `DiskError::Full`.
     pub fn set_full(&mut self, full: bool) {
         self.full = full;
+        self.mounted().for_each(|volume| volume.set_full(full));
     }
 
     /// Limits the total size of all files to `bytes`, beyond which writes fail with `DiskError::Full`. `None` removes
@@ -57,20 +60,23 @@ impl MemDisk {
     /// Injects a disk fault: every access to `path`, or to anything below it, fails with `DiskError::Broken` and the
     /// message in `why`. Passing `None` clears the fault.
     pub fn break_file(&mut self, path: &str, why: Option<&str>) {
+        let volume = self.volume_at_mut(path);
         match why {
-            Some(why) => self.broken.insert(path.into(), why.into()),
-            None => self.broken.remove(path),
+            Some(why) => volume.broken.insert(path.into(), why.into()),
+            None => volume.broken.remove(path),
         };
     }
 
     /// Whether [`Self::break_file`] has broken `directory` or anything in it.
     pub fn has_broken_file(&self, directory: &str) -> bool {
-        self.broken.keys().any(|broken| is_under(broken, directory) || is_under(directory, broken))
+        let volume = self.volume_at(directory);
+        volume.broken.keys().any(|broken| is_under(broken, directory) || is_under(directory, broken))
     }
 
     /// Durably overwrites one byte, to simulate bit rot in tests. Does nothing past the end of the file.
     pub fn corrupt(&mut self, path: &str, position: u64, byte: u8) {
-        if let Some(file) = self.names.get(path).and_then(|file| self.files.get_mut(file)) {
+        let volume = self.volume_at_mut(path);
+        if let Some(file) = volume.names.get(path).and_then(|file| volume.files.get_mut(file)) {
             let mut bytes = file.content.read(0, usize::MAX).to_vec();
             if let Some(at) = bytes.get_mut(position as usize) {
                 *at = byte;
@@ -81,7 +87,12 @@ impl MemDisk {
         }
     }
 
+    pub(super) fn check_writable(&self) -> DiskResult<()> {
+        if self.read_only { Err(DiskError::Broken("input/output error".into())) } else { Ok(()) }
+    }
+
     pub(super) fn check_space(&self, more: u64) -> DiskResult<()> {
+        self.check_writable()?;
         if self.full || self.capacity.is_some_and(|capacity| self.used + more > capacity) {
             return Err(DiskError::Full);
         }

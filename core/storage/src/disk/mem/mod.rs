@@ -7,6 +7,7 @@
 mod content;
 mod failed_sync;
 mod faults;
+mod mounts;
 #[cfg(test)]
 mod tests;
 
@@ -15,7 +16,7 @@ use std::{collections::BTreeMap, ops::Range};
 use bytes::Bytes;
 
 use self::content::Content;
-use super::{Disk, DiskError, DiskResult, FileId, SyncTarget};
+use super::{Disk, DiskError, DiskResult, FileId, SyncTarget, mount_of};
 
 /// An in-memory `Disk` for simulation, which loses unsynced data on a simulated power loss as a real disk does. Cloning
 /// is cheap, because file contents are copy-on-write.
@@ -51,6 +52,10 @@ pub struct MemDisk {
     /// The current time in Unix milliseconds, which each write stores as its file's modification time. `None` until
     /// `set_clock` is called.
     clock_ms: Option<i64>,
+    /// Whether every change and every sync fails.
+    read_only: bool,
+    /// The other volumes, each with its path prefix. They store whole paths, and have no mounts of their own.
+    mounts: Vec<(String, Self)>,
 }
 
 /// A change to a directory entry, as (path, id of the file that it now refers to). The id is `None` if the path was
@@ -122,11 +127,15 @@ impl MemDisk {
     /// file written before the first call has no modification time.
     pub fn set_clock(&mut self, wall_ms: i64) {
         self.clock_ms = Some(wall_ms);
+        self.mounted().for_each(|volume| volume.set_clock(wall_ms));
     }
 
     /// Returns the path and content of every file, sorted by path.
     pub fn image(&self) -> Vec<(String, Bytes)> {
-        self.names.iter().map(|(path, file)| (path.clone(), self.files[file].content.read(0, usize::MAX))).collect()
+        let mut image: Vec<(String, Bytes)> =
+            self.contents().map(|(path, content)| (path.to_owned(), content.read(0, usize::MAX))).collect();
+        image.sort();
+        image
     }
 
     /// Saves memory by making files that have the same path on several of these disks, such as replicas of a segment,
@@ -148,6 +157,10 @@ impl MemDisk {
     /// Performs an fsync of `target`, so that it survives a power loss. The simulator calls this to complete an
     /// `Output::Sync` request.
     pub fn sync(&mut self, target: &SyncTarget) -> DiskResult<()> {
+        if let Some(result) = self.sync_mounted(target) {
+            return result;
+        }
+        self.check_writable()?;
         match target {
             SyncTarget::File(id) => {
                 let file = self.handle(*id)?;
@@ -172,19 +185,20 @@ impl MemDisk {
 
     /// Returns the total size in bytes of all files on this disk, including removed files that are still open.
     pub fn used(&self) -> u64 {
-        self.used
+        self.volumes().map(|volume| volume.used).sum()
     }
 
-    /// Returns the path and the length in bytes of every file, sorted by path.
+    /// Returns the path and the length in bytes of every file, sorted by volume and path.
     pub fn files(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
+        self.contents().map(|(path, content)| (path, content.len() as u64))
     }
 
     /// Returns the generation of the file at `path`, and its durable bytes from `position` onwards. Returns `None` if
     /// the file does not exist. The generation changes on every truncation or power loss, so a caller can tell whether
     /// earlier reads are still valid.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
-        let file = &self.files[self.names.get(path)?];
+        let volume = self.volume_at(path);
+        let file = &volume.files[volume.names.get(path)?];
         Some((file.generation, file.content.read(position, file.durable_len().saturating_sub(position))))
     }
 
@@ -319,36 +333,40 @@ fn is_under(path: &str, dir: &str) -> bool {
 
 impl Disk for MemDisk {
     fn open(&mut self, path: &str) -> DiskResult<FileId> {
-        self.check_broken(path)?;
-        let file = match self.names.get(path) {
+        let volume = self.volume_at_mut(path);
+        volume.check_broken(path)?;
+        let file = match volume.names.get(path) {
             Some(&file) => file,
-            None => self.new_file(path),
+            None => volume.check_writable().map(|()| volume.new_file(path))?,
         };
-        self.next_handle += 1;
-        let id = FileId(self.next_handle);
-        self.handles.insert(id, file);
-        self.files.get_mut(&file).expect("names point at files").present += 1;
+        volume.next_handle += 1;
+        let id = FileId(volume.next_handle);
+        volume.handles.insert(id, file);
+        volume.files.get_mut(&file).expect("names point at files").present += 1;
         Ok(id)
     }
 
     fn close(&mut self, file: FileId) {
-        if let Some(file) = self.handles.remove(&file) {
-            self.release(file);
+        let volume = self.volume_of_mut(file);
+        if let Some(file) = volume.handles.remove(&file) {
+            volume.release(file);
         }
     }
 
     fn len(&self, file: FileId) -> DiskResult<u64> {
-        Ok(self.file(file)?.content.len() as u64)
+        let volume = self.volume_of(file);
+        Ok(volume.file(file)?.content.len() as u64)
     }
 
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64> {
-        let file = self.handle(file)?;
-        self.check_broken_file(file)?;
+        let volume = self.volume_of_mut(file);
+        let file = volume.handle(file)?;
+        volume.check_broken_file(file)?;
         let more: usize = parts.iter().map(|part| part.len()).sum();
-        self.check_space(more as u64)?;
-        self.used += more as u64;
-        let MemFile { content, modified_ms, .. } = self.files.get_mut(&file).expect("handles point at files");
-        *modified_ms = self.clock_ms;
+        volume.check_space(more as u64)?;
+        volume.used += more as u64;
+        let MemFile { content, modified_ms, .. } = volume.files.get_mut(&file).expect("handles point at files");
+        *modified_ms = volume.clock_ms;
         let position = content.len() as u64;
         for part in parts {
             content.append(part);
@@ -357,31 +375,35 @@ impl Disk for MemDisk {
     }
 
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes> {
-        Ok(self.file(file)?.content.read(position as usize, len))
+        let volume = self.volume_of(file);
+        Ok(volume.file(file)?.content.read(position as usize, len))
     }
 
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()> {
-        let file = self.handle(file)?;
-        self.check_broken_file(file)?;
-        if (len as usize) < self.files[&file].safe {
-            self.cuts.push(Truncation { file, len: len as usize, after: self.journal.len() });
+        let volume = self.volume_of_mut(file);
+        let file = volume.handle(file)?;
+        volume.check_broken_file(file)?;
+        volume.check_writable()?;
+        if (len as usize) < volume.files[&file].safe {
+            volume.cuts.push(Truncation { file, len: len as usize, after: volume.journal.len() });
         }
-        self.generations += 1;
-        let generation = self.generations;
-        let file = self.files.get_mut(&file).expect("handles point at files");
+        volume.generations += 1;
+        let generation = volume.generations;
+        let file = volume.files.get_mut(&file).expect("handles point at files");
         let before = file.content.len();
         file.content.truncate(len as usize);
         file.safe = file.safe.min(len as usize);
         let kept = |bytes: Range<usize>| bytes.start..bytes.end.min(len as usize);
         file.unwritten = file.unwritten.take().map(kept).filter(|bytes| !bytes.is_empty());
         file.generation = generation;
-        file.modified_ms = self.clock_ms;
-        self.used -= (before - file.content.len()) as u64;
+        file.modified_ms = volume.clock_ms;
+        volume.used -= (before - file.content.len()) as u64;
         Ok(())
     }
 
     fn generation(&self, file: FileId) -> u32 {
-        self.handles.get(&file).map_or(u32::MAX, |file| self.files[file].generation)
+        let volume = self.volume_of(file);
+        volume.handles.get(&file).map_or(u32::MAX, |file| volume.files[file].generation)
     }
 
     fn volume_bytes(&self) -> Option<(u64, u64)> {
@@ -389,68 +411,86 @@ impl Disk for MemDisk {
         Some((total, if self.full { 0 } else { total.saturating_sub(self.used) }))
     }
 
+    fn volume_bytes_at(&self, path: &str) -> Option<(u64, u64)> {
+        self.volume_at(path).volume_bytes()
+    }
+
     fn modified_ms(&self, file: FileId) -> Option<i64> {
-        self.file(file).ok()?.modified_ms
+        let volume = self.volume_of(file);
+        volume.file(file).ok()?.modified_ms
     }
 
     fn set_modified_ms(&mut self, file: FileId, ms: i64) {
-        if let Some(file) = self.handles.get(&file).and_then(|file| self.files.get_mut(file)) {
+        let volume = self.volume_of_mut(file);
+        if let Some(file) = volume.handles.get(&file).and_then(|file| volume.files.get_mut(file)) {
             file.modified_ms = Some(ms);
         }
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {
-        self.check_broken(path)?;
-        let file = self.names.get(path).ok_or_else(|| DiskError::NotFound(path.into()))?;
-        Ok(self.files[file].content.read(0, usize::MAX))
+        let volume = self.volume_at(path);
+        volume.check_broken(path)?;
+        let file = volume.names.get(path).ok_or_else(|| DiskError::NotFound(path.into()))?;
+        Ok(volume.files[file].content.read(0, usize::MAX))
     }
 
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()> {
-        self.check_broken(path)?;
-        self.check_space(bytes.len() as u64)?;
-        let file = self.new_file(path);
-        let new = self.files.get_mut(&file).expect("just made");
+        let volume = self.volume_at_mut(path);
+        volume.check_broken(path)?;
+        volume.check_space(bytes.len() as u64)?;
+        let file = volume.new_file(path);
+        let new = volume.files.get_mut(&file).expect("just made");
         new.content.append(bytes);
         if durable {
             new.set_synced();
         }
-        self.used += bytes.len() as u64;
+        volume.used += bytes.len() as u64;
         Ok(())
     }
 
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()> {
-        self.check_broken(from)?;
-        self.check_broken(to)?;
-        let moved: Vec<String> = self.names_under(from);
+        let volume = self.volume_at_mut(from);
+        volume.check_broken(from)?;
+        volume.check_broken(to)?;
+        volume.check_writable()?;
+        if mount_of(from) != mount_of(to) {
+            return Err(DiskError::Broken(format!("{from} and {to} are on different volumes")));
+        }
+        let moved: Vec<String> = volume.names_under(from);
         if moved.is_empty() {
             return Err(DiskError::NotFound(from.into()));
         }
-        let (is_directory, first) = (!self.names.contains_key(from), self.synced_changes + self.journal.len());
+        let (is_directory, first) = (!volume.names.contains_key(from), volume.synced_changes + volume.journal.len());
         for path in moved {
             // Link the new name first, so that a crash never leaves the file with neither name.
-            self.link(format!("{to}{}", &path[from.len()..]), self.names[&path]);
-            self.unlink(path);
+            volume.link(format!("{to}{}", &path[from.len()..]), volume.names[&path]);
+            volume.unlink(path);
         }
         if is_directory {
-            self.renames.push(first..self.synced_changes + self.journal.len());
+            volume.renames.push(first..volume.synced_changes + volume.journal.len());
         }
         Ok(())
     }
 
     fn remove(&mut self, path: &str) -> DiskResult<()> {
-        self.check_broken(path)?;
-        let gone: Vec<String> = self.names_under(path);
+        let volume = self.volume_at_mut(path);
+        volume.check_broken(path)?;
+        let gone: Vec<String> = volume.names_under(path);
+        if !gone.is_empty() {
+            volume.check_writable()?;
+        }
         for path in gone {
-            self.unlink(path);
+            volume.unlink(path);
         }
         Ok(())
     }
 
     fn list(&self, dir: &str) -> DiskResult<Vec<String>> {
-        self.check_broken(dir)?;
-        let prefix = if dir.is_empty() { String::new() } else { format!("{dir}/") };
+        let volume = self.volume_at(dir);
+        volume.check_broken(dir)?;
+        let prefix = if dir == mount_of(dir) { dir.to_owned() } else { format!("{dir}/") };
         let below =
-            self.names.range(prefix.clone()..).map(|(path, _)| path).take_while(|path| path.starts_with(&prefix));
+            volume.names.range(prefix.clone()..).map(|(path, _)| path).take_while(|path| path.starts_with(&prefix));
         let mut names: Vec<String> = Vec::new();
         for path in below {
             let name = path[prefix.len()..].split('/').next().expect("split gives at least one");
