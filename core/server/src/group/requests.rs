@@ -116,7 +116,7 @@ impl GroupCoordinator {
                 // Respond only after the records that the leave caused are committed.
                 env.append(Vec::new(), Continuation::Answer(reply, response.into()));
             }
-            None if let Some(group) = shard.modern.get(&group_id).filter(|group| !group.is_share()) => {
+            None if let Some(group) = shard.modern.get(&group_id).filter(|group| group.is_consumer()) => {
                 group.classic_leave(env, reply, members)
             }
             None => {

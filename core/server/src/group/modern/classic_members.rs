@@ -34,7 +34,7 @@ impl ModernGroup {
         let id = if is_new { Uuid::random(env.rng).to_string() } else { request.member_id.clone() };
         let mut draft = Draft::of(self);
         let is_disabled = env.config.group_consumer_migration_policy.eq_ignore_ascii_case("disabled");
-        let result = if self.is_share() || is_disabled {
+        let result = if !self.is_consumer() || is_disabled {
             Err(ErrorCode::InconsistentGroupProtocol)
         } else if let Err(error) = draft.check_size(&id, env.config.group_consumer_max_size) {
             Err(error.code)

@@ -6,7 +6,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::view::{GroupType, GroupView, MemberView, PositionView, Reconciliation};
 
-use super::{GroupError, Member, ModernGroup, Partitions, by_topic, named};
+use super::{GroupError, Member, ModernGroup, Units, by_topic, named, partitions};
 use crate::{
     group::{GroupCoordinator, Shard, timer::GroupTimerKind},
     metadata::image::MetadataImage,
@@ -32,7 +32,7 @@ impl GroupCoordinator {
                 };
             }
         };
-        let assignment = |partitions: &Partitions| {
+        let assignment = |units: &Units| {
             let topic = |(topic_id, partitions)| {
                 Some(consumer::TopicPartitions {
                     topic_id,
@@ -40,7 +40,9 @@ impl GroupCoordinator {
                     partitions,
                 })
             };
-            consumer::Assignment { topic_partitions: by_topic(partitions).into_iter().filter_map(topic).collect() }
+            consumer::Assignment {
+                topic_partitions: by_topic(partitions(units)).into_iter().filter_map(topic).collect(),
+            }
         };
         let members = group.members.iter().map(|(id, member)| consumer::Member {
             member_id: id.clone(),
@@ -88,7 +90,7 @@ impl GroupCoordinator {
             client_host: member.subscription.client_host.clone(),
             subscribed_topic_names: member.subscription.topics.iter().cloned().collect(),
             assignment: share::Assignment {
-                topic_partitions: by_topic(&member.owned()).into_iter().filter_map(topic).collect(),
+                topic_partitions: by_topic(partitions(&member.owned())).into_iter().filter_map(topic).collect(),
             },
         });
         share::DescribedGroup {
@@ -153,7 +155,7 @@ impl GroupCoordinator {
                 .of(&group.id, false)
                 .map(|(name, offset)| (name.clone(), offset.offset))
                 .collect(),
-            group_type: group.group_type,
+            group_type: group.group_type(),
             assignment_epoch: Some(group.assignment_epoch),
             pending: shard.offsets().unstable(&group.id),
             ..GroupView::default()
@@ -165,16 +167,16 @@ impl ModernGroup {
     pub(in crate::group) fn listed(&self) -> ListedGroup {
         ListedGroup {
             group_id: self.id.clone(),
-            protocol_type: self.group_type.name().to_owned(),
+            protocol_type: self.group_type().name().to_owned(),
             group_state: self.state().name().to_owned(),
-            group_type: self.group_type.name().to_owned(),
+            group_type: self.group_type().name().to_owned(),
         }
     }
 }
 
 impl Member {
-    /// The member's partitions, including those that it has not yet revoked.
-    fn owned(&self) -> Partitions {
-        self.current.assigned.keys().chain(self.current.revoking.keys()).copied().collect()
+    /// The member's units, including those that it has not yet revoked.
+    fn owned(&self) -> Units {
+        self.current.assigned.keys().chain(self.current.revoking.keys()).cloned().collect()
     }
 }

@@ -1,21 +1,18 @@
 //! One operation on a group: the records that it writes, and the group as they would leave it. Also holds the steps
-//! that consumer groups and share groups have in common.
+//! that advance the group epoch, the assignment epoch and the member epochs.
 
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},
 };
 
-use lab_protocol::{
-    config::table::{self, Scope},
-    wire::error::ErrorCode,
-};
+use lab_protocol::config::table::{self, Scope};
 use lab_runtime::trace::{EventKind, GroupEvent};
 
 use super::{
-    Change, CurrentAssignment, GroupError, MemberState, ModernGroup, Subscription,
+    Change, CurrentAssignment, MemberState, ModernGroup, Partitions, Subscription, Unit, Units,
     assignor::{self, Subscriber},
-    by_topic, named,
+    by_topic, named, partitions,
     record::ModernRecord,
 };
 use crate::{
@@ -48,15 +45,6 @@ impl<'g> Draft<'g> {
     pub fn note(&mut self, event: impl Into<EventKind>) {
         let Some(GroupRecord::Modern(record)) = self.records.last_mut() else { panic!("an event follows a write") };
         record.events.push(event.into());
-    }
-
-    pub fn check_size(&self, member_id: &str, max: i32) -> Result<(), GroupError> {
-        if self.group.members.len() < usize::try_from(max).unwrap_or(0) || self.group.members.contains_key(member_id) {
-            return Ok(());
-        }
-        let message =
-            format!("The {} group has reached its maximum capacity of {max} members.", self.group.group_type.name());
-        Err(GroupError::new(ErrorCode::GroupMaxSizeReached, message))
     }
 
     /// Returns a copy of the member's subscription, or an empty one for a new member.
@@ -98,36 +86,34 @@ impl<'g> Draft<'g> {
         true
     }
 
-    /// Computes a new target assignment if the group epoch has advanced, at most once per assignment interval
-    /// (KIP-1263; `TargetAssignmentBuilder`).
+    /// Computes a new target assignment of partitions, if one is due (`TargetAssignmentBuilder`).
     pub fn update_target(&mut self, env: &Env) {
-        let (group, now_ms) = (&*self.group, env.ctx.now.wall_ms);
-        if group.assignment_epoch >= group.epoch {
+        let group = &*self.group;
+        if group.assignment_epoch >= group.epoch || group.is_in_assignment_interval(env) {
             return;
         }
-        let key = if group.is_share() { "share.assignment.interval.ms" } else { "consumer.assignment.interval.ms" };
-        let inherited = table::key(Scope::Group, key).and_then(|key| configs::inherited(env.image, key, env.config));
-        let interval_ms = group.setting(env, key, inherited.and_then(|ms| ms.parse::<i64>().ok()).unwrap_or(0));
-        if group.assigned_at_ms != 0 && interval_ms != 0 && now_ms < group.assigned_at_ms.saturating_add(interval_ms) {
-            return;
-        }
-        let members: Vec<Subscriber> = group
-            .members
-            .iter()
-            .map(|(id, member)| Subscriber {
+        let previous: Vec<Partitions> =
+            group.members.keys().map(|id| partitions(group.target(id)).copied().collect()).collect();
+        let members: Vec<Subscriber> = (group.members.values().zip(&previous))
+            .map(|(member, previous)| Subscriber {
                 instance_id: member.subscription.instance_id.as_deref(),
                 topics: group.topic_ids_of(&member.subscription, env.image),
-                previous: group.target(id),
+                previous,
             })
             .collect();
-        let assignor = group.assignor(env.config);
-        let targets = assignor::assign(&assignor, &members, &group.assignable(env));
+        let targets = assignor::assign(&group.assignor(env.config), &members, &group.assignable(env));
+        self.set_targets(env, targets.into_iter().map(|it| it.into_iter().map(Unit::Partition).collect()).collect());
+    }
+
+    /// Stores the target assignment for the group epoch. `targets` is in the order of the members.
+    pub fn set_targets(&mut self, env: &Env, targets: Vec<Units>) {
+        let group = &*self.group;
         let changed = group.members.keys().zip(targets).filter(|(id, target)| group.targets.get(*id) != Some(target));
         let changes: Vec<Change> = changed.map(|(id, target)| Change::Target(id.clone(), Some(target))).collect();
-        let (id, epoch, members) = (group.id.clone(), group.epoch, members.len() as u32);
+        let (epoch, assignor, members) = (group.epoch, group.assignor(env.config), group.members.len() as u32);
         changes.into_iter().for_each(|change| self.write(change));
-        self.write(Change::TargetEpoch(Some((epoch, now_ms))));
-        self.note(GroupEvent::TargetComputed { group: id, epoch, assignor, members });
+        self.write(Change::TargetEpoch(Some((epoch, env.ctx.now.wall_ms))));
+        self.note(GroupEvent::TargetComputed { group: self.group.id.clone(), epoch, assignor, members });
     }
 
     /// Stores a member's next assignment, if it differs from the current one. Returns whether it did.
@@ -180,7 +166,7 @@ impl<'g> Draft<'g> {
 
 impl ModernGroup {
     pub(super) fn record(&self, change: Change) -> GroupRecord {
-        let record = ModernRecord { group: self.id.clone(), group_type: self.group_type, change, events: Vec::new() };
+        let record = ModernRecord { group: self.id.clone(), group_type: self.group_type(), change, events: Vec::new() };
         GroupRecord::Modern(Box::new(record))
     }
 
@@ -191,7 +177,7 @@ impl ModernGroup {
             .chain(ids().map(|id| Change::Target(id, None)))
             .chain([Change::TargetEpoch(None)])
             .chain(ids().map(|id| Change::Member(id, None)))
-            .chain(self.regexes.keys().map(|regex| Change::Regex(regex.clone(), None)))
+            .chain(self.regexes().keys().map(|regex| Change::Regex(regex.clone(), None)))
             .chain([
                 if self.is_share() { Change::ShareTopics(None) } else { Change::PartitionMetadata },
                 Change::Epoch(None),
@@ -205,6 +191,19 @@ impl ModernGroup {
             .config(&ConfigResource::group(self.id.as_str()), key)
             .and_then(|value| value.trim().parse().ok())
             .unwrap_or(default)
+    }
+
+    /// Returns the group config `key`: the group's own value, or else the one that it inherits from the broker.
+    pub(super) fn config<T: std::str::FromStr>(&self, env: &Env, key: &str) -> Option<T> {
+        let own = env.image.config(&ConfigResource::group(self.id.as_str()), key).map(str::to_owned);
+        own.or_else(|| configs::inherited(env.image, table::key(Scope::Group, key)?, env.config))?.trim().parse().ok()
+    }
+
+    /// Whether the last target assignment is too recent for the next one to be computed (KIP-1263).
+    pub(super) fn is_in_assignment_interval(&self, env: &Env) -> bool {
+        let key = format!("{}.assignment.interval.ms", self.group_type().name());
+        let (interval_ms, now_ms) = (self.config(env, &key).unwrap_or(0), env.ctx.now.wall_ms);
+        self.assigned_at_ms != 0 && interval_ms != 0 && now_ms < self.assigned_at_ms.saturating_add(interval_ms)
     }
 
     /// Whether neither the group nor the metadata has changed since a heartbeat last found nothing to do.
@@ -232,7 +231,8 @@ impl ModernGroup {
         let mut all: assignor::Topics =
             topics.map(|topic| (topic.id, topic.partitions.keys().copied().collect())).collect();
         if self.is_share() {
-            all = by_topic(&self.share_state.initialized).into_iter().filter(|(id, _)| all.contains_key(id)).collect();
+            all =
+                by_topic(&self.share_state().initialized).into_iter().filter(|(id, _)| all.contains_key(id)).collect();
         }
         all
     }

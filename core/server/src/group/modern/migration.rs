@@ -15,8 +15,8 @@ use lab_protocol::{
 use lab_runtime::{trace::GroupEvent, view::GroupType};
 
 use super::{
-    Change, ClassicMember, CurrentAssignment, Downgrade, GroupError, ModernGroup, Partitions, Subscription, by_topic,
-    draft::Draft,
+    Change, ClassicMember, CurrentAssignment, Downgrade, GroupError, ModernGroup, Subscription, Unit, Units, by_topic,
+    draft::Draft, partitions,
 };
 use crate::{
     coordinator::framing,
@@ -52,8 +52,7 @@ impl Draft<'_> {
         // Before its first generation, the group has not selected a protocol, so its subscriptions are unknown.
         let protocol = classic.protocol().ok_or(ErrorCode::UnknownServerError)?;
         let members = classic.members().map(|member| Ok((member.id.clone(), upgraded(env.image, member, protocol)?)));
-        let members: Vec<(String, (Subscription, Partitions))> =
-            members.collect::<Result<_, &str>>().map_err(impossible)?;
+        let members: Vec<(String, (Subscription, Units))> = members.collect::<Result<_, &str>>().map_err(impossible)?;
 
         let epoch = classic.generation();
         let mut draft =
@@ -121,7 +120,7 @@ fn upgraded(
     image: &MetadataImage,
     member: &classic::member::Member,
     protocol: &str,
-) -> Result<(Subscription, Partitions), &'static str> {
+) -> Result<(Subscription, Units), &'static str> {
     const MALFORMED: &str = "the embedded consumer protocol is malformed";
     let assignment: ConsumerProtocolAssignment = if member.assignment.is_empty() {
         Default::default()
@@ -172,22 +171,23 @@ fn downgraded(id: &str, subscription: &Subscription) -> classic::member::Member 
 }
 
 /// Identifies the partitions of the classic protocol by topic ID, leaving out deleted topics.
-pub(super) fn by_id(image: &MetadataImage, topics: &[TopicPartitions]) -> Partitions {
+pub(super) fn by_id(image: &MetadataImage, topics: &[TopicPartitions]) -> Units {
     let partitions = assign::flat(topics).into_iter();
     partitions
         .filter_map(|name| Some(PartitionKey { topic_id: image.topic_id(&name.topic)?, partition: name.partition }))
+        .map(Unit::Partition)
         .collect()
 }
 
 /// Encodes an assignment for a classic member, in the version of its encoded `subscription`.
 pub(super) fn encode_assignment<'a>(
     image: &MetadataImage,
-    partitions: impl IntoIterator<Item = &'a PartitionKey>,
+    units: impl IntoIterator<Item = &'a Unit>,
     subscription: &[u8],
 ) -> Bytes {
     use lab_protocol::wire::message::Message;
     let topic = |(id, partitions)| Some(TopicPartitions { topic: image.topic_by_id(id)?.name.clone(), partitions });
-    let assigned_partitions = by_topic(partitions).into_iter().filter_map(topic).collect();
+    let assigned_partitions = by_topic(partitions(units)).into_iter().filter_map(topic).collect();
     let version = subscription.first_chunk().map_or(0, |bytes| i16::from_be_bytes(*bytes));
     let version = version.clamp(0, *ConsumerProtocolAssignment::versions().end());
     framing::value(version, &ConsumerProtocolAssignment { assigned_partitions, user_data: None })

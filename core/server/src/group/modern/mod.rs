@@ -4,15 +4,20 @@
 //! A change of members, subscriptions or topics bumps the group epoch. The coordinator then computes a target
 //! assignment, and each member moves toward its target in its own heartbeats.
 //!
+//! Membership and epochs do not depend on what is assigned, which they see only as [`Unit`]s. [`Kind`] holds the state
+//! that only one group type has.
+//!
 //! This state changes only by replaying records. An operation works on a [`draft::Draft`], so an error or a rejected
 //! write leaves the group as it was.
 
 // A group's state, and the records that change it.
 pub(super) mod record;
+mod unit;
 
-// The steps that both group types share.
+// The steps that the group types share.
 mod assignor;
 mod draft;
+mod members;
 mod shard;
 
 // Consumer groups.
@@ -36,16 +41,15 @@ mod requests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::id::Uuid;
 use lab_protocol::wire::{error::ErrorCode, group_records::GroupMetadataValue};
 use lab_runtime::view::{GroupState, GroupType};
 
+pub(crate) use self::unit::by_topic;
+use self::unit::{Owned, Unit, Units, keys, named, partitions, units};
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
 
 pub(crate) type Partitions = BTreeSet<PartitionKey>;
-
-/// A member's partitions, each with the epoch in which it was assigned (KIP-1251).
-type Owned = BTreeMap<PartitionKey, i32>;
 
 /// The group epoch and assignment epoch of a new group.
 const INITIAL_EPOCH: i32 = 1;
@@ -53,7 +57,6 @@ const INITIAL_EPOCH: i32 = 1;
 #[derive(Clone, Debug)]
 pub(crate) struct ModernGroup {
     id: String,
-    group_type: GroupType,
     epoch: i32,
     /// A hash of the subscribed topics and their partition counts, which detects changes to them (KIP-1101).
     metadata_hash: i64,
@@ -61,11 +64,20 @@ pub(crate) struct ModernGroup {
     /// When the target assignment was computed, in Unix milliseconds, or 0.
     assigned_at_ms: i64,
     members: BTreeMap<String, Box<Member>>,
-    targets: BTreeMap<String, Partitions>,
-    regexes: BTreeMap<String, ResolvedRegex>,
-    share_state: ShareTopics,
+    targets: BTreeMap<String, Units>,
+    kind: Kind,
     transient: Transient,
 }
+
+/// A group's type, with the stored state that only this type has.
+#[derive(Clone, Debug)]
+enum Kind {
+    Consumer(Regexes),
+    Share(ShareTopics),
+}
+
+/// The topics that each regular expression of a consumer group matches.
+type Regexes = BTreeMap<String, ResolvedRegex>;
 
 /// The state of a group that is not stored, because it only avoids repeated work.
 #[derive(Clone, Copy, Debug, Default)]
@@ -115,7 +127,7 @@ struct CurrentAssignment {
     previous_epoch: i32,
     state: MemberState,
     assigned: Owned,
-    /// The partitions that the member must revoke, and owns until it has confirmed that.
+    /// The units that the member must revoke, and owns until it has confirmed that.
     revoking: Owned,
 }
 
@@ -124,9 +136,9 @@ struct CurrentAssignment {
 #[repr(i8)]
 enum MemberState {
     Stable = 0,
-    /// The member must revoke partitions before it can move to the next epoch.
+    /// The member must revoke units before it can move to the next epoch.
     Unrevoked = 1,
-    /// The member is waiting for partitions that other members have not revoked yet.
+    /// The member is waiting for units that other members have not revoked yet.
     Unreleased = 2,
 }
 
@@ -155,7 +167,7 @@ enum Change {
     Member(String, Option<Subscription>),
     /// The assignment epoch, and when the assignment was computed.
     TargetEpoch(Option<(i32, i64)>),
-    Target(String, Option<Partitions>),
+    Target(String, Option<Units>),
     Current(String, Option<CurrentAssignment>),
     Regex(String, Option<ResolvedRegex>),
     ShareTopics(Option<ShareTopics>),
@@ -220,8 +232,8 @@ impl Default for CurrentAssignment {
 }
 
 impl CurrentAssignment {
-    fn owns(&self, partition: &PartitionKey) -> bool {
-        self.assigned.contains_key(partition) || self.revoking.contains_key(partition)
+    fn owns(&self, unit: &Unit) -> bool {
+        self.assigned.contains_key(unit) || self.revoking.contains_key(unit)
     }
 
     fn is_reconciled_to(&self, assignment_epoch: i32) -> bool {
@@ -237,18 +249,20 @@ impl Member {
 
 impl ModernGroup {
     fn new(id: &str, group_type: GroupType) -> Self {
-        assert!(!group_type.is_classic(), "group {id} needs a modern type");
+        let kind = match group_type {
+            GroupType::Consumer => Kind::Consumer(Regexes::new()),
+            GroupType::Share => Kind::Share(ShareTopics::default()),
+            GroupType::Classic | GroupType::Streams => panic!("group {id} needs a modern type"),
+        };
         Self {
             id: id.to_owned(),
-            group_type,
             epoch: INITIAL_EPOCH,
             metadata_hash: 0,
             assignment_epoch: INITIAL_EPOCH,
             assigned_at_ms: 0,
             members: BTreeMap::new(),
             targets: BTreeMap::new(),
-            regexes: BTreeMap::new(),
-            share_state: ShareTopics::default(),
+            kind,
             transient: Transient::default(),
         }
     }
@@ -261,8 +275,34 @@ impl ModernGroup {
         self.epoch
     }
 
+    pub(super) fn group_type(&self) -> GroupType {
+        match self.kind {
+            Kind::Consumer(_) => GroupType::Consumer,
+            Kind::Share(_) => GroupType::Share,
+        }
+    }
+
+    pub(super) fn is_consumer(&self) -> bool {
+        self.group_type() == GroupType::Consumer
+    }
+
     pub(super) fn is_share(&self) -> bool {
-        self.group_type == GroupType::Share
+        self.group_type() == GroupType::Share
+    }
+
+    fn regexes(&self) -> &Regexes {
+        const NONE: &Regexes = &Regexes::new();
+        if let Kind::Consumer(regexes) = &self.kind { regexes } else { NONE }
+    }
+
+    fn share_state(&self) -> &ShareTopics {
+        const NONE: &ShareTopics = &ShareTopics {
+            initializing: Partitions::new(),
+            initialized: Partitions::new(),
+            deleting: BTreeSet::new(),
+            names: BTreeMap::new(),
+        };
+        if let Kind::Share(topics) = &self.kind { topics } else { NONE }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -317,19 +357,19 @@ impl ModernGroup {
         })
     }
 
-    fn target(&self, member: &str) -> &Partitions {
-        const NONE: &Partitions = &Partitions::new();
+    fn target(&self, member: &str) -> &Units {
+        const NONE: &Units = &Units::new();
         self.targets.get(member).unwrap_or(NONE)
     }
 
-    /// Whether a member other than `except` still owns `partition`.
-    fn is_owned(&self, partition: &PartitionKey, except: &str) -> bool {
-        self.members.iter().any(|(id, member)| id != except && member.current.owns(partition))
+    /// Whether a member other than `except` still owns `unit`.
+    fn is_owned(&self, unit: &Unit, except: &str) -> bool {
+        self.members.iter().any(|(id, member)| id != except && member.current.owns(unit))
     }
 
     /// Returns the topics that a member subscribes to, by name or by regular expression. A topic may appear twice.
     fn topics_of<'a>(&'a self, subscription: &'a Subscription) -> impl Iterator<Item = &'a str> {
-        let matched = self.regexes.get(&subscription.regex).into_iter().flat_map(|regex| &regex.topics);
+        let matched = self.regexes().get(&subscription.regex).into_iter().flat_map(|regex| &regex.topics);
         subscription.topics.iter().chain(matched).map(String::as_str)
     }
 
@@ -368,34 +408,13 @@ impl ModernGroup {
                     member.current = CurrentAssignment::default();
                 }
             }
-            Change::Regex(regex, resolved) => set(&mut self.regexes, regex, resolved.as_ref()),
-            Change::ShareTopics(topics) => self.share_state = topics.clone().unwrap_or_default(),
+            Change::Regex(regex, resolved) => {
+                if let Kind::Consumer(regexes) = &mut self.kind {
+                    set(regexes, regex, resolved.as_ref());
+                }
+            }
+            Change::ShareTopics(topics) => self.kind = Kind::Share(topics.clone().unwrap_or_default()),
             Change::Epoch(None) | Change::PartitionMetadata | Change::Downgrade(_) => {}
         }
     }
-}
-
-/// Groups partitions, which must be sorted, by topic.
-pub(crate) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a PartitionKey>) -> Vec<(Uuid, Vec<i32>)> {
-    let mut topics: Vec<(Uuid, Vec<i32>)> = Vec::new();
-    for key in partitions {
-        match topics.last_mut().filter(|(id, _)| *id == key.topic_id) {
-            Some((_, partitions)) => partitions.push(key.partition),
-            None => topics.push((key.topic_id, vec![key.partition])),
-        }
-    }
-    topics
-}
-
-fn keys(topic_id: Uuid, partitions: &[i32]) -> impl Iterator<Item = PartitionKey> {
-    partitions.iter().map(move |&partition| PartitionKey { topic_id, partition })
-}
-
-/// Returns the names of the partitions whose topics still exist, sorted.
-fn named<'a>(image: &MetadataImage, partitions: impl IntoIterator<Item = &'a PartitionKey>) -> Vec<TopicPartition> {
-    let name =
-        |key: &PartitionKey| Some(TopicPartition::new(image.topic_by_id(key.topic_id)?.name.as_str(), key.partition));
-    let mut names: Vec<TopicPartition> = partitions.into_iter().filter_map(name).collect();
-    names.sort();
-    names
 }

@@ -8,7 +8,7 @@ use lab_protocol::wire::{
     txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitResponse},
 };
 
-use super::{Member, ModernGroup};
+use super::{Member, ModernGroup, Unit};
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
 
 /// The first OffsetCommit version that members of the consumer protocol may use.
@@ -81,12 +81,12 @@ impl ModernGroup {
 impl Member {
     /// Whether a commit with `epoch` is safe. An older epoch is, for partitions that the member has owned ever since
     /// (KIP-1251).
-    fn may_commit(&self, epoch: i32, mut partitions: impl Iterator<Item = PartitionKey>) -> bool {
+    fn may_commit(&self, epoch: i32, partitions: impl Iterator<Item = PartitionKey>) -> bool {
         let current = &self.current;
         bug!(StaleEpochCommits => epoch = current.epoch);
         let is_owned_since =
-            |key| current.assigned.get(&key).or(current.revoking.get(&key)).is_some_and(|since| *since <= epoch);
-        epoch == current.epoch || (epoch < current.epoch && partitions.all(is_owned_since))
+            |key: Unit| current.assigned.get(&key).or(current.revoking.get(&key)).is_some_and(|since| *since <= epoch);
+        epoch == current.epoch || (epoch < current.epoch && partitions.map(Unit::Partition).all(is_owned_since))
     }
 
     fn stale_epoch_error(&self) -> ErrorCode {

@@ -5,18 +5,12 @@
 
 use lab_common::bug;
 
-use super::{CurrentAssignment, MemberState, ModernGroup, Owned, Partitions, draft::Draft};
+use super::{CurrentAssignment, MemberState, ModernGroup, Owned, Units, draft::Draft};
 use crate::group::{Env, timer::GroupTimerKind};
 
 impl Draft<'_> {
     /// Takes the member's next step, if it can. `owned` is what the member reports, or `None` if that is unchanged.
-    pub(super) fn reconcile(
-        &mut self,
-        env: &mut Env,
-        member_id: &str,
-        owned: Option<&Partitions>,
-        has_resubscribed: bool,
-    ) {
+    pub(super) fn reconcile(&mut self, env: &mut Env, member_id: &str, owned: Option<&Units>, has_resubscribed: bool) {
         let Some(next) = self.group.next_assignment(env, member_id, owned, has_resubscribed) else { return };
         let must_revoke = next.state == MemberState::Unrevoked;
         if self.set_current(env, member_id, next) && must_revoke {
@@ -34,7 +28,7 @@ impl ModernGroup {
         &self,
         env: &Env,
         member_id: &str,
-        owned: Option<&Partitions>,
+        owned: Option<&Units>,
         has_resubscribed: bool,
     ) -> Option<CurrentAssignment> {
         let member = &self.members[member_id];
@@ -57,14 +51,14 @@ impl ModernGroup {
         let (mut assigned, mut revoking): (Owned, Owned) = current
             .assigned
             .iter()
-            .map(|(key, epoch)| (*key, *epoch))
-            .partition(|(key, _)| topics.contains(&key.topic_id) && is_kept(key));
+            .map(|(key, epoch)| (key.clone(), *epoch))
+            .partition(|(key, _)| key.is_in(&topics) && is_kept(key));
         let previous_epoch = current.epoch;
         if !can_advance {
             if revoking.is_empty() {
                 return None;
             }
-            revoking.extend(&current.revoking);
+            revoking.extend(current.revoking.clone());
         }
         if still_owns(&revoking) {
             return Some(CurrentAssignment {
@@ -79,11 +73,11 @@ impl ModernGroup {
             return Some(CurrentAssignment { previous_epoch, assigned, ..current.clone() });
         }
         let mut state = MemberState::Stable;
-        for key in target.iter().filter(|key| topics.contains(&key.topic_id) && !current.assigned.contains_key(key)) {
+        for key in target.iter().filter(|key| key.is_in(&topics) && !current.assigned.contains_key(key)) {
             if self.is_owned(key, member_id) && !bug!(AssignedBeforeRevoked) {
                 state = MemberState::Unreleased;
             } else {
-                assigned.insert(*key, self.assignment_epoch);
+                assigned.insert(key.clone(), self.assignment_epoch);
             }
         }
         Some(CurrentAssignment {

@@ -12,8 +12,8 @@ use lab_protocol::wire::{
 use lab_runtime::{trace::EventKind, view::GroupType};
 
 use super::{
-    Change, ClassicMember, CurrentAssignment, MemberState, Owned, Partitions, ResolvedRegex, ShareTopics, Subscription,
-    by_topic, keys,
+    Change, ClassicMember, CurrentAssignment, MemberState, Owned, ResolvedRegex, ShareTopics, Subscription, Units,
+    by_topic, keys, partitions, units,
 };
 use crate::{
     coordinator::framing::{key, read_value, value},
@@ -186,7 +186,7 @@ fn share_value(change: &Change) -> Option<Bytes> {
                 member_epoch: current.epoch,
                 previous_member_epoch: current.previous_epoch,
                 state: current.state as i8,
-                assigned_partitions: by_topic(current.assigned.keys()).into_iter().map(topic).collect(),
+                assigned_partitions: by_topic(partitions(current.assigned.keys())).into_iter().map(topic).collect(),
             },
         ),
         Change::ShareTopics(Some(topics)) => value(0, &stored_share_topics(topics)),
@@ -194,8 +194,8 @@ fn share_value(change: &Change) -> Option<Bytes> {
     })
 }
 
-fn stored_target(target: &Partitions) -> Vec<consumer::TopicPartition> {
-    by_topic(target)
+fn stored_target(target: &Units) -> Vec<consumer::TopicPartition> {
+    by_topic(partitions(target))
         .into_iter()
         .map(|(topic_id, partitions)| consumer::TopicPartition { topic_id, partitions })
         .collect()
@@ -203,11 +203,11 @@ fn stored_target(target: &Partitions) -> Vec<consumer::TopicPartition> {
 
 fn stored_owned(owned: &Owned) -> Vec<consumer::TopicPartitions> {
     let topic = |(topic_id, partitions): (_, Vec<i32>)| consumer::TopicPartitions {
-        assignment_epochs: Some(keys(topic_id, &partitions).map(|key| owned[&key]).collect()),
+        assignment_epochs: Some(units(topic_id, &partitions).map(|key| owned[&key]).collect()),
         topic_id,
         partitions,
     };
-    by_topic(owned.keys()).into_iter().map(topic).collect()
+    by_topic(partitions(owned.keys())).into_iter().map(topic).collect()
 }
 
 fn stored_share_topics(topics: &ShareTopics) -> share::ShareGroupStatePartitionMetadataValue {
@@ -285,7 +285,7 @@ fn consumer_current(value: consumer::ConsumerGroupCurrentMemberAssignmentValue) 
         for topic in topics {
             let epochs =
                 topic.assignment_epochs.iter().flatten().copied().chain(std::iter::repeat(value.member_epoch.max(0)));
-            owned.extend(keys(topic.topic_id, &topic.partitions).zip(epochs));
+            owned.extend(units(topic.topic_id, &topic.partitions).zip(epochs));
         }
         owned
     };
@@ -302,8 +302,8 @@ fn consumer_current(value: consumer::ConsumerGroupCurrentMemberAssignmentValue) 
     }
 }
 
-fn target(topics: &[consumer::TopicPartition]) -> Partitions {
-    topics.iter().flat_map(|topic| keys(topic.topic_id, &topic.partitions)).collect()
+fn target(topics: &[consumer::TopicPartition]) -> Units {
+    topics.iter().flat_map(|topic| units(topic.topic_id, &topic.partitions)).collect()
 }
 
 /// Returns the group ID and the change in a share group's record.
@@ -340,7 +340,7 @@ fn decode_share(kind: i16, key: &mut Reader, value: Option<&Bytes>) -> Result<(S
         _ => Change::Current(
             id,
             read_value(value)?.map(|v: share::ShareGroupCurrentMemberAssignmentValue| {
-                let assigned = v.assigned_partitions.iter().flat_map(|topic| keys(topic.topic_id, &topic.partitions));
+                let assigned = v.assigned_partitions.iter().flat_map(|topic| units(topic.topic_id, &topic.partitions));
                 CurrentAssignment {
                     epoch: v.member_epoch,
                     previous_epoch: v.previous_member_epoch,

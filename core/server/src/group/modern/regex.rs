@@ -21,7 +21,7 @@ impl Draft<'_> {
             return Ok(None);
         }
         self.remove_unused_regexes();
-        if new.is_empty() || self.group.regexes.contains_key(new) {
+        if new.is_empty() || self.group.regexes().contains_key(new) {
             return Ok(Some("a member's regular expression changed"));
         }
         Pattern::new(new).map(|_| None).map_err(|error| {
@@ -33,7 +33,7 @@ impl Draft<'_> {
     pub(super) fn remove_unused_regexes(&mut self) {
         let used = self.group.used_regexes();
         let unused: Vec<String> =
-            self.group.regexes.keys().filter(|regex| !used.contains(regex.as_str())).cloned().collect();
+            self.group.regexes().keys().filter(|regex| !used.contains(regex.as_str())).cloned().collect();
         unused.into_iter().for_each(|regex| self.write(Change::Regex(regex, None)));
     }
 
@@ -42,13 +42,13 @@ impl Draft<'_> {
     pub(super) fn resolve_regexes(&mut self, env: &Env, sender: &Reply) -> bool {
         let (group, now_ms) = (&*self.group, env.ctx.now.wall_ms);
         let is_recent = |at_ms: i64| now_ms <= at_ms.saturating_add(REFRESH_INTERVAL_MS);
-        if group.regexes.values().any(|regex| is_recent(regex.resolved_at_ms)) {
+        if group.regexes().values().any(|regex| is_recent(regex.resolved_at_ms)) {
             return false;
         }
         let used = group.used_regexes();
         let (matched_at_ms, topic_count) = group.transient.regexes_matched;
         let is_current = is_recent(matched_at_ms) && topic_count == env.image.topic_count();
-        if used.is_empty() || (is_current && used.len() == group.regexes.len()) {
+        if used.is_empty() || (is_current && used.len() == group.regexes().len()) {
             return false;
         }
         let authorizer = Authorizer::new(env.config);
@@ -59,7 +59,7 @@ impl Draft<'_> {
             let Ok(pattern) = Pattern::new(regex) else { continue };
             let names = env.image.topics().map(|topic| &topic.name);
             let topics: BTreeSet<String> = names.filter(|name| pattern.matches(name) && may(name)).cloned().collect();
-            let old = group.regexes.get(regex).map(|resolved| &resolved.topics);
+            let old = group.regexes().get(regex).map(|resolved| &resolved.topics);
             if old != Some(&topics) {
                 have_topics_changed |= old.is_some() || !topics.is_empty();
                 let resolved = ResolvedRegex { topics, metadata_offset: env.image.offset(), resolved_at_ms: now_ms };

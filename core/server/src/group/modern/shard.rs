@@ -20,7 +20,7 @@ impl Shard {
     /// Returns the group `id`, or GROUP_ID_NOT_FOUND if there is none of `group_type`.
     pub(super) fn modern_group(&self, id: &str, group_type: GroupType) -> Result<&ModernGroup, GroupError> {
         let message = match self.modern.get(id) {
-            Some(group) if group.group_type == group_type => return Ok(group),
+            Some(group) if group.group_type() == group_type => return Ok(group),
             None if !self.groups.contains_key(id) => format!("Group {id} not found."),
             _ => format!("Group {id} is not a {} group.", group_type.name()),
         };
@@ -29,7 +29,7 @@ impl Shard {
 
     pub(in crate::group) fn replay_modern(&mut self, record: &ModernRecord, now_ms: i64) {
         let ModernRecord { group: id, group_type, change, .. } = record;
-        let group = self.modern.get_mut(id).filter(|group| group.group_type == *group_type);
+        let group = self.modern.get_mut(id).filter(|group| group.group_type() == *group_type);
         match (group, change) {
             (Some(_), Change::Epoch(None)) => {
                 self.modern.remove(id);

@@ -15,7 +15,7 @@ use super::{
     CurrentAssignment, GroupError, Member, ModernGroup, Partitions, Subscription,
     consumer::assignment,
     draft::Draft,
-    keys,
+    keys, partitions,
     share_offsets::{StateCall, StateThen},
 };
 use crate::{
@@ -113,13 +113,8 @@ impl Draft<'_> {
         let mut has_changed = false;
         if has_bumped || member.current.epoch != epoch {
             let topics = self.group.topic_ids_of(&member.subscription, env.image);
-            let assigned = self
-                .group
-                .target(id)
-                .iter()
-                .filter(|key| topics.contains(&key.topic_id))
-                .map(|&key| (key, 0))
-                .collect();
+            let assigned =
+                self.group.target(id).iter().filter(|key| key.is_in(&topics)).map(|key| (key.clone(), 0)).collect();
             let previous_epoch =
                 if member.current.epoch == epoch { member.current.previous_epoch } else { member.current.epoch };
             has_changed = member.current.assigned != assigned;
@@ -139,7 +134,7 @@ impl Draft<'_> {
 
     /// Marks the subscribed partitions that have no state yet as initializing, and returns the call that creates it.
     fn initialize_subscribed(&mut self, env: &Env) -> Option<StateCall> {
-        let (group, state) = (&*self.group, &self.group.share_state);
+        let (group, state) = (&*self.group, self.group.share_state());
         if group.is_verified(env) && state.initializing.is_empty() {
             return None;
         }
@@ -169,7 +164,7 @@ impl ModernGroup {
         if self.assignment_epoch < self.epoch || self.is_verified(env) {
             return false;
         }
-        let assigned: Partitions = self.targets.values().flatten().copied().collect();
+        let assigned: Partitions = partitions(self.targets.values().flatten()).copied().collect();
         self.assignable(env).iter().any(|(id, partitions)| keys(*id, partitions).any(|key| !assigned.contains(&key)))
     }
 }

@@ -104,7 +104,7 @@ impl Shard {
         if !group.is_empty() {
             return Err(GroupError::new(ErrorCode::NonEmptyGroup, ErrorCode::NonEmptyGroup.message()));
         }
-        let state = &group.share_state;
+        let state = group.share_state();
         let mut topics = Vec::new();
         for topic in response.responses.iter_mut().filter(|topic| topic.error_code == 0) {
             if state.deleting.contains(&topic.topic_id)
@@ -126,7 +126,7 @@ impl Shard {
         let Some(group) = self.modern.get(group_id).filter(|group| group.is_share() && group.is_empty()) else {
             return false;
         };
-        let topics: Vec<Uuid> = group.share_state.names.keys().copied().collect();
+        let topics: Vec<Uuid> = group.share_state().names.keys().copied().collect();
         Draft::of(group).delete_state(env, &topics, StateThen::GroupDeleted { gather });
         true
     }
@@ -154,7 +154,7 @@ impl Shard {
             results.iter().find_map(|(key, result)| result.as_ref().err().filter(|_| key.topic_id == topic))
         };
         let first_error = results.iter().find_map(|(_, result)| Some(result.as_ref().err()?.code));
-        let (mut draft, mut state, mut error) = (Draft::of(group), group.share_state.clone(), None);
+        let (mut draft, mut state, mut error) = (Draft::of(group), group.share_state().clone(), None);
         match &mut then {
             StateThen::Initialized(_) => {
                 for (key, result) in results {
@@ -196,8 +196,8 @@ impl Shard {
     /// Forgets deleted topics. Each share coordinator deletes their state by itself.
     pub(in crate::group) fn share_topics_deleted(&self, env: &mut Env, deleted: &[(String, Uuid)]) {
         let is_deleted = |id: &Uuid| deleted.iter().any(|(_, gone)| gone == id);
-        for group in self.modern.values().filter(|group| group.share_state.names.keys().any(is_deleted)) {
-            let (mut draft, mut state) = (Draft::of(group), group.share_state.clone());
+        for group in self.modern.values().filter(|group| group.share_state().names.keys().any(is_deleted)) {
+            let (mut draft, mut state) = (Draft::of(group), group.share_state().clone());
             state.initializing.retain(|key| !is_deleted(&key.topic_id));
             state.initialized.retain(|key| !is_deleted(&key.topic_id));
             state.deleting.retain(|id| !is_deleted(id));
@@ -207,13 +207,13 @@ impl Shard {
     }
 
     pub(super) fn initialized_share_partitions(&self, group_id: &str) -> Partitions {
-        self.modern.get(group_id).map(|group| group.share_state.initialized.clone()).unwrap_or_default()
+        self.modern.get(group_id).map(|group| group.share_state().initialized.clone()).unwrap_or_default()
     }
 }
 
 impl Draft<'_> {
     pub(super) fn mark_initializing(&mut self, env: &Env, partitions: &Partitions) {
-        let mut state = self.group.share_state.clone();
+        let mut state = self.group.share_state().clone();
         for topic in partitions.iter().filter_map(|key| env.image.topic_by_id(key.topic_id)) {
             state.deleting.remove(&topic.id);
             state.names.entry(topic.id).or_insert_with(|| topic.name.clone());
@@ -223,7 +223,7 @@ impl Draft<'_> {
     }
 
     fn delete_state(mut self, env: &mut Env, topics: &[Uuid], then: StateThen) {
-        let mut state = self.group.share_state.clone();
+        let mut state = self.group.share_state().clone();
         state.initializing.retain(|key| !topics.contains(&key.topic_id));
         state.initialized.retain(|key| !topics.contains(&key.topic_id));
         state.deleting.extend(topics);
@@ -246,7 +246,7 @@ impl Draft<'_> {
         names.retain(|id, _| {
             deleting.contains(id) || initializing.iter().chain(&*initialized).any(|key| key.topic_id == *id)
         });
-        if state != self.group.share_state {
+        if &state != self.group.share_state() {
             self.write(Change::ShareTopics(Some(state)));
         }
     }

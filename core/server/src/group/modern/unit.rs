@@ -1,0 +1,63 @@
+//! The units that a coordinator assigns to members, and their conversion to and from lists of partitions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_common::id::{TopicPartition, Uuid};
+
+use crate::{metadata::image::MetadataImage, replica::PartitionKey};
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Unit {
+    Partition(PartitionKey),
+}
+
+pub(super) type Units = BTreeSet<Unit>;
+
+/// A member's units, each with the epoch in which it was assigned (KIP-1251).
+pub(super) type Owned = BTreeMap<Unit, i32>;
+
+impl Unit {
+    pub fn partition(&self) -> Option<&PartitionKey> {
+        match self {
+            Self::Partition(key) => Some(key),
+        }
+    }
+
+    /// Whether this is a partition of one of `topics`.
+    pub fn is_in(&self, topics: &BTreeSet<Uuid>) -> bool {
+        self.partition().is_some_and(|key| topics.contains(&key.topic_id))
+    }
+}
+
+pub(super) fn partitions<'a>(units: impl IntoIterator<Item = &'a Unit>) -> impl Iterator<Item = &'a PartitionKey> {
+    units.into_iter().filter_map(Unit::partition)
+}
+
+pub(super) fn units(topic_id: Uuid, partitions: &[i32]) -> impl Iterator<Item = Unit> {
+    keys(topic_id, partitions).map(Unit::Partition)
+}
+
+/// Groups partitions, which must be sorted, by topic.
+pub(crate) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a PartitionKey>) -> Vec<(Uuid, Vec<i32>)> {
+    let mut topics: Vec<(Uuid, Vec<i32>)> = Vec::new();
+    for key in partitions {
+        match topics.last_mut().filter(|(id, _)| *id == key.topic_id) {
+            Some((_, partitions)) => partitions.push(key.partition),
+            None => topics.push((key.topic_id, vec![key.partition])),
+        }
+    }
+    topics
+}
+
+pub(super) fn keys(topic_id: Uuid, partitions: &[i32]) -> impl Iterator<Item = PartitionKey> {
+    partitions.iter().map(move |&partition| PartitionKey { topic_id, partition })
+}
+
+/// Returns the names of the partitions whose topics still exist, sorted.
+pub(super) fn named<'a>(image: &MetadataImage, units: impl IntoIterator<Item = &'a Unit>) -> Vec<TopicPartition> {
+    let name =
+        |key: &PartitionKey| Some(TopicPartition::new(image.topic_by_id(key.topic_id)?.name.as_str(), key.partition));
+    let mut names: Vec<TopicPartition> = partitions(units).filter_map(name).collect();
+    names.sort();
+    names
+}
