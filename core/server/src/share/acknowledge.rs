@@ -89,6 +89,7 @@ impl SharePartition {
         let range = self.ranges.get_mut(&first).expect("the range is in flight");
         let state = match outcome {
             ShareOutcome::Accepted => DeliveryState::Acknowledged,
+            ShareOutcome::Rejected if !bug!(ShareRejectionNotDeadLettered) => settings.failed,
             ShareOutcome::Rejected | ShareOutcome::Gap => DeliveryState::Archived,
             ShareOutcome::Renewed => {
                 range.lock.iter_mut().for_each(|lock| lock.ends = ctx.now.mono.plus_ms(settings.lock_ms));
@@ -99,7 +100,7 @@ impl SharePartition {
             _ => released(range, settings),
         };
         if bug!(ShareAcknowledgementNotStored) {
-            return self.unlock(ctx, first, outcome, state);
+            return self.unlock_now(ctx, first, outcome, state);
         }
         range.pending = Some(Pending { write: self.queued.id, outcome, state });
         self.queued.batches.push(range.stored(first, state));
@@ -133,7 +134,7 @@ impl SharePartition {
             ctx.out.because(cause);
             bug!(ShareExpiredRecordArchived => state = DeliveryState::Archived);
             self.queued.batches.push(self.ranges[&first].stored(first, state));
-            self.unlock(ctx, first, outcome, state);
+            self.unlock_now(ctx, first, outcome, state);
         }
         self.settle();
     }
@@ -143,7 +144,7 @@ impl SharePartition {
 fn released(range: &Range, settings: &ShareSettings) -> DeliveryState {
     let is_exhausted = range.delivery_count >= settings.delivery_limit;
     bug!(ShareDeliveryLimitIgnored => is_exhausted = false);
-    if is_exhausted { DeliveryState::Archived } else { DeliveryState::Available }
+    if is_exhausted { settings.failed } else { DeliveryState::Available }
 }
 
 /// Returns (first offset, offset after the last, outcome) for each run of equal acknowledge types in `batch`.

@@ -12,6 +12,7 @@ pub(crate) mod state;
 // The leader's side.
 mod acknowledge;
 pub(crate) mod acquire;
+pub(crate) mod dead_letters;
 pub(crate) mod partition;
 pub(crate) mod sessions;
 pub(crate) mod settings;

@@ -20,7 +20,10 @@ use lab_runtime::{
     view::{DeliveryState, SharePartitionView, ShareRangeView},
 };
 
-use super::state::{StateOperation, combine, delivery_state};
+use super::{
+    dead_letters::Archiving,
+    state::{StateOperation, combine, delivery_state},
+};
 
 #[derive(Clone, Debug)]
 pub(crate) struct SharePartition {
@@ -36,6 +39,8 @@ pub(crate) struct SharePartition {
     /// The changes for the next write. One write is in flight at a time, so that they are stored in order.
     pub(super) queued: Write,
     in_flight: Option<Write>,
+    /// The records whose dead letters can be written, because the write of their state has ended.
+    archiving: Vec<Archiving>,
     /// The first available offset in flight, and the earliest lock expiry. [`Self::settle`] updates both.
     next_available: Option<i64>,
     next_expiry: Option<Time>,
@@ -82,6 +87,8 @@ pub(super) struct Write {
     pub batches: Vec<StateBatch>,
     /// The connections whose requests are waiting for this write.
     pub waiters: Vec<ConnId>,
+    /// The records that became `Archiving` without waiting for this write.
+    archiving: Vec<Archiving>,
 }
 
 impl Range {
@@ -113,6 +120,7 @@ impl SharePartition {
             ranges: BTreeMap::new(),
             queued: Write::default(),
             in_flight: None,
+            archiving: Vec::new(),
             next_available: None,
             next_expiry: None,
             revision: 0,
@@ -120,10 +128,16 @@ impl SharePartition {
         for batch in combine(&stored.state_batches, stored.start_offset) {
             // The records between two stored batches were acquired once, which was not stored.
             partition.extend_to(batch.first_offset, DeliveryState::Available);
-            partition.extend_to(batch.last_offset + 1, delivery_state(batch.delivery_state));
+            let state = delivery_state(batch.delivery_state);
+            bug!(ShareArchivingNotResumed => state = if state == DeliveryState::Archiving { DeliveryState::Archived } else { state });
+            partition.extend_to(batch.last_offset + 1, state);
             let delivery_count = batch.delivery_count.max(0);
             bug!(ShareDeliveryCountNotRestored => delivery_count = 0);
             partition.ranges.entry(batch.first_offset).and_modify(|range| range.delivery_count = delivery_count);
+            if state == DeliveryState::Archiving {
+                let (first, last) = (batch.first_offset, batch.last_offset);
+                partition.archiving.push(Archiving { first, last, delivery_count, is_rejected: None, cause: None });
+            }
         }
         partition.settle();
         partition
@@ -187,8 +201,31 @@ impl SharePartition {
         self.next_expiry
     }
 
+    pub fn name(&self) -> &TopicPartition {
+        &self.name
+    }
+
+    /// Whether a change has yet to be stored, or a dead letter to be written.
     pub fn is_writing(&self) -> bool {
-        self.in_flight.is_some() || !self.queued.batches.is_empty()
+        self.in_flight.is_some() || !self.queued.batches.is_empty() || !self.archiving.is_empty()
+    }
+
+    /// Returns the records whose dead letters are due, in order. Each must be passed to [`Self::finish_archiving`].
+    pub fn take_archiving(&mut self) -> Vec<Archiving> {
+        self.archiving.sort_unstable_by_key(|range| range.first);
+        std::mem::take(&mut self.archiving)
+    }
+
+    /// Archives the records from `first` to `last`, whose dead letters have been written or have failed.
+    pub fn finish_archiving(&mut self, first: i64, last: i64) {
+        self.split_at(first);
+        self.split_at(last + 1);
+        for (first, range) in self.ranges.range_mut(first..=last) {
+            assert_eq!(range.state, DeliveryState::Archiving, "offset {first} of {}", self.name);
+            range.state = DeliveryState::Archived;
+            self.queued.batches.push(range.stored(*first, range.state));
+        }
+        self.settle();
     }
 
     /// Returns the next write for the share coordinator, if there are changes and none is in flight.
@@ -225,8 +262,10 @@ impl SharePartition {
             .iter_mut()
             .filter_map(|(first, range)| Some((*first, range.pending.take_if(|pending| pending.write == write.id)?)));
         for (first, Pending { outcome, state, .. }) in written.filter(|_| is_stored).collect::<Vec<_>>() {
-            self.unlock(ctx, first, outcome, state);
+            let archiving = self.unlock(ctx, first, outcome, state);
+            self.archiving.extend(archiving);
         }
+        self.archiving.extend(write.archiving);
         self.settle();
         write.waiters
     }
@@ -236,14 +275,25 @@ impl SharePartition {
         self.in_flight.into_iter().chain([self.queued]).flat_map(|write| write.waiters)
     }
 
-    /// Ends the delivery attempt of the range that starts at `first`.
-    pub(super) fn unlock(&mut self, ctx: &mut Ctx, first: i64, outcome: ShareOutcome, state: DeliveryState) {
-        ctx.out.trace(|| {
-            GroupEvent::Settled { records: self.records(first), outcome, archived: state == DeliveryState::Archived }
-                .into()
-        });
+    /// Ends the delivery attempt of the range that starts at `first`, without waiting for the next write.
+    pub(super) fn unlock_now(&mut self, ctx: &mut Ctx, first: i64, outcome: ShareOutcome, state: DeliveryState) {
+        let archiving = self.unlock(ctx, first, outcome, state);
+        self.queued.archiving.extend(archiving);
+    }
+
+    /// Ends the delivery attempt of the range that starts at `first`. Returns its records if they need dead letters.
+    fn unlock(&mut self, ctx: &mut Ctx, first: i64, outcome: ShareOutcome, state: DeliveryState) -> Option<Archiving> {
+        let archived = matches!(state, DeliveryState::Archiving | DeliveryState::Archived);
+        ctx.out.trace(|| GroupEvent::Settled { records: self.records(first), outcome, archived }.into());
         let range = self.ranges.get_mut(&first).expect("the range is in flight");
         (range.state, range.lock) = (state, None);
+        (state == DeliveryState::Archiving).then(|| Archiving {
+            first,
+            last: range.last,
+            delivery_count: range.delivery_count,
+            is_rejected: Some(outcome == ShareOutcome::Rejected),
+            cause: ctx.out.cause(),
+        })
     }
 
     /// Describes the acquired range that starts at `first`, for an event.

@@ -4,6 +4,9 @@ use std::{collections::BTreeMap, str::FromStr};
 
 use lab_protocol::config::{NodeConfig, value::duration_ms};
 
+use lab_runtime::view::DeliveryState;
+
+use super::dead_letters;
 use crate::metadata::image::{ConfigResource, MetadataImage};
 
 #[derive(Clone, Copy, Debug)]
@@ -15,6 +18,9 @@ pub(crate) struct ShareSettings {
     pub reads_committed: bool,
     pub may_renew: bool,
     pub reset: OffsetReset,
+    /// The state of a record that is rejected or reaches the delivery count limit: `Archiving` if the group has a
+    /// dead-letter topic, and else `Archived`.
+    pub failed: DeliveryState,
 }
 
 /// Where a share group starts in a partition for which it has no start offset (`share.auto.offset.reset`).
@@ -38,6 +44,7 @@ impl ShareSettings {
             max_locks: get(configs, "share.partition.max.record.locks", node.group_share_partition_max_record_locks),
             reads_committed: get(configs, "share.isolation.level", String::new()) == "read_committed",
             may_renew: get(configs, "share.renew.acknowledge.enable", true),
+            failed: dead_letters::topic_of(image, group).map_or(DeliveryState::Archived, |_| DeliveryState::Archiving),
             reset: match reset.strip_prefix("by_duration:").and_then(duration_ms) {
                 Some(ms) => OffsetReset::ByDuration { ms },
                 None if reset == "earliest" => OffsetReset::Earliest,

@@ -125,7 +125,6 @@ pub(super) fn combine<'a>(batches: impl IntoIterator<Item = &'a StateBatch>, sta
 
 /// Decodes a stored delivery state. Acquisitions are never stored, so any other code counts as available.
 pub(super) fn delivery_state(code: i8) -> DeliveryState {
-    let terminal =
-        [DeliveryState::Acknowledged, DeliveryState::Archived].into_iter().find(|state| *state as i8 == code);
-    terminal.unwrap_or(DeliveryState::Available)
+    let stored = [DeliveryState::Acknowledged, DeliveryState::Archiving, DeliveryState::Archived];
+    stored.into_iter().find(|state| *state as i8 == code).unwrap_or(DeliveryState::Available)
 }

@@ -471,6 +471,24 @@ events! { event, known;
         outcome: <&str>::from(outcome),
         archived: *archived && *outcome != ShareOutcome::Accepted,
     }
+    "ShareDeadLettered": EventKind::Group(GroupEvent::DeadLettered { group, partition, first, last, to, .. })
+        => each offset in read(*first, *last) =>
+    {
+        group: group.as_str(),
+        topic: partition.topic.as_str(),
+        partition: partition.partition,
+        offset: offset,
+        key: known.key_at(partition, offset),
+        to: to.topic.as_str(),
+    }
+    "ShareDeadLetterFailed": EventKind::Group(GroupEvent::DeadLetterFailed { group, partition, first, last, .. })
+        => each offset in read(*first, *last) =>
+    {
+        group: group.as_str(),
+        topic: partition.topic.as_str(),
+        partition: partition.partition,
+        offset: offset,
+    }
     "ClientSent": EventKind::Sent(frame) if security::is_sensitive(frame, &known.view) => {
         client: client(event, known),
         api: ApiKey::from_code(frame.api_key).map(ApiKey::name),

@@ -2,6 +2,7 @@
 //! calls to the share coordinators of other brokers. The rules are in [`crate::share`].
 
 mod acknowledge;
+mod dead_letters;
 mod fetch;
 mod offsets;
 mod partitions;
@@ -18,7 +19,9 @@ use lab_runtime::{
 };
 
 pub(super) use self::{acknowledge::check_member_id, persister::Purpose};
-use self::{offsets::Descriptions, partitions::Slot, pending::PendingShare, persister::Persister};
+use self::{
+    dead_letters::DeadLetters, offsets::Descriptions, partitions::Slot, pending::PendingShare, persister::Persister,
+};
 use super::{Broker, component::Component, coordinators::Coordinator, observer::Delta};
 use crate::{
     coordinator::CoordinatorRuntime,
@@ -27,6 +30,7 @@ use crate::{
     share::{
         LedShare, SHARE_STATE_TOPIC,
         coordinator::{Effect, Shard},
+        dead_letters::topic_of,
         sessions::{SessionKey, ShareSessions},
     },
 };
@@ -43,6 +47,7 @@ pub(super) struct Shares {
     /// The ShareFetch and ShareAcknowledge requests that are waiting for records or for a write.
     pending: BTreeMap<ConnId, PendingShare>,
     descriptions: Descriptions,
+    dead_letters: DeadLetters,
 }
 
 impl Shares {
@@ -55,6 +60,7 @@ impl Shares {
             closed: Vec::new(),
             pending: BTreeMap::new(),
             descriptions: Descriptions::new(config),
+            dead_letters: DeadLetters::new(config),
         }
     }
 
@@ -66,6 +72,7 @@ impl Shares {
             && self.closed.is_empty()
             && self.persister.is_idle()
             && self.descriptions.is_idle()
+            && self.dead_letters.is_idle()
     }
 
     pub fn views(&self, image: &MetadataImage) -> Vec<SharePartitionView> {
@@ -75,7 +82,12 @@ impl Shares {
         let led =
             self.partitions.values().flat_map(BTreeMap::values).filter_map(|slot| Some(slot.loaded.as_ref()?.view()));
         let shards = self.coordinator.contexts().filter(|(_, context)| context.is_active());
-        led.chain(shards.flat_map(|(_, context)| context.shard.views(image))).collect()
+        let views = led.chain(shards.flat_map(|(_, context)| context.shard.views(image)));
+        let with_topic = |view: SharePartitionView| SharePartitionView {
+            dead_letter_topic: topic_of(image, &view.group).map(str::to_owned),
+            ..view
+        };
+        views.map(with_topic).collect()
     }
 }
 
@@ -83,13 +95,15 @@ pub(super) struct SharesComponent;
 
 impl Component for SharesComponent {
     fn owns(&self, broker: &Broker, conn: ConnId) -> bool {
-        broker.shares.persister.channel.owns(conn) || broker.shares.descriptions.channel.owns(conn)
+        let Shares { persister, descriptions, dead_letters, .. } = &broker.shares;
+        persister.channel.owns(conn) || descriptions.channel.owns(conn) || dead_letters.channel.owns(conn)
     }
 
     fn handle_connection(&self, broker: &mut Broker, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         if self.owns(broker, conn) {
             broker.shares.persister.channel.handle_connection(ctx, input);
             broker.shares.descriptions.channel.handle_connection(ctx, input);
+            broker.shares.dead_letters.channel.handle_connection(ctx, input);
         }
     }
 
@@ -135,7 +149,7 @@ impl Component for SharesComponent {
             broker.drive_coordinator::<Shard>(ctx);
             broker.complete_share_requests(ctx);
             broker.drive_share_partitions(ctx);
-            if !(broker.drive_persister(ctx) | broker.drive_share_descriptions(ctx)) {
+            if !(broker.drive_persister(ctx) | broker.drive_share_descriptions(ctx) | broker.drive_dead_letters(ctx)) {
                 break;
             }
         }
@@ -156,15 +170,17 @@ impl Component for SharesComponent {
         if shares.is_unused() || broker.is_closing() {
             return None;
         }
-        let locks = shares
-            .partitions
-            .values()
-            .flat_map(BTreeMap::values)
-            .filter_map(|slot| slot.loaded.as_ref()?.next_expiry());
+        let slots = || shares.partitions.values().flat_map(BTreeMap::values);
+        let locks = slots().filter_map(|slot| slot.loaded.as_ref()?.next_expiry());
+        let retries = slots().filter_map(|slot| slot.dead_letters.as_ref()?.due);
         let fetches = shares.pending.values().filter_map(|request| Some(request.fetch.as_ref()?.deadline));
-        let others =
-            [shares.coordinator.deadline(), shares.persister.deadline(), shares.descriptions.channel.deadline()];
-        locks.chain(fetches).chain(others.into_iter().flatten()).min()
+        let others = [
+            shares.coordinator.deadline(),
+            shares.persister.deadline(),
+            shares.descriptions.channel.deadline(),
+            shares.dead_letters.channel.deadline(),
+        ];
+        locks.chain(retries).chain(fetches).chain(others.into_iter().flatten()).min()
     }
 }
 

@@ -3,7 +3,7 @@
 use lab_protocol::wire::{error::ErrorCode, share_state_records::ShareSnapshotValue};
 use lab_runtime::{seam::Ctx, trace::GroupEvent};
 
-use super::{Purpose, Shares};
+use super::{Purpose, Shares, dead_letters::Job};
 use crate::{
     broker::Broker,
     replica::PartitionKey,
@@ -24,6 +24,7 @@ pub(super) struct Slot {
     pub load: u64,
     /// `None` while the state is being read.
     pub loaded: Option<SharePartition>,
+    pub dead_letters: Option<Job>,
 }
 
 impl Shares {
@@ -43,7 +44,7 @@ impl Shares {
             self.partitions
                 .entry(group.to_owned())
                 .or_default()
-                .insert(key, Slot { leader_epoch, job, load: job, loaded: None });
+                .insert(key, Slot { leader_epoch, job, load: job, loaded: None, dead_letters: None });
         }
     }
 
@@ -80,7 +81,7 @@ impl Broker {
                         .partitions
                         .entry(group.to_owned())
                         .or_default()
-                        .insert(key, Slot { leader_epoch, job, load: job, loaded: Some(loaded) }),
+                        .insert(key, Slot { leader_epoch, job, load: job, loaded: Some(loaded), dead_letters: None }),
                 ),
                 Err(error) => self.shares.fail(group, key, &error),
             }
@@ -176,7 +177,9 @@ impl Broker {
             }
             // An empty group's offsets can be reset, so its state must be read again when a member returns.
             sessions.has_group(group)
-                || slots.values().any(|slot| slot.loaded.as_ref().is_some_and(SharePartition::is_writing))
+                || slots.values().any(|slot| {
+                    slot.dead_letters.is_some() || slot.loaded.as_ref().is_some_and(SharePartition::is_writing)
+                })
         });
     }
 }

@@ -29,6 +29,7 @@ pub(in crate::sim) enum Exemption {
     DeletedGroup,
     RecreatedTopic,
     ResetShareOffsets,
+    FailedDeadLetter,
 }
 
 impl Exemption {
@@ -55,6 +56,7 @@ impl Exemption {
             Self::DeletedGroup => "deleted group",
             Self::RecreatedTopic => "recreated topic",
             Self::ResetShareOffsets => "reset share offsets",
+            Self::FailedDeadLetter => "failed dead letter",
         }
     }
 }

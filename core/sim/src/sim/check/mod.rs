@@ -289,7 +289,7 @@ impl Checks {
         }
         if let Some(shares) = &mut self.shares {
             let logs = LogContext { losses: &self.losses, committed: &self.committed, retention: &self.retention };
-            shares.check((id, broker), logs, now.mono, found);
+            shares.check((id, broker, disk), logs, now.mono, found);
         }
     }
 

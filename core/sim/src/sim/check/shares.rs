@@ -1,6 +1,8 @@
 //! Share group invariants (KIP-932). Three sources are checked against each other: the requests and responses (`wire`),
-//! each leader's record states (`leaders`), and the records of `__share_group_state` (`stored`).
+//! each leader's record states (`leaders`), and the records of `__share_group_state` (`stored`). `dead_letters` adds the
+//! writes to a dead-letter topic.
 
+mod dead_letters;
 mod leaders;
 mod stored;
 mod wire;
@@ -30,6 +32,7 @@ use lab_server::{
 use lab_storage::disk::MemDisk;
 
 use self::{
+    dead_letters::DeadLetters,
     evidence::Evidence,
     leaders::{Leader, Limits, Step},
     resets::Resets,
@@ -51,6 +54,7 @@ pub(super) struct Shares {
     leaders: BTreeMap<NodeId, Vec<Leader>>,
     stored: Stored,
     resets: Resets,
+    dead_letters: DeadLetters,
     requests: BTreeMap<RequestId, Request>,
     responses: Vec<Response>,
     /// The member of each connection on which a share request has arrived.
@@ -69,6 +73,10 @@ struct History {
     finished: SharedMap<i64, ()>,
     /// The leader epoch and arrival time of the request that successfully acknowledged each offset.
     completed: BTreeMap<i64, (i32, Time)>,
+    /// The records whose dead letter was acknowledged.
+    dead_lettered: SharedMap<i64, ()>,
+    /// The last time at which a dead letter got an error that is not retried.
+    dead_letter_rejected_at: Option<Time>,
 }
 
 /// The other checkers' state of the partitions' logs.
@@ -113,7 +121,14 @@ impl Shares {
     }
 
     /// Checks what broker `id` has done in one step. The other checkers must have seen that step.
-    pub(super) fn check(&mut self, (id, broker): (NodeId, &Broker), logs: LogContext, now: Time, found: &mut Findings) {
+    pub(super) fn check(
+        &mut self,
+        (id, broker, disk): (NodeId, &Broker, &MemDisk),
+        logs: LogContext,
+        now: Time,
+        found: &mut Findings,
+    ) {
+        self.check_dead_letters((broker, disk), logs, now, found);
         let changes = std::mem::take(&mut self.stored.changes);
         for change in changes.iter().filter(|change| change.is_initialization()) {
             // A group coordinator that has lost the record of an initialization repeats it.
@@ -123,7 +138,7 @@ impl Shares {
                 self.resets.exempt(&change.key, Exemption::LostShareState, logs.losses.high_watermark(&history.name));
             }
         }
-        self.check_leaders(id, broker, logs, found);
+        self.check_leaders((id, broker), logs, now, found);
         for change in &changes {
             if let Some(history) = self.partitions.get(&change.key) {
                 change.check(&Evidence { key: &change.key, history, logs, resets: &self.resets }, found);
@@ -132,7 +147,7 @@ impl Shares {
         self.check_responses((id, broker), logs, now, found);
     }
 
-    fn check_leaders(&mut self, id: NodeId, broker: &Broker, logs: LogContext, found: &mut Findings) {
+    fn check_leaders(&mut self, (id, broker): (NodeId, &Broker), logs: LogContext, now: Time, found: &mut Findings) {
         let known = self.leaders.entry(id).or_default();
         if known.iter().map(|it| (it.load, it.revision)).eq(broker.led_shares().map(|it| (it.load, it.revision()))) {
             return;
@@ -142,14 +157,18 @@ impl Shares {
             let index = known.iter().position(|leader| leader.load == led.load);
             let mut leader = index.map(|index| known.swap_remove(index)).unwrap_or_else(|| {
                 let key = (led.group.to_owned(), led.partition);
-                Leader { stored: self.stored.get(&key).cloned(), key, load: led.load, revision: None, state: None }
+                let (stored, archiving) = (self.stored.get(&key).cloned(), BTreeMap::new());
+                Leader { stored, key, load: led.load, revision: None, state: None, archiving }
             });
             if let Some(state) = (leader.revision != led.revision()).then(|| led.view()).flatten() {
                 let limits = Limits::of(broker, led.group);
                 self.record(&leader, &state, limits);
                 let evidence =
                     Evidence { key: &leader.key, history: &self.partitions[&leader.key], logs, resets: &self.resets };
-                Step { evidence, limits, stored: self.stored.get(&leader.key) }.check(&leader, &state, found);
+                let step = Step { evidence, limits, stored: self.stored.get(&leader.key) };
+                step.check(&leader, &state, found);
+                step.check_archiving(&leader, &state, now, found);
+                leader.note_archiving(&state, now);
                 (leader.revision, leader.stored, leader.state) = (led.revision(), None, Some(state));
             }
             leaders.push(leader);

@@ -63,6 +63,23 @@ impl Generator {
                 self.option(40, &format!("{name}.share.acquire.mode"), &["record_limit"]);
             }
         }
+        if self.rng.bool() {
+            self.dead_letter_queue();
+        }
+    }
+
+    /// Gives both share groups one dead-letter topic (KIP-1191), which the brokers may have to create.
+    fn dead_letter_queue(&mut self) {
+        self.text.push_str(match self.rng.u8(..4) {
+            0 => ",errors.deadletterqueue.auto.create.topics.enable=true",
+            _ => ",topic dlq.jobs partitions=2 rf=3 errors.deadletterqueue.group.enable=true",
+        });
+        for group in ["billing", "audit"] {
+            let copies = self.rng.u8(..4) > 0;
+            self.text.push_str(&format!(
+                ",group {group} errors.deadletterqueue.topic.name=dlq.jobs errors.deadletterqueue.copy.record.enable={copies}"
+            ));
+        }
     }
 
     /// Removes the client settings that the newer protocols reject, and one that can prevent any group from forming.

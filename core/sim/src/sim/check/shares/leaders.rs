@@ -1,8 +1,9 @@
 //! Follows each share-partition on its leader, and requires a reason for every change of a record's state (KIP-932).
 //! The reasons come from the members' requests, the committed log and the stored state, and never from the leader.
 
-use std::{ops::Range, str::FromStr};
+use std::{collections::BTreeMap, ops::Range, str::FromStr};
 
+use lab_common::time::Time;
 use lab_runtime::view::{DeliveryState, SharePartitionView};
 use lab_server::{broker::Broker, metadata::image::ConfigResource};
 
@@ -25,6 +26,16 @@ pub(super) struct Leader {
     pub(super) stored: Option<SharePartitionView>,
     /// The leader's state at the last check, or `None` while it is loading.
     pub(super) state: Option<SharePartitionView>,
+    /// The time since which each record that waits for its dead letter has done so.
+    pub(super) archiving: BTreeMap<i64, Time>,
+}
+
+impl Leader {
+    pub(super) fn note_archiving(&mut self, state: &SharePartitionView, now: Time) {
+        let ranges = state.ranges.iter().filter(|range| range.state == DeliveryState::Archiving);
+        let since = |offset| (offset, self.archiving.get(&offset).copied().unwrap_or(now));
+        self.archiving = ranges.flat_map(|range| range.first..=range.last).map(since).collect();
+    }
 }
 
 /// The group configs that the invariants depend on, as a broker has them.
@@ -33,6 +44,8 @@ pub(super) struct Limits {
     pub(super) deliveries: i16,
     locks: i64,
     pub(super) reads_committed: bool,
+    /// Whether the group has a dead-letter topic that exists, may be used, and has the usual prefix.
+    pub(super) has_dead_letters: bool,
 }
 
 impl Limits {
@@ -40,8 +53,14 @@ impl Limits {
         fn get<T: FromStr>(broker: &Broker, group: &str, key: &str) -> Option<T> {
             broker.image().config(&ConfigResource::group(group), key)?.trim().to_ascii_lowercase().parse().ok()
         }
-        let node = broker.config();
+        let (node, image) = (broker.config(), broker.image());
+        let topic = image.config(&ConfigResource::group(group), "errors.deadletterqueue.topic.name");
+        let is_enabled = |topic: &str| {
+            topic.starts_with(&node.errors_deadletterqueue_topic_name_prefix)
+                && image.config(&ConfigResource::topic(topic), "errors.deadletterqueue.group.enable") == Some("true")
+        };
         Self {
+            has_dead_letters: topic.is_some_and(is_enabled) && image.feature_level("share.version") >= 2,
             deliveries: get(broker, group, "share.delivery.count.limit")
                 .unwrap_or(node.group_share_delivery_count_limit),
             locks: get(broker, group, "share.partition.max.record.locks")
@@ -79,6 +98,26 @@ impl Step<'_> {
         }
     }
 
+    /// Checks that each record that was waiting for its dead letter, and is now archived, has one.
+    pub(super) fn check_archiving(&self, leader: &Leader, new: &SharePartitionView, now: Time, found: &mut Findings) {
+        let Some(old) = leader.state.as_ref().or(leader.stored.as_ref()).filter(|_| self.limits.has_dead_letters)
+        else {
+            return;
+        };
+        // A new leader may have read a later state than the one that was stored when it began.
+        if leader.state.is_none()
+            && self.stored.is_none_or(|it| (it.start_offset, &it.ranges) != (old.start_offset, &old.ranges))
+        {
+            return;
+        }
+        for (offsets, old, new) in changes(old, new) {
+            if old.state == DeliveryState::Archiving && new.state == DeliveryState::Archived {
+                let since = leader.archiving.get(&offsets.start).copied().unwrap_or(now);
+                self.evidence.check_dead_lettered(offsets, since, now, found);
+            }
+        }
+    }
+
     /// Checks each change from `old` to `new`. Violations are reported as `invariant`, if there is one.
     fn check_changes(
         &self,
@@ -109,7 +148,7 @@ impl Step<'_> {
         found: &mut Findings,
     ) {
         let (Range { start, end }, old, new) = change;
-        if old.is_acquired() && old.count >= self.limits.deliveries && new.state == DeliveryState::Archived {
+        if old.is_acquired() && old.count >= self.limits.deliveries && new.state != DeliveryState::Acknowledged {
             return;
         }
         // A delayed write of an earlier delivery can have stored a higher count, which supersedes the acknowledgement.

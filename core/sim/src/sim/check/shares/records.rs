@@ -29,8 +29,9 @@ impl<'a> Record<'a> {
         })
     }
 
+    /// Whether the record is never delivered again.
     pub(super) fn is_complete(self) -> bool {
-        self.state.is_terminal()
+        self.state.is_terminal() || self.state == DeliveryState::Archiving
     }
 
     pub(super) fn is_acquired(self) -> bool {

@@ -133,7 +133,8 @@ fn merge(old: &SharePartitionView, leader_epoch: i32, start_offset: i64, batches
     for offsets in between(edges.collect()) {
         let written = batches.iter().filter(|it| (it.first_offset..=it.last_offset).contains(&offsets.start));
         let written = written.map(|it| {
-            let mut complete = [DeliveryState::Acknowledged, DeliveryState::Archived].into_iter();
+            let mut complete =
+                [DeliveryState::Acknowledged, DeliveryState::Archiving, DeliveryState::Archived].into_iter();
             let state = complete.find(|state| *state as i8 == it.delivery_state).unwrap_or_default();
             Record { state, count: it.delivery_count, holder: None }
         });
@@ -151,7 +152,7 @@ fn merge(old: &SharePartitionView, leader_epoch: i32, start_offset: i64, batches
 impl Change {
     /// Whether the group coordinator has initialized the share-partition again, which discards its progress.
     pub(super) fn is_initialization(&self) -> bool {
-        self.old_state_epoch != self.new_state_epoch && self.new.start_offset < 0
+        self.old_state_epoch != self.new_state_epoch && self.new.start_offset <= 0
     }
 
     pub(super) fn check(&self, evidence: &Evidence, found: &mut Findings) {

@@ -14,8 +14,9 @@ use lab_protocol::wire::{
     api::ApiKey,
     batch::batches,
     frame::{parse_request, peek_correlation_id},
-    share_fetch::{AcknowledgementBatch, AcquiredRecords, FINAL_EPOCH, PartitionData, RELEASE, RENEW},
+    share_fetch::{AcknowledgementBatch, AcquiredRecords, FINAL_EPOCH, PartitionData, REJECT, RELEASE, RENEW},
 };
+use lab_runtime::view::SharePartitionView;
 use lab_server::{broker::Broker, replica::PartitionKey};
 
 use super::{
@@ -38,6 +39,8 @@ pub(super) struct Request {
     leader_epochs: BTreeMap<PartitionKey, i32>,
     /// The records that the member held, and for which it ends the delivery for good.
     completes: Vec<(PartitionKey, i64)>,
+    /// Those of them that the member rejects, if the group has a dead-letter topic.
+    rejects: Vec<(PartitionKey, i64)>,
     /// For each partition, an acknowledged record that the member did not hold.
     foreign: BTreeMap<PartitionKey, i64>,
 }
@@ -79,6 +82,7 @@ impl Shares {
             ApiKey::DeleteShareGroupOffsets,
             ApiKey::DeleteGroups,
         ];
+        self.dead_letters.request((id, broker), conn, frame);
         if !WATCHED.iter().any(|key| frame.starts_with(&key.code().to_be_bytes())) {
             return;
         }
@@ -88,10 +92,17 @@ impl Shares {
         let Some((group, member, epoch, batches)) = acknowledgements(api_key, version, &body) else { return };
         self.members.insert((id, conn), member.clone());
         let leader_epochs = broker.replicas().partitions().map(|it| (it.key, it.leader_epoch())).collect();
-        let (completes, foreign) = Default::default();
-        let mut request = Request { api_key, version, group, member, at: now, leader_epochs, completes, foreign };
+        let (completes, rejects, foreign) = Default::default();
+        let mut request =
+            Request { api_key, version, group, member, at: now, leader_epochs, completes, rejects, foreign };
         for (key, batch) in batches.iter().filter(|(_, batch)| batch.first_offset <= batch.last_offset) {
+            let known = request.completes.len();
             self.acknowledge(request_id, &mut request, *key, batch);
+            if Limits::of(broker, &request.group).has_dead_letters {
+                request
+                    .rejects
+                    .extend(request.completes[known..].iter().filter(|it| kind(batch, it.1) == Some(REJECT)));
+            }
         }
         if epoch == FINAL_EPOCH {
             self.release(id, conn);
@@ -134,6 +145,7 @@ impl Shares {
     pub(in crate::sim::check) fn response(&mut self, id: NodeId, conn: ConnId, frame: &Bytes, losses: &Losses) {
         let Some(correlation_id) = peek_correlation_id(frame) else { return };
         self.resets.response((id, conn, correlation_id), frame, losses);
+        self.dead_letters.response((id, conn, correlation_id), frame);
         if let Some(request) = self.requests.remove(&(id, conn, correlation_id)) {
             let (lock_ms, partitions) = results(request.api_key, request.version, frame);
             self.responses.push(Response { request, lock_ms, partitions });
@@ -169,6 +181,12 @@ impl Shares {
                 let delivery =
                     Delivery { evidence, request: &request, hold: &hold, limits: Limits::of(broker, &key.0) };
                 delivery.check(&data, now, found);
+                let leader = self.leaders.get(&id).into_iter().flatten().find(|leader| leader.key == key);
+                if let Some(state) =
+                    leader.and_then(|it| it.state.as_ref()).filter(|_| data.acknowledge_error_code == 0)
+                {
+                    delivery.check_rejections(state, now, found);
+                }
                 if until > now {
                     self.check_counts(&key, &hold, &data.acquired_records, found);
                     let history = self.partitions.get_mut(&key).expect("it was found above");
@@ -206,6 +224,7 @@ impl Shares {
 
     pub(in crate::sim::check) fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.release(id, conn);
+        self.dead_letters.closed(id, conn);
         self.members.remove(&(id, conn));
         self.requests.retain(|&(node, of, _), _| (node, of) != (id, conn));
     }
@@ -220,6 +239,15 @@ struct Delivery<'a> {
 }
 
 impl Delivery<'_> {
+    /// Checks that each rejected record has a dead letter, or is waiting for one in the leader's `state`.
+    fn check_rejections(&self, state: &SharePartitionView, now: Time, found: &mut Findings) {
+        let rejected =
+            self.request.rejects.iter().filter(|it| it.0 == self.evidence.key.1 && self.limits.has_dead_letters);
+        for &(_, offset) in rejected.filter(|it| Record::at(state, it.1).state.is_terminal()) {
+            self.evidence.check_dead_lettered(offset..offset + 1, self.request.at, now, found);
+        }
+    }
+
     fn check(&self, data: &PartitionData, now: Time, found: &mut Findings) {
         let Self { evidence, request, hold, limits } = self;
         let (history, Hold { broker, leader_epoch, member, .. }) = (evidence.history, hold);
