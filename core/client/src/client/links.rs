@@ -56,6 +56,11 @@ impl<T> Links<T> {
         self.brokers = brokers;
     }
 
+    /// Sets the cluster that the brokers must belong to, from a Metadata response.
+    pub(crate) fn set_cluster_id(&mut self, cluster_id: Option<&String>) {
+        self.network.set_cluster_id(cluster_id.cloned());
+    }
+
     /// Adds or updates one broker's address, learned from a FindCoordinator response or a new-leader hint (KIP-951).
     pub(crate) fn add_broker(&mut self, peer: Peer, endpoint: Endpoint) {
         self.brokers.insert(peer, endpoint);
@@ -190,6 +195,9 @@ impl<T> Links<T> {
     /// Removes and returns the responses, failed requests and disconnects that have occurred since the last call, in
     /// order.
     pub(crate) fn take_events(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetworkEvent<T>> {
+        if self.network.take_rebootstrap() {
+            self.brokers.clear();
+        }
         let events = self.network.take_events();
         for event in &events {
             match *event {

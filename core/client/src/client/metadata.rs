@@ -189,6 +189,7 @@ impl Metadata {
         let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
         let brokers = response.brokers.iter().map(|b| (b.node_id, endpoint(&b.host, b.port))).collect();
         links.set_brokers(ctx, brokers);
+        links.set_cluster_id(response.cluster_id.as_ref());
         // A lagging broker may omit the address of a leader that a newer response named.
         let unknown = |l: &Leader| l.id >= 0 && !links.knows(l.id);
         let incomplete =

@@ -331,6 +331,7 @@ impl Transport for Cluster<'_, '_> {
             let brokers: BTreeMap<i32, Endpoint> =
                 metadata.brokers.iter().map(|broker| (broker.node_id, endpoint(&broker.host, broker.port))).collect();
             self.memory.links.set_brokers(self.ctx, brokers);
+            self.memory.links.set_cluster_id(metadata.cluster_id.as_ref());
         }
         Ok(metadata)
     }

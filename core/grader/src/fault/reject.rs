@@ -136,7 +136,7 @@ pub(crate) fn topics(head: &RequestHead, body: &Bytes) -> Option<Vec<TopicRef>> 
             map(decode_body::<AddPartitionsToTxnRequest>(version, body).ok()?.v3_and_below_topics, |it| named(it.name))
         }
         ApiKey::TxnOffsetCommit => {
-            map(decode_body::<TxnOffsetCommitRequest>(version, body).ok()?.topics, |it| named(it.name))
+            map(decode_body::<TxnOffsetCommitRequest>(version, body).ok()?.topics, |it| (it.name, it.topic_id))
         }
         _ => return None,
     })

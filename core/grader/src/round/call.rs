@@ -146,7 +146,7 @@ pub(super) fn decode(head: &RequestHead, body: &Bytes, names: &TopicNames) -> Op
         ApiKey::Produce => produce(decode_body(version, body).ok()?, names),
         ApiKey::Fetch => fetch(&decode_body(version, body).ok()?, names),
         ApiKey::OffsetCommit => commit(decode_body(version, body).ok()?, names),
-        ApiKey::TxnOffsetCommit => transactional_commit(decode_body(version, body).ok()?),
+        ApiKey::TxnOffsetCommit => transactional_commit(decode_body(version, body).ok()?, names),
         ApiKey::InitProducerId => Call::InitTransactions {
             transactional_id: decode_body::<InitProducerIdRequest>(version, body).ok()?.transactional_id?,
         },
@@ -223,9 +223,9 @@ fn commit(request: OffsetCommitRequest, names: &TopicNames) -> Call {
     Call::Commit { group: request.group_id, offsets, transactional_id: None, has_generation }
 }
 
-fn transactional_commit(request: TxnOffsetCommitRequest) -> Call {
+fn transactional_commit(request: TxnOffsetCommitRequest, names: &TopicNames) -> Call {
     let offsets = request.topics.iter().flat_map(|topic| {
-        let place = |partition, offset| Place { topic: topic.name.clone(), partition, offset };
+        let place = |partition, offset| Place { topic: names.of(&topic.name, topic.topic_id), partition, offset };
         topic.partitions.iter().map(move |it| place(it.partition_index, it.committed_offset))
     });
     let (offsets, has_generation) = (offsets.collect(), request.generation_id >= 0);

@@ -40,6 +40,7 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "internal.segment.bytes",
     "leader.replication.throttled.replicas",
     "max.compaction.lag.ms",
+    "max.decompressed.message.bytes",
     "max.message.bytes",
     "message.timestamp.after.max.ms",
     "message.timestamp.before.max.ms",

@@ -88,6 +88,9 @@ pub struct NetworkClient<T> {
     /// `None` without SASL.
     pub(super) credentials: Option<Box<Credentials>>,
     stats: ChannelStats,
+    /// The cluster to which the nodes are expected to belong, which each broker is asked to confirm (KIP-1242).
+    cluster_id: Option<String>,
+    must_rebootstrap: bool,
 }
 
 impl<T> NetworkClient<T> {
@@ -103,7 +106,21 @@ impl<T> NetworkClient<T> {
             throttles: Throttles::default(),
             credentials: None,
             stats: ChannelStats::default(),
+            cluster_id: None,
+            must_rebootstrap: false,
         }
+    }
+
+    /// Sets the cluster whose metadata gave the nodes' addresses. A broker then rejects a new connection unless it has
+    /// this cluster ID and the expected node ID (KIP-1242).
+    pub fn set_cluster_id(&mut self, cluster_id: Option<String>) {
+        self.cluster_id = cluster_id;
+    }
+
+    /// Whether a broker has rejected a connection as misdirected since the last call. The caller must then drop the
+    /// addresses that it knows, and use its bootstrap servers.
+    pub fn take_rebootstrap(&mut self) -> bool {
+        std::mem::take(&mut self.must_rebootstrap)
     }
 
     /// Returns the traffic so far, apart from logins and requests that get no response.
@@ -284,10 +301,13 @@ impl<T> NetworkClient<T> {
     }
 
     fn send_api_versions(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16) {
+        // A bootstrap server has a negative ID, and may be any broker.
+        let cluster_id = self.cluster_id.clone().filter(|_| node.0 >= 0);
         let request = ApiVersionsRequest {
+            node_id: if cluster_id.is_some() { node.0 } else { -1 },
+            cluster_id,
             client_software_name: "kafka-lab".into(),
             client_software_version: CLIENT_SOFTWARE_VERSION.into(),
-            ..Default::default()
         };
         let request = self.new_request(version, &request);
         self.transmit(ctx, node, request, None, self.settings.request_timeout_ms);
@@ -305,6 +325,11 @@ impl<T> NetworkClient<T> {
             Ok(response) if response.error_code == ErrorCode::UnsupportedVersion as i16 && version > 0 => {
                 let versions = response.api_keys.iter().find(|k| k.api_key == ApiKey::ApiVersions.code());
                 self.send_api_versions(ctx, node, versions.map_or(0, |k| k.max_version).min(version - 1).max(0));
+            }
+            Ok(response) if response.error_code == ErrorCode::RebootstrapRequired.code() => {
+                (self.cluster_id, self.must_rebootstrap) = (None, true);
+                let all: Vec<NodeId> = self.connections().map(|(node, _)| node).filter(|node| node.0 >= 0).collect();
+                all.into_iter().for_each(|node| self.disconnect(ctx, node));
             }
             _ => self.disconnect(ctx, node),
         }

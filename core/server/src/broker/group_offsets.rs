@@ -216,7 +216,7 @@ impl Broker {
 
     /// Completes a topic's name and ID from the metadata. If `by_id` is set, looks up `id` and overwrites `name`.
     /// Otherwise looks up `name` and overwrites `id`. Returns `None` if the topic is unknown.
-    fn resolve(&self, by_id: bool, name: &mut String, id: &mut Uuid) -> Option<()> {
+    pub(super) fn resolve(&self, by_id: bool, name: &mut String, id: &mut Uuid) -> Option<()> {
         if by_id {
             name.clone_from(&self.image.topic_by_id(*id)?.name);
         } else {

@@ -21,8 +21,14 @@ use super::{
 };
 use crate::{group::OFFSETS_TOPIC, metadata::image::TopicImage, replica::PartitionKey, transaction::Producer};
 
+/// The first version that identifies topics by ID (KIP-1319).
+const BY_ID_SINCE: i16 = 6;
+
 impl Api for TxnOffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
+        for topic in &mut self.topics {
+            broker.resolve(reply.version >= BY_ID_SINCE, &mut topic.name, &mut topic.topic_id);
+        }
         let access = broker.access(&reply).quietly();
         if access.may(Resource::Group(&self.group_id)) {
             normalize_topics(&mut self, |name| broker.image.topic(name).filter(|_| access.may(Resource::Topic(name))));
@@ -82,7 +88,7 @@ fn normalize_topics<'a>(request: &mut TxnOffsetCommitRequest, find: impl Fn(&str
     }
     let mut topics: Vec<TxnOffsetCommitRequestTopic> = Vec::new();
     for topic in request.topics.drain(..) {
-        match topics.iter_mut().find(|known| known.name == topic.name) {
+        match topics.iter_mut().find(|known| (&known.name, known.topic_id) == (&topic.name, topic.topic_id)) {
             Some(known) => known.partitions.extend(topic.partitions),
             None => topics.push(topic),
         }
@@ -138,6 +144,7 @@ impl Broker {
         let of_all = (!self.may(reply, group)).then(|| group.denied());
         build_response(request, |topic, partition| match of_all {
             Some(error) => error,
+            None if reply.version >= BY_ID_SINCE && topic.is_empty() => ErrorCode::UnknownTopicId,
             None if !self.may(reply, Resource::Topic(topic)) => ErrorCode::TopicAuthorizationFailed,
             None if self.image.topic(topic).is_some_and(|topic| topic.partitions.contains_key(&partition)) => {
                 // An empty group ID is rejected whichever broker is its coordinator.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use lab_common::id::Uuid;
 use lab_protocol::{
-    acl::{AclBinding, AclFilter, AclOperation, PatternType, Permission, ResourceKind},
+    acl::{AclBinding, AclFilter, AclOperation, Cidr, PatternType, Permission, ResourceKind},
     wire::{
         api::ApiKey,
         create_acls::{AclCreationResult, CreateAclsRequest, CreateAclsResponse},
@@ -26,7 +26,7 @@ use super::{
 };
 use crate::{
     authorizer::describe_acls,
-    metadata::{acls, configs::METADATA_VERSION},
+    metadata::{acls, configs::METADATA_VERSION, features::CIDR_ACLS_SINCE},
     security,
 };
 
@@ -66,13 +66,14 @@ impl Command for CreateAclsRequest {
         let (mut batch, mut created) = (Batch::default(), BTreeSet::new());
         let mut results = Vec::new();
         for acl in &requested {
-            let error_message = acl.validate().err();
+            let error = acl.validate().map_err(|why| (ErrorCode::InvalidRequest, why));
+            let error = error.and_then(|()| check_host(&acl.host, state)).err();
             // Creating an ACL that exists succeeds without a record.
-            if error_message.is_none() && !state.image.acls().contains(acl) && created.insert(acl) {
+            if error.is_none() && !state.image.acls().contains(acl) && created.insert(acl) {
                 batch.push(acls::to_record(unused_id(state), acl));
             }
-            results.push(match error_message {
-                Some(_) => AclCreationResult { error_code: ErrorCode::InvalidRequest.code(), error_message },
+            results.push(match error {
+                Some((error, why)) => AclCreationResult { error_code: error.code(), error_message: Some(why) },
                 None => AclCreationResult::default(),
             });
         }
@@ -115,6 +116,21 @@ impl Command for DeleteAclsRequest {
     fn reject(&self, error: ErrorCode) -> DeleteAclsResponse {
         let filter_results = vec![failed(error, top_level_message(error)); self.filters.len()];
         DeleteAclsResponse { filter_results, ..Default::default() }
+    }
+}
+
+/// Checks the host of a new ACL (`AclControlManager.validateHostPattern`).
+fn check_host(host: &str, state: &State<'_>) -> Result<(), (ErrorCode, String)> {
+    if host.is_empty() {
+        Err((ErrorCode::InvalidRequest, "Host pattern cannot be null or empty".into()))
+    } else if !host.contains('/') {
+        Ok(())
+    } else if state.image.feature_level(METADATA_VERSION) < CIDR_ACLS_SINCE {
+        let why = "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
+        Err((ErrorCode::UnsupportedVersion, why.into()))
+    } else {
+        let invalid = |why| (ErrorCode::InvalidRequest, format!("Invalid CIDR notation '{host}': {why}"));
+        Cidr::parse(host).map(drop).map_err(invalid)
     }
 }
 

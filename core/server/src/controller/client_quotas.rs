@@ -175,6 +175,9 @@ fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
     let Some((_, kind)) = keys.iter().find(|(known, _)| *known == key) else {
         return reject(format!("Invalid configuration key {key}"));
     };
+    if !value.is_finite() {
+        return reject(format!("Quota {key} must be a finite number"));
+    }
     if value <= 0.0 {
         return reject(format!("Quota {key} must be greater than 0"));
     }

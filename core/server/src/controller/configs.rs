@@ -254,7 +254,7 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
         ResourceType::Group if name.is_empty() => {
             error(ErrorCode::InvalidRequest, "Default group resources are not allowed.")
         }
-        ResourceType::Group => check_group_values(&all, state),
+        ResourceType::Group => super::group_configs::check(&all, state),
     }
 }
 
@@ -311,7 +311,7 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
 /// Returns the effective value of every config key in `scope`, such as all topic configs. `all` holds the values that
 /// are set on the resource itself. For each other key, the callback `inherited` supplies the default. Fails if a value
 /// in `all` is invalid.
-fn values_of(
+pub(super) fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,
     inherited: impl Fn(&ConfigKey) -> Option<String>,
@@ -345,40 +345,6 @@ fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
         let message = "Tiered Storage functionality is disabled in the broker. \
                        Topic cannot be configured with remote log storage.";
         return error(ErrorCode::InvalidConfig, message);
-    }
-    Ok(())
-}
-
-/// Validates a group's complete configuration (Kafka: `GroupConfig.validate`).
-fn check_group_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Result<(), ApiError> {
-    let reject = |message: String| error(ErrorCode::InvalidConfig, message);
-    if let Some(unknown) = all.keys().find(|key| table::key(Scope::Group, key).is_none()) {
-        return reject(format!("Unknown group config name: {unknown}"));
-    }
-    let values = values_of(Scope::Group, all, |key| configs::inherited(state.image, key, state.config))?;
-    let number = |key: &str| values.get(key).and_then(|value| value.parse::<i64>().ok()).unwrap_or_default();
-    let layers = configs::Layers::of(state.image, state.config);
-    for key in table::keys(Scope::Group) {
-        let (kind, what) = key.name.split_once('.').expect("group keys start with consumer, share or streams");
-        // The broker's default for this key is not validated.
-        if what == "assignment.interval.ms" && !all.contains_key(key.name) {
-            continue;
-        }
-        let most = if what == "num.standby.replicas" { "standby.replicas" } else { what };
-        let (min, max) = (format!("group.{kind}.min.{what}"), format!("group.{kind}.max.{most}"));
-        let value = number(key.name);
-        if layers.number(&min).is_some_and(|bound| value < bound) {
-            return reject(format!("{} must be greater than or equal to {min}", key.name));
-        }
-        if layers.number(&max).is_some_and(|bound| value > bound) {
-            return reject(format!("{} must be less than or equal to {max}", key.name));
-        }
-    }
-    for kind in ["consumer", "share", "streams"] {
-        let (session, heartbeat) = (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
-        if number(&session) <= number(&heartbeat) {
-            return reject(format!("{session} must be greater than {heartbeat}"));
-        }
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use lab_protocol::{
 use super::{
     api::{ApiError, Command, Decision, State, error},
     partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
-    placement::{self, MAX_PLACEABLE_PARTITIONS},
+    placement,
     write::{Batch, MAX_RECORDS},
 };
 use crate::{authorizer::Access, metadata::registration::PartitionRegistration};
@@ -30,17 +30,23 @@ impl Command for CreatePartitionsRequest {
         let mut results = Vec::new();
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
-        let mut room = MAX_RECORDS;
+        let is_allowed = |t: &&CreatePartitionsTopic| {
+            !repeated.contains(t.name.as_str())
+                && state.asker.is_none_or(|access| access.quietly().may(Resource::Topic(&t.name)))
+        };
+        let additional = |t: &CreatePartitionsTopic| {
+            Some(usize::try_from(t.count).ok()?.saturating_sub(state.image.topic(&t.name)?.partitions.len()))
+        };
+        // `ReplicationControlManager.validateTotalNumberOfPartitions`
+        if self.topics.iter().filter(is_allowed).filter_map(additional).fold(0, usize::saturating_add) > MAX_RECORDS {
+            return self.reject(ErrorCode::PolicyViolation).into();
+        }
         for topic in self.topics.iter().filter(|t| !repeated.contains(t.name.as_str())) {
-            let (code, message) = match create_partitions(topic, state, &mut batch, &mut room) {
+            let (code, message) = match create_partitions(topic, state, &mut batch) {
                 Ok(()) => (ErrorCode::None, None),
                 Err(error) => error,
             };
             results.push(partitions_result(&topic.name, code, message));
-            // Kafka would run out of memory here, which fails the whole request.
-            if code == ErrorCode::UnknownServerError && topic.count > MAX_PLACEABLE_PARTITIONS as i32 {
-                return self.reject(code).into();
-            }
         }
         let duplicate = |name: &&str| partitions_result(name, ErrorCode::InvalidRequest, Some(DUPLICATE_NAME.into()));
         results.extend(repeated.iter().map(duplicate));
@@ -72,15 +78,10 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
 }
 
 /// Validates a request to add partitions to one topic, and adds their metadata records to `batch`.
-///
-/// `room` counts down how many partitions the whole request may still create. As in Kafka, a topic that exceeds it
-/// fails with UNKNOWN_SERVER_ERROR, and so do all later topics. Unlike in Kafka, that topic gets no new partitions at
-/// all.
 fn create_partitions(
     requested: &CreatePartitionsTopic,
     state: &mut State<'_>,
     batch: &mut Batch,
-    room: &mut usize,
 ) -> Result<(), ApiError> {
     if !state.may(Resource::Topic(&requested.name)) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
@@ -112,17 +113,12 @@ fn create_partitions(
             .zip(assignments)
             .map(|(id, a)| assigned_partition(id, &a.broker_ids, Some(factor), state))
             .collect::<Result<_, _>>()?,
-        None => placement::place(additional.min(*room), factor, state)?
+        None => placement::place(additional, factor, state)?
             .into_iter()
             .map(|replicas| new_partition(replicas, state).ok_or_else(|| all_fenced(factor)))
             .collect::<Result<_, _>>()?,
     };
-    if additional > *room {
-        *room = 0;
-        return Err((ErrorCode::UnknownServerError, None));
-    }
     state.charge_mutations(additional)?;
-    *room -= additional;
     for (id, partition) in (have as i32..).zip(partitions) {
         batch.push(partition.to_record(topic.id, id));
     }

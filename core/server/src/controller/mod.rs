@@ -11,6 +11,7 @@ mod api;
 mod write;
 
 // Broker registration and liveness.
+mod group_configs;
 mod heartbeat;
 mod registration;
 

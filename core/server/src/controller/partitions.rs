@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use lab_common::id::{NodeId, Uuid};
+use lab_protocol::release::Release;
 use lab_protocol::wire::error::ErrorCode;
 
 use super::api::{ApiError, State, error};
@@ -30,7 +31,7 @@ pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
 }
 
 /// Checks a replica list that a client supplied for one partition. `brokers` must not be empty, and must list only
-/// registered brokers, each once (Kafka: `ReplicationControlManager.validateManualPartitionAssignment`).
+/// registered brokers that are not cordoned, each once (Kafka: `ReplicationControlManager.validateManualPartitionAssignment`).
 pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(), ApiError> {
     let reject = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
     if brokers.is_empty() {
@@ -42,6 +43,12 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
         if state.image.broker(NodeId(broker)).is_none() {
             return reject(format!(
                 "The manual partition assignment includes broker {broker}, but no such broker is registered."
+            ));
+        }
+        let is_cordoned = state.image.broker(NodeId(broker)).is_some_and(|broker| broker.is_cordoned());
+        if is_cordoned && state.config.release >= Release::Kafka4_4 {
+            return reject(format!(
+                "The manual partition assignment includes broker {broker}, but all its log directories are cordoned."
             ));
         }
         if i > 0 && sorted[i - 1] == broker {

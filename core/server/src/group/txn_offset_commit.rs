@@ -2,7 +2,8 @@
 //! committed offsets, until their transaction commits (KIP-98, KIP-447;
 //! `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
 
-use lab_common::id::{ConnId, TopicPartition};
+use lab_common::id::{ConnId, TopicPartition, Uuid};
+use lab_protocol::release::Release;
 use lab_protocol::wire::{
     batch::EndMarker,
     error::ErrorCode,
@@ -19,6 +20,9 @@ use super::{
     shard::Shard,
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
+
+/// The first version whose sender knows GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
+const SPECIFIC_ERRORS_SINCE: i16 = 6;
 
 /// Identifies the write of one commit or abort marker to one partition, as part of a pending WriteTxnMarkers request.
 /// `conn` is the connection on which the request arrived, and `part` is the index of this write within the request.
@@ -80,10 +84,14 @@ impl Shard {
         guard: Option<u64>,
     ) {
         let checked = match self.modern.get(&request.group_id) {
-            Some(group) => group.check_txn_offset_commit(env.image, request, &response),
+            Some(group) => group.check_txn_offset_commit(request, &response),
             None => self.check_txn_offset_commit(request),
         };
-        if let Err(error) = checked {
+        if let Err(mut error) = checked {
+            let is_missing = error == ErrorCode::GroupIdNotFound && !self.modern.contains_key(&request.group_id);
+            if reply.version < SPECIFIC_ERRORS_SINCE && (is_missing || error == ErrorCode::StaleMemberEpoch) {
+                error = ErrorCode::IllegalGeneration;
+            }
             return env.respond(reply, GroupResponse::from(response).with_error(error));
         }
         let now_ms = env.ctx.now.wall_ms;
@@ -107,7 +115,7 @@ impl Shard {
                     leader_epoch: part.committed_leader_epoch,
                     metadata: part.committed_metadata.clone().unwrap_or_default(),
                     commit_timestamp: now_ms,
-                    // No topic id: Kafka stores one only for OffsetCommit.
+                    topic_id: if env.config.release < Release::Kafka4_4 { Uuid::ZERO } else { topic.topic_id },
                     ..Default::default()
                 };
                 records.push(GroupRecord::Offset(key, Some(value)));
@@ -126,7 +134,7 @@ impl Shard {
             Some(group) => group.check_txn_offset_commit(request),
             // A consumer with manual assignment commits offsets without joining a group.
             None if request.generation_id < 0 => Ok(()),
-            None => Err(ErrorCode::IllegalGeneration),
+            None => Err(ErrorCode::GroupIdNotFound),
         }
     }
 }

@@ -8,7 +8,7 @@ use std::{
 
 use lab_common::id::Uuid;
 use lab_protocol::{
-    acl::{AclBinding, AclOperation, PatternType, Permission, ResourceKind, WILDCARD, WILDCARD_PRINCIPAL},
+    acl::{AclBinding, AclOperation, Cidr, PatternType, Permission, ResourceKind, WILDCARD, WILDCARD_PRINCIPAL},
     wire::metadata_records::AccessControlEntryRecord,
 };
 
@@ -37,7 +37,11 @@ impl PatternAcls {
     /// Returns the ACLs that apply to `principal` when it connects from `host`.
     pub(crate) fn applying_to<'a>(&'a self, principal: &'a str, host: &'a str) -> impl Iterator<Item = &'a AclBinding> {
         let lists = [principal, WILDCARD_PRINCIPAL].into_iter().filter_map(|principal| self.0.get(principal));
-        lists.flatten().map(|(acl, _)| &**acl).filter(move |acl| acl.host == WILDCARD || acl.host == host)
+        lists.flatten().map(|(acl, _)| &**acl).filter(move |acl| {
+            acl.host == WILDCARD
+                || acl.host == host
+                || (acl.host.contains('/') && Cidr::parse(&acl.host).is_ok_and(|block| block.contains(host)))
+        })
     }
 }
 

@@ -56,6 +56,10 @@ impl Settings {
                 segment_index_bytes: size("segment.index.bytes", base.segment_index_bytes),
                 preallocate: text("preallocate").trim().eq_ignore_ascii_case("true"),
                 max_message_bytes: size("max.message.bytes", base.max_message_bytes),
+                max_decompressed_message_bytes: size(
+                    "max.decompressed.message.bytes",
+                    base.max_decompressed_message_bytes,
+                ),
                 file_delete_delay_ms: time("file.delete.delay.ms", base.file_delete_delay_ms),
                 producer_id_expiration_ms: configs::Layers::of(image, node)
                     .number("producer.id.expiration.ms")

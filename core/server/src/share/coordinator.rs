@@ -4,7 +4,7 @@
 //! The topic is not compacted. Instead, the coordinator writes a snapshot of each share-partition from time to time,
 //! and deletes the records that precede all latest snapshots.
 
-use std::collections::BTreeMap;
+use std::{cmp::Ordering, collections::BTreeMap};
 
 use lab_common::{
     bug,
@@ -12,6 +12,7 @@ use lab_common::{
 };
 use lab_protocol::{
     config::NodeConfig,
+    release::Release,
     wire::{
         error::ErrorCode,
         share_state_records::{ShareSnapshotValue, ShareUpdateValue},
@@ -114,15 +115,22 @@ impl Shard {
                 let ShareSnapshotValue { start_offset, delivery_complete_count, .. } = entry.state;
                 let update =
                     ShareUpdateValue { leader_epoch, start_offset, delivery_complete_count, ..Default::default() };
-                let is_new_leader = leader_epoch != -1 && leader_epoch != entry.highest_leader_epoch;
+                let is_new_leader = leader_epoch != entry.highest_leader_epoch;
                 (is_new_leader.then(|| entry.record(env, key, update)), entry.state.clone())
             }
             (StateOperation::Write { update, .. }, Some(entry)) => {
                 // A delayed retry must not move the start offset back over records whose state was already dropped.
                 let start_offset = update.start_offset.max(entry.state.start_offset);
                 let state_batches = combine(&update.state_batches, start_offset);
+                let delivery_complete_count = match update.start_offset.cmp(&entry.state.start_offset) {
+                    _ if env.config.release < Release::Kafka4_4 => update.delivery_complete_count,
+                    Ordering::Less => entry.state.delivery_complete_count,
+                    Ordering::Equal => entry.state.delivery_complete_count.max(update.delivery_complete_count),
+                    Ordering::Greater => update.delivery_complete_count,
+                };
+                let leader_epoch = entry.state.leader_epoch;
                 let update =
-                    ShareUpdateValue { leader_epoch: entry.state.leader_epoch, start_offset, state_batches, ..*update };
+                    ShareUpdateValue { leader_epoch, start_offset, delivery_complete_count, state_batches, ..*update };
                 (Some(entry.record(env, key, update)), nothing)
             }
             (StateOperation::Delete, _) => (entry.map(|_| StateRecord::Snapshot(key.clone(), None)), nothing),
@@ -138,22 +146,24 @@ impl Shard {
         if key.partition.partition < 0 {
             return invalid("The partition id cannot be a negative number.");
         }
-        let entry = self.states.get(key);
-        let (leader_epoch, state_epoch) = match (operation, entry) {
-            (StateOperation::Read { .. }, None) => {
-                return invalid("Read operation on uninitialized share partition not allowed.");
-            }
-            (StateOperation::Write { .. }, None) => {
-                return invalid("Write operation on uninitialized share partition not allowed.");
-            }
-            (StateOperation::Read { leader_epoch }, _) => (*leader_epoch, -1),
-            (StateOperation::Write { state_epoch, update }, _) => (update.leader_epoch, *state_epoch),
-            (StateOperation::Initialize { state_epoch, .. }, _) => (-1, *state_epoch),
-            (StateOperation::Delete | StateOperation::Summary, _) => (-1, -1),
+        let (leader_epoch, state_epoch) = match operation {
+            StateOperation::Read { leader_epoch } => (Some(*leader_epoch), None),
+            StateOperation::Write { state_epoch, update } => (Some(update.leader_epoch), Some(*state_epoch)),
+            StateOperation::Initialize { state_epoch, .. } => (None, Some(*state_epoch)),
+            StateOperation::Delete | StateOperation::Summary => (None, None),
         };
-        if leader_epoch != -1 && entry.is_some_and(|entry| entry.highest_leader_epoch > leader_epoch) {
+        let entry = self.states.get(key);
+        if leader_epoch.is_some_and(i32::is_negative) {
+            invalid("The leader epoch cannot be a negative number.")
+        } else if state_epoch.is_some_and(i32::is_negative) {
+            invalid("The state epoch cannot be a negative number.")
+        } else if entry.is_none() && matches!(operation, StateOperation::Read { .. }) {
+            invalid("Read operation on uninitialized share partition not allowed.")
+        } else if entry.is_none() && matches!(operation, StateOperation::Write { .. }) {
+            invalid("Write operation on uninitialized share partition not allowed.")
+        } else if entry.zip(leader_epoch).is_some_and(|(entry, epoch)| entry.highest_leader_epoch > epoch) {
             Err(ErrorCode::FencedLeaderEpoch.into())
-        } else if state_epoch != -1 && entry.is_some_and(|entry| entry.highest_state_epoch > state_epoch) {
+        } else if entry.zip(state_epoch).is_some_and(|(entry, epoch)| entry.highest_state_epoch > epoch) {
             Err(ErrorCode::FencedStateEpoch.into())
         } else if image.partition_by_id(key.partition.topic_id, key.partition.partition).is_none() {
             Err(ErrorCode::UnknownTopicOrPartition.into())

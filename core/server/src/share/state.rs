@@ -18,7 +18,7 @@ use crate::coordinator::{
     framing::{key, read_value, value},
 };
 
-/// A request to the share coordinator about one share-partition. An epoch or offset of -1 means "not given".
+/// A request to the share coordinator about one share-partition. A start offset of -1 means "not given".
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum StateOperation {
     Initialize {

@@ -20,6 +20,8 @@ pub struct LogConfig {
     /// Whether to preallocate `segment_bytes` for the active segment's file at its first append (KIP-20).
     pub preallocate: bool,
     pub max_message_bytes: u32,
+    /// The maximum size of one record of a compressed batch, after decompression.
+    pub max_decompressed_message_bytes: u32,
     pub file_delete_delay_ms: u64,
     pub producer_id_expiration_ms: u64,
     /// Whether the log is compacted, retaining the latest value of each key. Records must have keys.
@@ -55,6 +57,7 @@ impl From<&NodeConfig> for LogConfig {
             index_interval_bytes: node.log_index_interval_bytes,
             segment_index_bytes: node.log_index_size_max_bytes,
             max_message_bytes: node.message_max_bytes,
+            max_decompressed_message_bytes: i32::MAX as u32 - 8,
             file_delete_delay_ms: node.log_segment_delete_delay_ms,
             producer_id_expiration_ms: node.producer_id_expiration_ms,
             preallocate: false,

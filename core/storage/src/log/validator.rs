@@ -31,6 +31,7 @@ pub struct RecordRules {
     pub compression: Option<Compression>,
     /// The broker's current time, in Unix milliseconds.
     pub now_ms: i64,
+    pub max_decompressed_message_bytes: u32,
 }
 
 impl RecordRules {
@@ -43,6 +44,7 @@ impl RecordRules {
             max_message_bytes: config.max_message_bytes,
             compression: config.compression,
             now_ms,
+            max_decompressed_message_bytes: config.max_decompressed_message_bytes,
         }
     }
 
@@ -210,7 +212,7 @@ impl Unchecked<'_> {
     fn validate_compressed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = RecordValidator::new(&self);
         let mut dense = true;
-        let mut stream = RecordStream::new(self.source, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?;
+        let mut stream = self.stream()?;
         for index in 0..self.header.record_count {
             let record = stream.next_partial()?;
             if index == self.header.record_count - 1 && !stream.is_at_end()? {
@@ -224,6 +226,11 @@ impl Unchecked<'_> {
             AppendError::Unreadable(BatchError::Invalid("offset deltas of packed records are not 0, 1, 2, ..."));
         seen.check_records()?;
         if dense { self.finish_in_place(seen) } else { Err(sparse) }
+    }
+
+    fn stream(&self) -> Result<RecordStream<'_>, BatchError> {
+        let stream = RecordStream::new(self.source, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?;
+        Ok(stream.with_max_record_bytes(self.rules.max_decompressed_message_bytes))
     }
 
     fn finish_in_place(self, seen: RecordValidator<'_>) -> Result<ValidBatch, AppendError> {
@@ -251,7 +258,7 @@ impl Unchecked<'_> {
         let mut plain = &self.records[..];
         let mut stream = match self.source {
             Codec::None => None,
-            codec => Some(RecordStream::new(codec, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?),
+            _ => Some(self.stream()?),
         };
         for index in 0..header.record_count {
             let last = index == header.record_count - 1;

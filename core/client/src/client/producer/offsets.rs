@@ -23,6 +23,10 @@ use crate::client::{OffsetAndEpoch, last_error::LastError};
 /// default of `max.block.ms`).
 const MAX_BLOCK_MS: u64 = 60_000;
 
+/// The last TxnOffsetCommit version with topic names (KIP-1319). The producer has no metadata for the consumed topics,
+/// and so lacks their IDs.
+const LAST_VERSION_BY_NAME: i16 = 5;
+
 /// The offsets that a consumer commits in a transaction, with the consumer's group ID, member ID and generation
 /// (`ConsumerGroupMetadata`).
 #[derive(Clone, Debug)]
@@ -71,7 +75,9 @@ impl Producer {
             return;
         }
         let Some(coordinator) = self.find_coordinator(ctx, CoordinatorType::Group, &group_id) else { return };
-        let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, 5) else { return };
+        let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, LAST_VERSION_BY_NAME) else {
+            return;
+        };
         let offsets = self.offsets.as_ref().expect("checked above");
         let request = TxnOffsetCommitRequest {
             transactional_id: self.config.transactional_id.clone().unwrap_or_default(),

@@ -30,6 +30,7 @@ pub struct RecordStream<'a> {
     /// The number of decompressed bytes that can still be read before the stream exceeds its size limit and fails.
     left: usize,
     limit: usize,
+    max_record_bytes: u32,
 }
 
 /// The reason why a record could not be read.
@@ -53,11 +54,27 @@ impl<'a> RecordStream<'a> {
     /// bytes have been decompressed.
     pub fn new(codec: Codec, compressed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
         let chunk = vec![0; Decoder::chunk_bytes(codec)];
-        Ok(Self { codec, source: Decoder::new(codec, compressed)?, chunk, position: 0, filled: 0, left: limit, limit })
+        let source = Decoder::new(codec, compressed)?;
+        Ok(Self { codec, source, chunk, position: 0, filled: 0, left: limit, limit, max_record_bytes: u32::MAX })
+    }
+
+    /// Makes reading fail at a record whose length prefix exceeds `bytes` (`max.decompressed.message.bytes`).
+    #[must_use]
+    pub fn with_max_record_bytes(self, bytes: u32) -> Self {
+        Self { max_record_bytes: bytes, ..self }
+    }
+
+    /// Reads a record's length prefix.
+    fn record_length(&mut self) -> Result<usize, Fault> {
+        match u32::try_from(self.varint()?) {
+            Ok(len) if len <= self.max_record_bytes => Ok(len as usize),
+            Ok(_) => Err(Fault::Record("a record is larger than max.decompressed.message.bytes")),
+            Err(_) => Err(Fault::Record("negative length")),
+        }
     }
 
     /// Reads the next record, skipping its key, value and headers. Returns its timestamp delta, its offset delta and
-    /// whether it has a key. Does not verify the record's length prefix.
+    /// whether it has a key. Does not compare the record's length prefix with its content.
     pub fn next_partial(&mut self) -> Result<PartialRecord, BatchError> {
         self.partial().map_err(|fault| match fault {
             // This corresponds to a `BufferUnderflowException`, which Java's `readPartiallyFrom` catches.
@@ -67,7 +84,7 @@ impl<'a> RecordStream<'a> {
     }
 
     fn partial(&mut self) -> Result<PartialRecord, Fault> {
-        self.varint()?;
+        self.record_length()?;
         self.byte()?; // Attributes; the next varint detects the end of the stream.
         let timestamp_delta = self.varlong()?;
         let offset_delta = self.varint()?;
@@ -94,8 +111,7 @@ impl<'a> RecordStream<'a> {
     /// Copies the next record, without its length prefix, into `body` and parses it fully (`DefaultRecord.readFrom`).
     pub fn next_whole<'b>(&mut self, body: &'b mut Vec<u8>) -> Result<BorrowedRecord<'b>, BatchError> {
         body.clear();
-        let len = self.varint().and_then(|len| usize::try_from(len).map_err(|_| Fault::Record("negative length")));
-        let mut missing = len.map_err(|fault| self.error(fault))?;
+        let mut missing = self.record_length().map_err(|fault| self.error(fault))?;
         while missing > 0 {
             if self.position == self.filled && self.fill().map_err(|fault| self.error(fault))? == 0 {
                 return Err(self.error(CUT));

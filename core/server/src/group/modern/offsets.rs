@@ -9,7 +9,7 @@ use lab_protocol::wire::{
 };
 
 use super::{Member, ModernGroup, Unit};
-use crate::{metadata::image::MetadataImage, replica::PartitionKey};
+use crate::replica::PartitionKey;
 
 /// The first OffsetCommit version that members of the consumer protocol may use.
 const MEMBER_EPOCH_SINCE: i16 = 9;
@@ -36,7 +36,6 @@ impl ModernGroup {
 
     pub(in crate::group) fn check_txn_offset_commit(
         &self,
-        image: &MetadataImage,
         request: &TxnOffsetCommitRequest,
         response: &TxnOffsetCommitResponse,
     ) -> Result<(), ErrorCode> {
@@ -50,12 +49,10 @@ impl ModernGroup {
         }
         let Some(member) = self.committer(&request.member_id, request.generation_id)? else { return Ok(()) };
         let partitions = response.topics.iter().flat_map(|topic| {
-            let topic_id = image.topic_id(&topic.name).unwrap_or_default();
             let valid = topic.partitions.iter().filter(|part| part.error_code == 0);
-            valid.map(move |part| PartitionKey { topic_id, partition: part.partition_index })
+            valid.map(|part| PartitionKey { topic_id: topic.topic_id, partition: part.partition_index })
         });
-        // Producers do not know STALE_MEMBER_EPOCH.
-        if member.may_commit(request.generation_id, partitions) { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
+        if member.may_commit(request.generation_id, partitions) { Ok(()) } else { Err(member.stale_epoch_error()) }
     }
 
     /// Returns the member that commits, or `None` for an administrator, who may commit while the group is empty.

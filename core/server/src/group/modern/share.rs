@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use lab_protocol::release::Release;
 use lab_protocol::wire::{
     error::ErrorCode,
     share_group_heartbeat::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse},
@@ -20,6 +21,7 @@ use super::{
 };
 use crate::{
     group::{Caller, Continuation, Env, Shard},
+    replica::PartitionKey,
     share::state::StateOperation,
 };
 
@@ -141,18 +143,22 @@ impl Draft<'_> {
         let is_pending =
             group.transient.initializing_since_ms.is_some_and(|ms| env.ctx.now.wall_ms < ms + INITIALIZE_RETRY_MS);
         let topics = group.subscribed_topics().into_iter().filter_map(|name| env.image.topic(name));
-        let all = topics.flat_map(|topic| {
-            topic.partitions.keys().map(|&partition| crate::replica::PartitionKey { topic_id: topic.id, partition })
-        });
+        let all = topics
+            .flat_map(|topic| topic.partitions.keys().map(|&partition| PartitionKey { topic_id: topic.id, partition }));
         let new: Partitions = all
             .filter(|key| !(state.initialized.contains(key) || is_pending && state.initializing.contains(key)))
             .collect();
         if new.is_empty() {
             return None;
         }
-        // The partition's leader chooses the start offset, from `share.auto.offset.reset`.
-        let operation = StateOperation::Initialize { state_epoch: group.epoch, start_offset: -1 };
-        let operations = new.iter().map(|&key| (key, operation.clone())).collect();
+        let operation = |key: &PartitionKey| {
+            // A partition that is added to a topic is read from its start. In a topic that is new to the group, the
+            // leader chooses the start offset, from `share.auto.offset.reset`.
+            let is_added = state.initialized.iter().any(|known| known.topic_id == key.topic_id);
+            let start_offset = if is_added && env.config.release >= Release::Kafka4_4 { 0 } else { -1 };
+            (*key, StateOperation::Initialize { state_epoch: group.epoch, start_offset })
+        };
+        let operations = new.iter().map(operation).collect();
         self.mark_initializing(env, &new);
         Some(StateCall { group: self.group.id.clone(), operations, then: StateThen::Initialized(None) })
     }
