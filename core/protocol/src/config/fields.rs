@@ -70,6 +70,7 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "controller.quorum.bootstrap.servers",
     "controller.quorum.voters",
     "early.start.listeners",
+    "group.streams.max.size",
     "inter.broker.listener.name",
     "listener.security.protocol.map",
     "listeners",

@@ -121,7 +121,7 @@ impl ConfigKey {
                         .chain(keys(Scope::Group))
                         .any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
             }
-            Scope::Group => !self.name.starts_with("streams.") && !self.name.ends_with(".offload.enable"),
+            Scope::Group => !self.name.ends_with(".offload.enable") && self.name != "streams.num.warmup.replicas",
             Scope::Quota => {
                 self.name.ends_with(".replication.throttled.rate") || self.name.starts_with("replica.alter.")
             }

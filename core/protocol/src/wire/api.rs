@@ -325,6 +325,9 @@ const BROKER_APIS: &[ApiKey] = &[
     ApiKey::DescribeShareGroupOffsets,
     ApiKey::AlterShareGroupOffsets,
     ApiKey::DeleteShareGroupOffsets,
+    ApiKey::StreamsGroupHeartbeat,
+    ApiKey::StreamsGroupDescribe,
+    ApiKey::StreamsGroupTopologyDescriptionUpdate,
 ];
 
 /// The APIs that controllers serve to each other and to brokers.
@@ -417,7 +420,6 @@ mod tests {
     /// differences.
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
-        ApiKey::StreamsGroupHeartbeat, ApiKey::StreamsGroupDescribe,
         ApiKey::ControllerRegistration,
     ];
 

@@ -35,6 +35,11 @@ pub(super) enum Purpose {
     AutoCreate(Vec<String>),
     /// An auto-creation in an Envelope request, with the principal of the client that caused it.
     AutoCreateForClient(Vec<String>),
+    /// The creation of a streams group's internal topics, in an Envelope request. A failure is retried after `retry_ms`.
+    CreateForStreams {
+        topics: Vec<String>,
+        retry_ms: u64,
+    },
     Forward(Forwarded),
 }
 
@@ -96,6 +101,9 @@ impl Broker {
                 Purpose::Forward(forwarded) => {
                     self.reject_forwarded(ctx, forwarded, ErrorCode::RequestTimedOut);
                 }
+                Purpose::CreateForStreams { topics, retry_ms } => {
+                    self.internal_topics_created(ctx, topics, retry_ms, None)
+                }
                 Purpose::AutoCreate(topics) | Purpose::AutoCreateForClient(topics) => topics.iter().for_each(|name| {
                     self.creating.remove(name);
                 }),
@@ -143,6 +151,12 @@ impl Broker {
                     self.channels.forwarding.retry(ctx, result.question);
                 }
                 _ => self.creating.retain(|name| !topics.contains(name)),
+            },
+            Purpose::CreateForStreams { topics, retry_ms } => match result.read::<EnvelopeRequest>() {
+                Some(envelope) if envelope.error_code != ErrorCode::NotController.code() => {
+                    self.internal_topics_created(ctx, topics, retry_ms, Some(envelope));
+                }
+                _ => self.channels.forwarding.retry(ctx, result.question),
             },
             Purpose::Forward(forwarded) => {
                 let envelope = result.read::<EnvelopeRequest>();

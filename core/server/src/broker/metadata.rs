@@ -131,7 +131,7 @@ impl Broker {
     }
 
     /// Whether the principal may auto-create the topic, which requires the same permission as CreateTopics.
-    fn may_create(&self, reply: &Reply, name: &str) -> bool {
+    pub(super) fn may_create(&self, reply: &Reply, name: &str) -> bool {
         let access = self.access(reply);
         access.quietly().allows(Operation::Create, Resource::Cluster)
             || access.allows(Operation::Create, Resource::Topic(name))
@@ -150,17 +150,24 @@ impl Broker {
         };
         // With an authorizer, the controller must see the client's principal (`AutoTopicCreationManager`).
         let client = Some(reply).filter(|_| self.authorizer.is_standard());
-        self.create_topics_for(ctx, client, missing.into_iter().map(topic).collect());
+        let purpose = if client.is_some() { Purpose::AutoCreateForClient } else { Purpose::AutoCreate };
+        self.create_topics_for(ctx, client, missing.into_iter().map(topic).collect(), &purpose);
     }
 
     /// Sends the controller a CreateTopics request for the `requested` topics, which are internal or auto-created topics.
     /// Skips topics whose creation is already in flight, and any that would exceed `AUTO_CREATED_MAX`.
     pub(super) fn create_topics(&mut self, ctx: &mut Ctx, requested: Vec<CreatableTopic>) {
-        self.create_topics_for(ctx, None, requested);
+        self.create_topics_for(ctx, None, requested, &Purpose::AutoCreate);
     }
 
-    /// Like [`Self::create_topics`], on behalf of `client` if one is given.
-    fn create_topics_for(&mut self, ctx: &mut Ctx, client: Option<&Reply>, mut requested: Vec<CreatableTopic>) {
+    /// Like [`Self::create_topics`], on behalf of `client` if one is given. `purpose` receives the topics' names.
+    pub(super) fn create_topics_for(
+        &mut self,
+        ctx: &mut Ctx,
+        client: Option<&Reply>,
+        mut requested: Vec<CreatableTopic>,
+        purpose: &dyn Fn(Vec<String>) -> Purpose,
+    ) {
         requested.retain(|topic| !self.creating.contains(&topic.name));
         requested.truncate(AUTO_CREATED_MAX.saturating_sub(self.creating.len()));
         if requested.is_empty() {
@@ -179,9 +186,9 @@ impl Broker {
                 let client_id = reply.client_id.as_deref().unwrap_or_default();
                 let parts = request_parts(assumed_version::<CreateTopicsRequest>(), 0, client_id, &request);
                 let envelope = self.envelope(reply, Records::Parts(parts).bytes());
-                self.channels.forwarding.send(ctx, &envelope, Purpose::AutoCreateForClient(names), deadline);
+                self.channels.forwarding.send(ctx, &envelope, purpose(names), deadline);
             }
-            None => self.channels.forwarding.send(ctx, &request, Purpose::AutoCreate(names), deadline),
+            None => self.channels.forwarding.send(ctx, &request, purpose(names), deadline),
         }
     }
 

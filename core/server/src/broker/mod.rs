@@ -57,6 +57,7 @@ mod modern_groups;
 mod offset_for_leader_epoch;
 mod produce;
 mod quotas_and_credentials;
+mod streams_groups;
 mod telemetry;
 mod txn_offset_commit;
 mod write_txn_markers;
