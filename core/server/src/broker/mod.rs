@@ -79,7 +79,6 @@ use lab_runtime::{
     net::Connections,
     seam::{Ctx, Input, Listener, Machine, Time},
 };
-use lab_storage::log::checkpoint;
 
 use self::{
     clients::Client, component::Component, connections::IDLE_CHECK_MS, controller_requests::ControllerChannels,
@@ -93,7 +92,7 @@ use crate::{
     node::{StartError, check_formatted},
     quota::AppliedQuotas,
     raft::Raft,
-    replica::manager::ReplicaManager,
+    replica::{log_dir::LogDir, manager::ReplicaManager},
     security::Authenticator,
     transaction::TransactionCoordinator,
 };
@@ -172,9 +171,11 @@ impl Broker {
         let authenticator = Authenticator::new(&config, Listener::Broker).map_err(StartError::Security)?;
         let config = Arc::new(config);
         let now = ctx.now.mono;
-        let previous_broker_epoch = checkpoint::take_clean_shutdown(ctx.disk)?;
+        let mut dirs = LogDir::all(&config, false);
+        dirs.iter_mut().try_for_each(|dir| dir.take_marker(ctx.disk))?;
         let raft = Raft::observer(&config, METADATA_DIR, ctx)?;
-        let replicas = ReplicaManager::open(Arc::clone(&config), ctx, previous_broker_epoch.is_some())?;
+        let replicas = ReplicaManager::open_in(dirs, Arc::clone(&config), ctx)?;
+        let previous_broker_epoch = replicas.previous_broker_epoch();
         let mut broker = Self {
             raft,
             loader: MetadataLoader::new(),

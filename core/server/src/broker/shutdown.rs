@@ -5,7 +5,6 @@
 
 use lab_common::bug;
 use lab_runtime::seam::{Ctx, Output, Time};
-use lab_storage::log::checkpoint;
 
 use super::{Broker, component::Component};
 
@@ -80,9 +79,8 @@ impl Broker {
             if flushed || now >= until {
                 let in_order = self.replicas.close(ctx.disk);
                 if in_order && flushed {
-                    // Write the marker last, because it certifies that everything else is on disk. If the write fails,
-                    // the next startup runs recovery.
-                    let _ = checkpoint::write_clean_shutdown(ctx.disk, self.lifecycle.clean_shutdown_epoch());
+                    // Write the markers last, because they certify that everything else is on disk.
+                    self.replicas.mark_clean_shutdown(ctx.disk, self.lifecycle.clean_shutdown_epoch());
                 }
                 self.shutdown = Some(Shutdown::Done);
                 ctx.out.push(Output::Exit);

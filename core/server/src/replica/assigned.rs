@@ -5,14 +5,11 @@ use std::collections::BTreeMap;
 
 use lab_common::id::{EventId, TopicPartition};
 use lab_runtime::seam::Ctx;
-use lab_storage::{
-    disk::{Disk, DiskResult},
-    log::Log,
-};
+use lab_storage::{disk::DiskResult, log::Log};
 
 use super::{
     PartitionKey, directories,
-    manager::{ReplicaManager, Unclaimed},
+    manager::ReplicaManager,
     partition::{Partition, Transition},
     settings::Settings,
     walk::STEP,
@@ -55,8 +52,10 @@ impl ReplicaManager {
             ctx.out.because(cause);
             self.apply(ctx, image, key);
         }
-        if self.checkpointed.are_stale && may_have_created {
-            self.checkpointed.are_stale = self.rewrite_checkpoints(ctx.disk).is_err();
+        for at in self.online_dirs() {
+            if self.dirs[at].checkpointed.are_stale && may_have_created {
+                self.dirs[at].checkpointed.are_stale = self.rewrite_checkpoints(ctx.disk, at).is_err();
+            }
         }
     }
 
@@ -125,42 +124,20 @@ impl ReplicaManager {
         name: &TopicPartition,
     ) -> DiskResult<Partition> {
         let settings = Settings::of_topic(&name.topic, image, &self.config);
-        let dir = name.to_string();
-        if let Some(mut log) = self.existing_log(ctx, key, name)? {
-            log.set_config(settings.log.clone());
-            log.set_cleaned_to(self.checkpointed.cleaned.get(name).copied());
-            let high_watermark = self.checkpointed.take(name).unwrap_or(0);
-            return Ok(Partition::new(key, name.clone(), dir, log, high_watermark, settings));
-        }
-        // An existing directory of this name belongs to a topic that was deleted while this broker was down.
-        if let Some(&stale) = self.unclaimed_dirs.get(&dir) {
-            self.drop_unclaimed(ctx.disk, stale);
-        }
-        directories::move_aside(ctx.disk, name, key.topic_id)?;
-        self.checkpointed.are_stale |= self.checkpointed.lists(name) || self.checkpointed.cleaned.contains_key(name);
-        self.checkpointed.take(name);
-        let log = Log::of_new_partition(&dir, settings.log.clone(), key.topic_id);
-        Ok(Partition::new(key, name.clone(), dir, log, 0, settings))
-    }
-
-    /// Returns the log that was found on disk at startup for partition `key`, opening it now if it was not opened then.
-    /// The log must match both the partition's directory name and its topic id. Returns `Ok(None)` if there is no such
-    /// log.
-    fn existing_log(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition) -> DiskResult<Option<Log>> {
-        let dir = name.to_string();
-        if let Some(Unclaimed { dir: found, mut log }) = self.unclaimed.remove(&key) {
-            self.unclaimed_dirs.remove(&found);
-            if found == dir {
-                return Ok(Some(log));
+        let dir = &mut self.dirs[0];
+        let (log, high_watermark) = match dir.claim(ctx, &self.config, key, name)? {
+            Some(mut log) => {
+                let [high_watermark, .., cleaned] = dir.checkpointed.take(name);
+                log.set_config(settings.log.clone());
+                log.set_cleaned_to(cleaned);
+                (log, high_watermark.unwrap_or(0))
             }
-            log.close_files(ctx.disk);
-        }
-        if self.deferred.dirs.get(&dir) != Some(&key) {
-            return Ok(None);
-        }
-        let log = self.open_log(ctx, name, key.topic_id, self.deferred.clean_shutdown)?;
-        self.deferred.dirs.remove(&dir);
-        Ok(Some(log))
+            None => {
+                dir.make_room(ctx.disk, name, key.topic_id)?;
+                (Log::of_new_partition(&dir.file(name), settings.log.clone(), key.topic_id), 0)
+            }
+        };
+        Ok(Partition::new(key, name.clone(), dir.file(name), log, high_watermark, settings))
     }
 
     /// Stops this broker's replica of partition `key`, and deletes its log directory.
@@ -173,38 +150,29 @@ impl ReplicaManager {
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);
         self.cleaner.configured(key, false);
-        if self.unclaimed.contains_key(&key) {
-            self.drop_unclaimed(ctx.disk, key);
-        }
+        self.dirs.iter_mut().for_each(|dir| dir.drop_unclaimed(ctx.disk, key));
+        let at = self.dir_of(key);
         if let Some(mut partition) = self.partitions.remove(&key) {
-            self.checkpointed.are_stale = true;
+            let dir = &mut self.dirs[at];
+            (dir.checkpointed.are_stale, dir.high_watermarks_changed, dir.logs_changed) = (true, true, true);
             partition.log.close_files(ctx.disk);
             if partition.log.has_files() {
-                directories::delete(ctx.disk, &partition.name, key.topic_id);
+                directories::delete(ctx.disk, &partition.dir, &partition.name, key.topic_id);
             }
             self.touch(ctx, key);
-        }
-    }
-
-    fn drop_unclaimed(&mut self, disk: &mut dyn Disk, key: PartitionKey) {
-        if let Some(mut unclaimed) = self.unclaimed.remove(&key) {
-            self.unclaimed_dirs.remove(&unclaimed.dir);
-            unclaimed.log.close_files(disk);
-            directories::delete_unclaimed(disk, &unclaimed.dir, key.topic_id);
         }
     }
 
     /// Deletes the logs found on disk at startup whose partitions are not assigned to this broker (Kafka: stray
     /// replicas). Call it only after the whole metadata log has been read.
     pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        self.deferred.dirs.clear();
-        let strays: Vec<PartitionKey> = self.unclaimed.keys().copied().collect();
-        for key in strays {
-            let mine =
-                image.partition_by_id(key.topic_id, key.partition).is_some_and(|p| p.replicas.contains(&self.local));
-            if !mine {
-                self.drop_unclaimed(ctx.disk, key);
-            }
+        let is_stray = |key: &PartitionKey| {
+            !image.partition_by_id(key.topic_id, key.partition).is_some_and(|p| p.replicas.contains(&self.local))
+        };
+        for dir in &mut self.dirs {
+            dir.deferred.dirs.clear();
+            let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
+            strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
         }
     }
 }

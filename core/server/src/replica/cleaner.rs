@@ -14,7 +14,7 @@ use lab_runtime::{
     trace::EventKind,
 };
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
+    disk::{Disk, DiskError, SyncTarget},
     log::{
         checkpoint,
         cleaner::{Cleanable, Cleaning, OffsetMap, Step, unreadable},
@@ -191,10 +191,11 @@ impl ReplicaManager {
             }
             Ok(Step::Sync(targets)) => {
                 // The recovery point must also survive a crash.
-                if let Err(error) = self.checkpoint_logs(ctx.disk, true) {
+                let at = self.dir_of(running.key);
+                if let Err(error) = self.checkpoint_logs(ctx.disk, at, true) {
                     return self.cleaning_failed(ctx, running, &error);
                 }
-                let known = SyncTarget::Path(checkpoint::RECOVERY_POINT.into());
+                let known = SyncTarget::Path(self.dirs[at].file(checkpoint::RECOVERY_POINT));
                 running.syncs = targets.into_iter().chain([known]).map(|target| ctx.out.sync(target)).collect();
                 self.cleaner.running = Some(running);
             }
@@ -254,7 +255,7 @@ impl ReplicaManager {
             removed: cleaned.records_before - cleaned.records_after,
         });
         // If the checkpoint is lost, the log is simply cleaned from the start again.
-        let _ = self.checkpoint_cleaned(ctx.disk, false);
+        let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), false);
         self.changed(key);
         // Make the new files' names durable.
         self.flush(ctx, key);
@@ -289,13 +290,6 @@ impl ReplicaManager {
         (self.cleaner.walk.next, self.cleaner.is_closed) = (Time::MAX, true);
     }
 
-    /// Writes the `cleaner-offset-checkpoint` file, which records the offset up to which each log has been compacted.
-    pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
-        let kept = self.checkpointed.cleaned.iter().map(|(name, &offset)| (name, offset));
-        let live = self.partitions.values().filter_map(|p| Some((&p.name, p.log.cleaned_to()?)));
-        checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), durable)
-    }
-
     /// Marks partition `key` as changed after its log was truncated, and rewrites the checkpoints of the offsets that
     /// the truncation may have lowered (`LogManager.truncateTo`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
@@ -303,11 +297,11 @@ impl ReplicaManager {
         let Some(log) = self.partitions.get(&key).map(|partition| &partition.log) else { return };
         let may_be_lowered = log.recovery_point() == log.log_end_offset() && !bug!(RecoveryPointOutlivesTruncation);
         if log.cleaned_to().is_some() {
-            let _ = self.checkpoint_cleaned(ctx.disk, false);
+            let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), false);
         }
         // Recovery would otherwise trust the unsynced records that replace the truncated ones.
         if may_be_lowered {
-            let _ = self.checkpoint_logs(ctx.disk, false);
+            let _ = self.checkpoint_logs(ctx.disk, self.dir_of(key), false);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use lab_common::id::{TopicPartition, Uuid};
 use lab_storage::{
-    disk::{Disk, DiskResult},
+    disk::{Disk, DiskResult, mount_of},
     log::checkpoint,
 };
 
@@ -37,12 +37,12 @@ impl Deferred {
     }
 }
 
-/// Returns the partition and topic id of a replica directory, or `None` if `dir` is not one.
-pub(super) fn replica_of(disk: &dyn Disk, dir: &str) -> Option<(TopicPartition, Uuid)> {
+/// Returns the partition and topic id of a replica directory, or `None` if the entry `dir` at `mount` is not one.
+pub(super) fn replica_of(disk: &dyn Disk, mount: &str, dir: &str) -> Option<(TopicPartition, Uuid)> {
     // The metadata log is not a broker's partition (Kafka: `LogManager.loadLogs`). In a combined node the controller is
     // writing to it, so it is not even read.
     let name = partition_of(dir).filter(|name| !name.topic.starts_with("__cluster_metadata"))?;
-    Some((name, checkpoint::read_partition_metadata(disk, dir)?))
+    Some((name, checkpoint::read_partition_metadata(disk, &format!("{mount}{dir}"))?))
 }
 
 /// Whether the directory name `dir` marks a replica that is being deleted: `TOPIC-N.ID-delete`. The id is 32 hex
@@ -53,35 +53,35 @@ pub(super) fn is_deleted(dir: &str) -> bool {
     partition_of(name).is_some() && (is_hex || Uuid::parse(id).is_some())
 }
 
-/// Deletes the directory of the replica of partition `name`. The directory is first renamed to end in `-delete`, so
-/// that the next startup can recognize and finish an interrupted deletion.
-pub(super) fn delete(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) {
-    let (dir, renamed) = (name.to_string(), with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX));
-    let path = if disk.rename(&dir, &renamed).is_ok() { renamed } else { dir };
+/// Deletes `dir`, which holds a log of partition `name`. The directory is first renamed to end in `-delete`, so that
+/// the next startup can recognize and finish an interrupted deletion.
+pub(super) fn delete(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) {
+    let renamed = mount_of(dir).to_owned() + &with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX);
+    let path = if disk.rename(dir, &renamed).is_ok() { &renamed } else { dir };
     // A failure costs only disk space.
-    let _ = disk.remove(&path);
+    let _ = disk.remove(path);
 }
 
 /// Like [`delete`], for a directory that was found at startup.
 pub(super) fn delete_unclaimed(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) {
-    match partition_of(dir) {
-        Some(name) => delete(disk, &name, topic_id),
+    match partition_of(&dir[mount_of(dir).len()..]) {
+        Some(name) => delete(disk, dir, &name, topic_id),
         None => _ = disk.remove(dir),
     }
 }
 
-/// Makes the directory name `TOPIC-N` available for a new replica. If a non-empty directory has that name, it is
+/// Makes the path `dir` available for a new log of partition `name`. If a non-empty directory has that path, it is
 /// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka.
-pub(super) fn move_aside(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
-    let dir = name.to_string();
-    if disk.list(&dir)?.is_empty() {
+pub(super) fn move_aside(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
+    if disk.list(dir)?.is_empty() {
         return Ok(());
     }
+    let stray = |id| mount_of(dir).to_owned() + &with_suffix(name, id, STRAY_SUFFIX);
     let mut id = u128::from_be_bytes(topic_id.0);
-    while !disk.list(&with_suffix(name, id, STRAY_SUFFIX))?.is_empty() {
+    while !disk.list(&stray(id))?.is_empty() {
         id = id.wrapping_add(1);
     }
-    disk.rename(&dir, &with_suffix(name, id, STRAY_SUFFIX))
+    disk.rename(dir, &stray(id))
 }
 
 /// Parses a directory name of the form `TOPIC-N`. Returns `None` unless it is exactly the name that a broker would give

@@ -15,7 +15,7 @@ use lab_storage::{
     log::{Flush, checkpoint},
 };
 
-use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
+use super::{PartitionKey, log_dir::LogDir, manager::ReplicaManager, partition::Partition};
 
 /// The log flushes in progress, by partition. A flush consists of several disk syncs; `tokens` maps each pending sync
 /// to its partition.
@@ -44,63 +44,75 @@ impl Flushes {
 }
 
 impl ReplicaManager {
-    /// Writes the partitions' high watermarks to `replication-offset-checkpoint`, if any has changed. If `durable` is
+    /// Writes the high watermarks of directory `at` to `replication-offset-checkpoint`, if any has changed. If `durable` is
     /// set, as on a clean shutdown, the file is always written and is made durable.
     ///
     /// Periodic writes are not synced, so that a slow disk does not block the broker. A stale checkpoint is safe,
     /// because the high watermark catches up after a restart.
-    pub(super) fn checkpoint_high_watermarks(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
-        // As in Kafka, the file lists all partitions, so rewrite it only if one of them changed.
-        if !self.high_watermarks_changed && !durable {
+    pub(super) fn checkpoint_high_watermarks(
+        &mut self,
+        disk: &mut dyn Disk,
+        at: usize,
+        durable: bool,
+    ) -> DiskResult<()> {
+        let dir = &self.dirs[at];
+        // As in Kafka, the file lists all the directory's partitions, so rewrite it only if one of them changed.
+        if !dir.high_watermarks_changed && !durable {
             return Ok(());
         }
-        let kept = &self.checkpointed.high_watermark;
-        self.write_checkpoint(disk, checkpoint::REPLICATION_OFFSET, Partition::high_watermark, kept, durable)?;
-        self.high_watermarks_changed = false;
+        let file = (checkpoint::REPLICATION_OFFSET, &dir.checkpointed.high_watermark);
+        self.write_checkpoint(disk, dir, file, |p| Some(p.high_watermark()), durable)?;
+        self.dirs[at].high_watermarks_changed = false;
         Ok(())
     }
 
     /// Writes the checkpoint files for the partitions' recovery points and log start offsets. If `durable` is set, both
     /// are written durably. Otherwise they are written only if a log has changed, and only the recovery point file is
     /// written durably.
-    pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
-        if !self.logs_changed && !durable {
+    pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, at: usize, durable: bool) -> DiskResult<()> {
+        let dir = &self.dirs[at];
+        if !dir.logs_changed && !durable {
             return Ok(());
         }
-        let recovery_point = |p: &Partition| p.log.recovery_point();
-        let kept = &self.checkpointed.recovery_point;
         // Always durable: otherwise recovery would mistake the gaps left by compaction for data lost in a power
         // failure.
-        self.write_checkpoint(disk, checkpoint::RECOVERY_POINT, recovery_point, kept, true)?;
-        let log_start = |p: &Partition| p.log.log_start_offset();
-        let kept = &self.checkpointed.log_start;
-        self.write_checkpoint(disk, checkpoint::LOG_START_OFFSET, log_start, kept, durable)?;
-        self.logs_changed = false;
+        let file = (checkpoint::RECOVERY_POINT, &dir.checkpointed.recovery_point);
+        self.write_checkpoint(disk, dir, file, |p| Some(p.log.recovery_point()), true)?;
+        let file = (checkpoint::LOG_START_OFFSET, &dir.checkpointed.log_start);
+        self.write_checkpoint(disk, dir, file, |p| Some(p.log.log_start_offset()), durable)?;
+        self.dirs[at].logs_changed = false;
         Ok(())
+    }
+
+    /// Writes the `cleaner-offset-checkpoint` file, which records the offset up to which each log has been compacted.
+    pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk, at: usize, durable: bool) -> DiskResult<()> {
+        let dir = &self.dirs[at];
+        let file = (checkpoint::CLEANER_OFFSET, &dir.checkpointed.cleaned);
+        self.write_checkpoint(disk, dir, file, |p| p.log.cleaned_to(), durable)
     }
 
     /// Durably rewrites all checkpoint files, which drops the entries of deleted logs (`LogManager.asyncDelete`). The
     /// files identify a log by name only, so this must happen before a new log of the same name holds records.
-    pub(super) fn rewrite_checkpoints(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
-        self.checkpoint_high_watermarks(disk, true)?;
-        self.checkpoint_logs(disk, true)?;
-        self.checkpoint_cleaned(disk, true)
+    pub(super) fn rewrite_checkpoints(&mut self, disk: &mut dyn Disk, at: usize) -> DiskResult<()> {
+        self.checkpoint_high_watermarks(disk, at, true)?;
+        self.checkpoint_logs(disk, at, true)?;
+        self.checkpoint_cleaned(disk, at, true)
     }
 
-    /// Writes a checkpoint file with one offset per partition to `path`. `live` gives the offset of each hosted
-    /// replica. `kept` adds the offsets of logs that were found at startup but are not assigned to this broker yet.
+    /// Writes the checkpoint file `name` of `dir`, with one offset per partition. `live` gives the offset of each hosted
+    /// replica. `kept` adds the offsets of logs that are in the directory but not in use.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
-        path: &str,
-        live: impl Fn(&Partition) -> i64,
-        kept: &BTreeMap<TopicPartition, i64>,
+        dir: &LogDir,
+        (name, kept): (&str, &BTreeMap<TopicPartition, i64>),
+        live: fn(&Partition) -> Option<i64>,
         durable: bool,
     ) -> DiskResult<()> {
         // Claiming a log removes it from `kept`, so no partition is listed twice.
         let kept = kept.iter().map(|(name, &offset)| (name, offset));
-        let live = self.partitions.values().map(|p| (&p.name, live(p)));
-        checkpoint::write_offsets(disk, path, kept.chain(live), durable)
+        let live = self.partitions.values().filter(|p| dir.holds(p)).filter_map(|p| Some((&p.name, live(p)?)));
+        checkpoint::write_offsets(disk, &dir.file(name), kept.chain(live), durable)
     }
 
     /// Starts an fsync of each log that has a completed segment not yet known to be on disk. Kafka does the same when
@@ -159,11 +171,12 @@ impl ReplicaManager {
             return;
         }
         let Some(open) = self.flushes.open.remove(&key) else { return };
+        let at = self.dir_of(key);
         match (open.failed, self.partitions.get_mut(&key)) {
             (None, Some(partition)) => {
                 partition.log.flushed(&open.flush);
                 partition.last_flush = ctx.now.mono;
-                self.logs_changed = true;
+                self.dirs[at].logs_changed = true;
                 self.cleaner.flushed(key, ctx.now.mono);
                 self.flush_succeeded(key);
                 if open.is_repeated {
@@ -186,13 +199,33 @@ impl ReplicaManager {
     pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
         let is_healthy = self.is_healthy() || bug!(CleanShutdownAfterFailedSync);
-        let mut healthy = is_healthy && !self.deferred.awaits_recovery();
+        let mut healthy = is_healthy && !self.dirs.iter().any(|dir| dir.deferred.awaits_recovery());
         for partition in self.partitions.values_mut() {
             match &partition.offline {
                 None => healthy &= partition.log.close(disk).is_ok(),
                 Some(_) => partition.log.close_files(disk),
             }
         }
-        healthy & self.checkpoint_high_watermarks(disk, true).is_ok() & self.checkpoint_logs(disk, true).is_ok()
+        for at in self.online_dirs() {
+            healthy &= self.checkpoint_high_watermarks(disk, at, true).is_ok();
+            healthy &= self.checkpoint_logs(disk, at, true).is_ok();
+        }
+        healthy
+    }
+
+    /// Writes the clean shutdown markers. If a write fails, the next startup runs recovery in that directory.
+    pub(crate) fn mark_clean_shutdown(&self, disk: &mut dyn Disk, broker_epoch: i64) {
+        for dir in self.dirs.iter().filter(|dir| dir.is_online()) {
+            let _ = checkpoint::write_clean_shutdown_at(disk, &dir.file(checkpoint::CLEAN_SHUTDOWN), broker_epoch);
+        }
+    }
+
+    /// Returns the broker epoch at the last shutdown, if that was clean in every directory
+    /// (`LogManager.readBrokerEpochFromCleanShutdownFiles`).
+    pub(crate) fn previous_broker_epoch(&self) -> Option<i64> {
+        let epoch = self.dirs[0].clean_epoch;
+        epoch.filter(|_| {
+            self.dirs.iter().all(|dir| dir.is_online() && dir.clean_epoch == epoch) || bug!(OneMarkerSuffices)
+        })
     }
 }

@@ -21,21 +21,18 @@ use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
-use lab_storage::{
-    disk::{Disk, DiskError, DiskResult},
-    log::{Log, OpenFrom, checkpoint},
-};
+use lab_storage::disk::{DiskError, DiskResult};
 
 use super::{
     PartitionKey,
     alter_partition::AlterPartitionManager,
     assigned::PendingChanges,
     cleaner::LogCleaner,
-    directories::{self, Deferred},
     disk_space::FullDisk,
     durability::Flushes,
     fetcher::Fetcher,
     flush_policy::FlushPolicy,
+    log_dir::LogDir,
     partition::Partition,
     partitions::Partitions,
     purgatory::{Expired, Purgatory},
@@ -57,21 +54,12 @@ pub struct ReplicaManager {
     pub(super) partitions: Partitions,
     /// The queue of partition metadata changes that have not been applied to this broker's replicas yet.
     pub(super) pending_changes: PendingChanges,
-    /// Logs found at startup that the metadata has not yet assigned to this broker.
-    pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// The partition of each log in `unclaimed`, by directory name. These logs were found at startup, but the metadata
-    /// has not yet assigned them to this broker.
-    pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
-    /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
-    /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
-    pub(super) deferred: Deferred,
+    /// The log directories, in the order of `log.dirs`.
+    pub(crate) dirs: Vec<LogDir>,
     /// Replicas whose log could not be opened, with the reason. Requests for them get KAFKA_STORAGE_ERROR.
     pub(super) broken: BTreeMap<PartitionKey, String>,
     /// Replicas taken offline by a disk failure after they were opened.
     pub(super) offline: BTreeSet<PartitionKey>,
-    /// The offsets read from the checkpoint files at startup. A log's offsets wait here until the metadata assigns its
-    /// partition to this broker.
-    pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
     pub(super) full_disk: Option<FullDisk>,
@@ -95,9 +83,6 @@ pub struct ReplicaManager {
     /// The partitions that have changed since the last periodic log checkpoint. At the next checkpoint, only these are
     /// checked for a rolled segment that must be synced to disk.
     pub(super) changed: BTreeSet<PartitionKey>,
-    /// Whether the high watermark checkpoint file is out of date.
-    pub(super) high_watermarks_changed: bool,
-    pub(super) logs_changed: bool,
 
     isr_check: Walk,
     next_high_watermark_checkpoint: Time,
@@ -105,22 +90,6 @@ pub struct ReplicaManager {
     retention: Walk,
     pub(super) cleaner: LogCleaner,
     pub(super) stats: super::stats::Stats,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(super) struct Checkpoints {
-    pub high_watermark: BTreeMap<TopicPartition, i64>,
-    pub recovery_point: BTreeMap<TopicPartition, i64>,
-    pub log_start: BTreeMap<TopicPartition, i64>,
-    pub cleaned: BTreeMap<TopicPartition, i64>,
-    /// Whether the files may still list a deleted log, whose offsets a new log of the same name would inherit.
-    pub are_stale: bool,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Unclaimed {
-    pub dir: String,
-    pub log: Log,
 }
 
 /// A Produce, Fetch or DeleteRecords response that the replica manager has completed, with the handle on which the
@@ -139,17 +108,20 @@ impl ReplicaManager {
     /// # Errors
     /// Fails if the data directory itself cannot be read. A single log that cannot be opened is only marked as broken.
     pub fn open(config: Arc<NodeConfig>, ctx: &mut Ctx, clean_shutdown: bool) -> DiskResult<Self> {
+        let dirs = LogDir::all(&config, clean_shutdown);
+        Self::open_in(dirs, config, ctx)
+    }
+
+    /// Like [`Self::open`], for directories whose clean shutdown markers have been read.
+    pub(crate) fn open_in(dirs: Vec<LogDir>, config: Arc<NodeConfig>, ctx: &mut Ctx) -> DiskResult<Self> {
         let now = ctx.now.mono;
         let mut manager = Self {
             local: config.node_id,
             partitions: Partitions::default(),
             pending_changes: PendingChanges::new(),
-            unclaimed: BTreeMap::new(),
-            unclaimed_dirs: BTreeMap::new(),
-            deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },
+            dirs,
             broken: BTreeMap::new(),
             offline: BTreeSet::new(),
-            checkpointed: Checkpoints::read(ctx.disk)?,
             flushes: Flushes::default(),
             flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
@@ -164,8 +136,6 @@ impl ReplicaManager {
             leader_quota: ReplicationQuota::new(&config),
             follower_quota: ReplicationQuota::new(&config),
             changed: BTreeSet::new(),
-            high_watermarks_changed: true,
-            logs_changed: true,
             isr_check: Walk::new(now.plus_ms(config.replica_lag_time_max_ms / 2)),
             next_high_watermark_checkpoint: now.plus_ms(config.replica_high_watermark_checkpoint_interval_ms),
             next_log_checkpoint: now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS),
@@ -174,58 +144,23 @@ impl ReplicaManager {
             stats: Default::default(),
             config,
         };
-        let mut found: BTreeMap<PartitionKey, Vec<TopicPartition>> = BTreeMap::new();
-        for dir in ctx.disk.list("")? {
-            if directories::is_deleted(&dir) {
-                ctx.disk.remove(&dir)?;
-            } else if let Some((name, topic_id)) = directories::replica_of(ctx.disk, &dir) {
-                found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
-            }
-        }
-        let mut own = BTreeMap::new();
-        for (key, names) in found {
-            match names.as_slice() {
-                [name] if manager.checkpointed.lists(name) => drop(own.insert(name.to_string(), (key, name.clone()))),
-                _ => manager.deferred.dirs.extend(names.iter().map(|name| (name.to_string(), key))),
-            }
-        }
-        for (dir, (key, name)) in own {
-            match manager.open_log(ctx, &name, key.topic_id, clean_shutdown) {
-                Ok(log) => {
-                    manager.unclaimed_dirs.insert(dir.clone(), key);
-                    manager.unclaimed.insert(key, Unclaimed { dir, log });
-                }
-                Err(error) => manager.mark_broken(ctx, key, &name, &error),
+        for at in 0..manager.dirs.len() {
+            let found = manager.dirs[at].scan(ctx.disk)?;
+            for (key, name, error) in manager.dirs[at].open_logs(ctx, &manager.config, found) {
+                manager.mark_broken(ctx, key, &name, &error);
             }
         }
         Ok(manager)
     }
 
-    /// Opens the existing log of partition `name`, using the checkpointed recovery point and log start offset. If
-    /// `clean_shutdown` is false, also runs log recovery, which truncates any corrupt data.
-    pub(super) fn open_log(
-        &self,
-        ctx: &mut Ctx,
-        name: &TopicPartition,
-        topic_id: Uuid,
-        clean_shutdown: bool,
-    ) -> DiskResult<Log> {
-        // The topic's configuration is unknown until the metadata log has been read; it is applied when the log is
-        // claimed.
-        let settings = Settings::of_topic(&name.topic, &MetadataImage::default(), &self.config);
-        let known = |of: &BTreeMap<TopicPartition, i64>| of.get(name).copied().unwrap_or(0);
-        let from = OpenFrom {
-            clean_shutdown,
-            recovery_point: known(&self.checkpointed.recovery_point),
-            log_start_offset: known(&self.checkpointed.log_start),
-            topic_id: Some(topic_id),
-        };
-        let (log, recovery) = Log::open_from(ctx.disk, &name.to_string(), settings.log, from)?;
-        if !clean_shutdown {
-            let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
-            ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
-        }
-        Ok(log)
+    /// Returns the index in `dirs` of the directory that holds the hosted replica `key`.
+    pub(super) fn dir_of(&self, key: PartitionKey) -> usize {
+        let partition = (self.dirs.len() > 1).then(|| self.partitions.get(&key)).flatten();
+        partition.and_then(|partition| self.dirs.iter().position(|dir| dir.holds(partition))).unwrap_or(0)
+    }
+
+    pub(super) fn online_dirs(&self) -> Vec<usize> {
+        (0..self.dirs.len()).filter(|at| self.dirs[*at].is_online()).collect()
     }
 
     pub(super) fn mark_broken(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition, error: &DiskError) {
@@ -353,8 +288,8 @@ impl ReplicaManager {
         self.changed.insert(key);
         self.mark_fetch_changed(key);
         self.wake(key);
-        self.high_watermarks_changed = true;
-        self.logs_changed = true;
+        let at = self.dir_of(key);
+        (self.dirs[at].high_watermarks_changed, self.dirs[at].logs_changed) = (true, true);
     }
 
     /// Removes and returns the completed Produce, Fetch and DeleteRecords responses, oldest first, for the broker to
@@ -388,11 +323,11 @@ impl ReplicaManager {
             self.next_high_watermark_checkpoint =
                 now.plus_ms(self.config.replica_high_watermark_checkpoint_interval_ms.max(1));
             // On failure the old checkpoint remains safe, and the write is retried at the next interval.
-            let _ = self.checkpoint_high_watermarks(ctx.disk, false);
+            self.online_dirs().into_iter().for_each(|at| _ = self.checkpoint_high_watermarks(ctx.disk, at, false));
         }
         if now >= self.next_log_checkpoint {
             self.next_log_checkpoint = now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS);
-            let _ = self.checkpoint_logs(ctx.disk, false);
+            self.online_dirs().into_iter().for_each(|at| _ = self.checkpoint_logs(ctx.disk, at, false));
             self.flush_complete_segments(ctx);
         }
         if now >= self.retention.next {
@@ -488,37 +423,4 @@ pub(super) fn disk_error_event(name: &TopicPartition, error: &DiskError) -> Even
         error => format!("offline: {error} (LogDirFailureChannel). Repair the disk and restart the broker"),
     };
     EventKind::AppendRefused { partition: name.clone(), error: ErrorCode::KafkaStorageError.code(), why }
-}
-
-impl Checkpoints {
-    /// Reads the checkpoint files. A corrupt file is treated as empty, since its contents can be recomputed.
-    fn read(disk: &dyn Disk) -> DiskResult<Self> {
-        let read = |path| match checkpoint::read_offsets(disk, path) {
-            Err(DiskError::Broken(_)) => Ok(BTreeMap::new()),
-            other => other,
-        };
-        Ok(Self {
-            high_watermark: read(checkpoint::REPLICATION_OFFSET)?,
-            recovery_point: read(checkpoint::RECOVERY_POINT)?,
-            log_start: read(checkpoint::LOG_START_OFFSET)?,
-            cleaned: read(checkpoint::CLEANER_OFFSET)?,
-            are_stale: false,
-        })
-    }
-
-    /// Whether the high watermark or recovery point checkpoint lists the partition `name`, which shows that this broker
-    /// hosted it before the restart.
-    pub(super) fn lists(&self, name: &TopicPartition) -> bool {
-        self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
-    }
-
-    /// Removes all checkpointed offsets of the partition `name`, and returns the checkpointed high watermark, if any.
-    /// Called when the broker starts hosting a replica of the partition, because the replica then tracks these offsets
-    /// itself.
-    pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
-        self.recovery_point.remove(name);
-        self.log_start.remove(name);
-        self.cleaned.remove(name);
-        self.high_watermark.remove(name)
-    }
 }

@@ -22,6 +22,7 @@ pub mod partitions;
 pub mod purgatory;
 pub mod session;
 
+pub(crate) mod log_dir;
 pub mod manager;
 
 pub mod alter_partition;

@@ -87,18 +87,28 @@ pub fn read_partition_metadata(disk: &dyn Disk, dir: &str) -> Option<Uuid> {
 /// Writes the clean shutdown marker. The broker sends `broker_epoch` in its next registration, so that the controller
 /// knows that the shutdown was clean (KIP-966).
 pub fn write_clean_shutdown(disk: &mut dyn Disk, broker_epoch: i64) -> DiskResult<()> {
-    disk.replace(CLEAN_SHUTDOWN, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
+    write_clean_shutdown_at(disk, CLEAN_SHUTDOWN, broker_epoch)
+}
+
+/// Like [`write_clean_shutdown`], for the marker at `path`.
+pub fn write_clean_shutdown_at(disk: &mut dyn Disk, path: &str, broker_epoch: i64) -> DiskResult<()> {
+    disk.replace(path, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
 }
 
 /// Reads and removes the clean shutdown marker. Returns the broker epoch that it holds (-1 if unreadable), or `None` if
 /// the last shutdown was unclean.
 pub fn take_clean_shutdown(disk: &mut dyn Disk) -> DiskResult<Option<i64>> {
-    let bytes = match disk.read(CLEAN_SHUTDOWN) {
+    take_clean_shutdown_at(disk, CLEAN_SHUTDOWN)
+}
+
+/// Like [`take_clean_shutdown`], for the marker at `path`.
+pub fn take_clean_shutdown_at(disk: &mut dyn Disk, path: &str) -> DiskResult<Option<i64>> {
+    let bytes = match disk.read(path) {
         Ok(bytes) => bytes,
         Err(DiskError::NotFound(_)) => return Ok(None),
         Err(error) => return Err(error),
     };
-    disk.remove(CLEAN_SHUTDOWN)?;
+    disk.remove(path)?;
     let epoch = serde_json::from_slice::<serde_json::Value>(&bytes).ok().and_then(|v| v["brokerEpoch"].as_i64());
     Ok(Some(epoch.unwrap_or(-1)))
 }

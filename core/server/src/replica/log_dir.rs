@@ -1,0 +1,252 @@
+//! One entry of `log.dirs`: its identity and health, its checkpoint files and clean shutdown marker, and the logs that
+//! it held at startup (Kafka: `LogManager`).
+
+use std::collections::BTreeMap;
+
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult, mount_of},
+    log::{Log, OpenFrom, checkpoint},
+};
+
+use super::{
+    PartitionKey,
+    directories::{self, Deferred},
+    partition::Partition,
+    settings::Settings,
+};
+use crate::{metadata::image::MetadataImage, node};
+
+#[derive(Clone, Debug)]
+pub(crate) struct LogDir {
+    /// The prefix of the directory's paths on the node's disk. It is empty if the directory holds the metadata log.
+    pub mount: String,
+    /// The absolute path, by which admin requests name the directory.
+    pub path: String,
+    /// The ID from `meta.properties`, or zero if that file could not be read.
+    pub id: Uuid,
+    /// The error that took the directory offline until the next start.
+    pub failure: Option<String>,
+    /// The broker epoch in the clean shutdown marker, or `None` if the directory had no marker.
+    pub(super) clean_epoch: Option<i64>,
+    /// The offsets read from the checkpoint files at startup. A log's offsets wait here until the metadata assigns its
+    /// partition to this broker.
+    pub(super) checkpointed: Checkpoints,
+    /// Whether the high watermark checkpoint file is out of date.
+    pub(super) high_watermarks_changed: bool,
+    pub(super) logs_changed: bool,
+    /// Logs found at startup that the metadata has not yet assigned to this broker.
+    pub(super) unclaimed: BTreeMap<PartitionKey, Log>,
+    /// The partition of each log in `unclaimed`, by the log's path.
+    pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
+    pub(super) deferred: Deferred,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Checkpoints {
+    pub high_watermark: BTreeMap<TopicPartition, i64>,
+    pub recovery_point: BTreeMap<TopicPartition, i64>,
+    pub log_start: BTreeMap<TopicPartition, i64>,
+    pub cleaned: BTreeMap<TopicPartition, i64>,
+    /// Whether the files may still list a deleted log, whose offsets a new log of the same name would inherit.
+    pub are_stale: bool,
+}
+
+/// The partition directories in a log directory, each with the key from its `partition.metadata`.
+pub(super) type Found = BTreeMap<PartitionKey, Vec<TopicPartition>>;
+
+impl LogDir {
+    /// Returns the configured directories, as if their last shutdown had been clean or not.
+    pub(crate) fn all(config: &NodeConfig, clean_shutdown: bool) -> Vec<Self> {
+        let new = |(mount, path): (String, &str)| Self {
+            id: if mount.is_empty() { config.directory_id } else { Uuid::ZERO },
+            mount,
+            path: path.into(),
+            failure: None,
+            clean_epoch: clean_shutdown.then_some(-1),
+            checkpointed: Checkpoints::default(),
+            high_watermarks_changed: true,
+            logs_changed: true,
+            unclaimed: BTreeMap::new(),
+            unclaimed_dirs: BTreeMap::new(),
+            deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },
+        };
+        node::log_dirs(config).into_iter().map(new).collect()
+    }
+
+    /// Reads and removes the clean shutdown marker.
+    pub(crate) fn take_marker(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+        self.clean_epoch = checkpoint::take_clean_shutdown_at(disk, &self.file(checkpoint::CLEAN_SHUTDOWN))?;
+        self.deferred.clean_shutdown = self.clean_epoch.is_some();
+        Ok(())
+    }
+
+    pub(crate) fn is_online(&self) -> bool {
+        self.failure.is_none()
+    }
+
+    /// Returns the path on the node's disk of the directory's entry `name`.
+    pub(super) fn file(&self, name: impl std::fmt::Display) -> String {
+        format!("{}{name}", self.mount)
+    }
+
+    pub(crate) fn holds(&self, partition: &Partition) -> bool {
+        mount_of(&partition.dir) == self.mount
+    }
+
+    /// Reads the checkpoint files, finishes interrupted deletions, and returns the partition directories.
+    pub(super) fn scan(&mut self, disk: &mut dyn Disk) -> DiskResult<Found> {
+        self.checkpointed = Checkpoints::read(disk, &self.mount)?;
+        let mut found = Found::new();
+        for entry in disk.list(&self.mount)? {
+            if directories::is_deleted(&entry) {
+                disk.remove(&self.file(&entry))?;
+            } else if let Some((name, topic_id)) = directories::replica_of(disk, &self.mount, &entry) {
+                found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Opens the logs in `found` that are certain to be this broker's, and defers the others. Returns those that could
+    /// not be opened.
+    pub(super) fn open_logs(
+        &mut self,
+        ctx: &mut Ctx,
+        config: &NodeConfig,
+        found: Found,
+    ) -> Vec<(PartitionKey, TopicPartition, DiskError)> {
+        let mut own = BTreeMap::new();
+        for (key, names) in found {
+            match names.as_slice() {
+                [name] if self.checkpointed.lists(name) => drop(own.insert(self.file(name), (key, name.clone()))),
+                _ => names.iter().for_each(|name| _ = self.deferred.dirs.insert(self.file(name), key)),
+            }
+        }
+        let mut failed = Vec::new();
+        for (dir, (key, name)) in own {
+            match self.open_log(ctx, config, &name, key.topic_id) {
+                Ok(log) => {
+                    self.unclaimed_dirs.insert(dir, key);
+                    self.unclaimed.insert(key, log);
+                }
+                Err(error) => failed.push((key, name, error)),
+            }
+        }
+        failed
+    }
+
+    /// Opens the existing log of partition `name`, using the checkpointed recovery point and log start offset. After an
+    /// unclean shutdown, also runs log recovery, which truncates any corrupt data.
+    pub(super) fn open_log(
+        &self,
+        ctx: &mut Ctx,
+        config: &NodeConfig,
+        name: &TopicPartition,
+        topic_id: Uuid,
+    ) -> DiskResult<Log> {
+        // The topic's configuration is unknown until the metadata log has been read; it is applied when the log is
+        // claimed.
+        let settings = Settings::of_topic(&name.topic, &MetadataImage::default(), config);
+        let known = |of: &BTreeMap<TopicPartition, i64>| of.get(name).copied().unwrap_or(0);
+        let clean_shutdown = self.deferred.clean_shutdown;
+        let from = OpenFrom {
+            clean_shutdown,
+            recovery_point: known(&self.checkpointed.recovery_point),
+            log_start_offset: known(&self.checkpointed.log_start),
+            topic_id: Some(topic_id),
+        };
+        let (log, recovery) = Log::open_from(ctx.disk, &self.file(name), settings.log, from)?;
+        if !clean_shutdown {
+            let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
+            ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
+        }
+        Ok(log)
+    }
+
+    /// Returns the log that was found here at startup for partition `key`, opening it now if it was not opened then.
+    /// The log must match both the partition's directory name and its topic id.
+    pub(super) fn claim(
+        &mut self,
+        ctx: &mut Ctx,
+        config: &NodeConfig,
+        key: PartitionKey,
+        name: &TopicPartition,
+    ) -> DiskResult<Option<Log>> {
+        let dir = self.file(name);
+        if let Some(mut log) = self.unclaimed.remove(&key) {
+            self.unclaimed_dirs.remove(log.dir());
+            if log.dir() == dir {
+                return Ok(Some(log));
+            }
+            log.close_files(ctx.disk);
+        }
+        if self.deferred.dirs.get(&dir) != Some(&key) {
+            return Ok(None);
+        }
+        let log = self.open_log(ctx, config, name, key.topic_id)?;
+        self.deferred.dirs.remove(&dir);
+        Ok(Some(log))
+    }
+
+    /// Frees the name of partition `name` for a new log.
+    pub(super) fn make_room(&mut self, disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
+        // An existing directory of this name belongs to a topic that was deleted while this broker was down.
+        if let Some(&stale) = self.unclaimed_dirs.get(&self.file(name)) {
+            self.drop_unclaimed(disk, stale);
+        }
+        directories::move_aside(disk, &self.file(name), name, topic_id)?;
+        self.checkpointed.discard(name);
+        Ok(())
+    }
+
+    /// Deletes the unclaimed log of partition `key`, if there is one.
+    pub(super) fn drop_unclaimed(&mut self, disk: &mut dyn Disk, key: PartitionKey) {
+        if let Some(mut log) = self.unclaimed.remove(&key) {
+            self.unclaimed_dirs.remove(log.dir());
+            log.close_files(disk);
+            directories::delete_unclaimed(disk, log.dir(), key.topic_id);
+        }
+    }
+}
+
+impl Checkpoints {
+    /// Reads the checkpoint files. A corrupt file is treated as empty, since its contents can be recomputed.
+    fn read(disk: &dyn Disk, mount: &str) -> DiskResult<Self> {
+        let read = |name| match checkpoint::read_offsets(disk, &format!("{mount}{name}")) {
+            Err(DiskError::Broken(_)) => Ok(BTreeMap::new()),
+            other => other,
+        };
+        Ok(Self {
+            high_watermark: read(checkpoint::REPLICATION_OFFSET)?,
+            recovery_point: read(checkpoint::RECOVERY_POINT)?,
+            log_start: read(checkpoint::LOG_START_OFFSET)?,
+            cleaned: read(checkpoint::CLEANER_OFFSET)?,
+            are_stale: false,
+        })
+    }
+
+    /// Whether the high watermark or recovery point checkpoint lists the partition `name`, which shows that this broker
+    /// hosted it before the restart.
+    pub(super) fn lists(&self, name: &TopicPartition) -> bool {
+        self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
+    }
+
+    /// Removes the offsets of the partition `name`, and returns its high watermark, recovery point, log start offset and
+    /// cleaner offset. A replica that the broker hosts tracks these itself.
+    pub(super) fn take(&mut self, name: &TopicPartition) -> [Option<i64>; 4] {
+        self.files().map(|offsets| offsets.remove(name))
+    }
+
+    /// Removes the offsets of a log that no longer exists.
+    pub(super) fn discard(&mut self, name: &TopicPartition) {
+        self.are_stale |= self.lists(name) || self.cleaned.contains_key(name);
+        self.take(name);
+    }
+
+    fn files(&mut self) -> [&mut BTreeMap<TopicPartition, i64>; 4] {
+        [&mut self.high_watermark, &mut self.recovery_point, &mut self.log_start, &mut self.cleaned]
+    }
+}
