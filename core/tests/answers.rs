@@ -1,5 +1,5 @@
 //! Conformance tests for invalid, outdated and unusual requests. Every response in `core/testdata/answers/*.txt` was
-//! recorded from Apache Kafka 4.3.1, and a simulated broker must give the same one.
+//! recorded from Apache Kafka 4.4.0, and a simulated broker must give the same one.
 //!
 //! To record again, start one Kafka broker on loopback and run `KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p
 //! lab-core --test answers`. Without `REWRITE`, this compares Kafka with the files; `ONLY=bad-requests` selects one
