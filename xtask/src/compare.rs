@@ -21,6 +21,7 @@ mod groups;
 mod known;
 mod mutate;
 mod names;
+mod nodes;
 mod normalize;
 mod operations;
 mod pair;
@@ -31,6 +32,8 @@ mod schema;
 mod seeds;
 mod shrink;
 mod side;
+mod storage;
+mod streams;
 mod value;
 mod worker;
 
@@ -50,16 +53,20 @@ use crate::{
     schemas,
     tools::print_status,
 };
+use nodes::Nodes;
 use report::Report;
 use worker::{BothServed, Worker};
 
 /// The broker settings for both the Apache Kafka and the Kafka Lab node under comparison. They keep the nodes small and
 /// fast, and turn off background work that could change state between requests.
-const CONFIG: [(&str, &str); 17] = [
+const CONFIG: [(&str, &str); 20] = [
     // An assignment must depend neither on timing nor on an assignor's freedom of choice.
     ("group.consumer.assignors", "range,uniform"),
     ("group.consumer.assignment.interval.ms", "0"),
     ("group.share.assignment.interval.ms", "0"),
+    ("group.streams.assignment.interval.ms", "0"),
+    ("group.streams.initial.rebalance.delay.ms", "0"),
+    ("errors.deadletterqueue.topic.name.prefix", "cmp-"),
     // Deliveries shrink from half of this limit on, and not to exactly the same sizes.
     ("group.share.delivery.count.limit", "10"),
     ("share.coordinator.state.topic.replication.factor", "1"),
@@ -84,10 +91,12 @@ struct Options {
     workers: usize,
     /// The name of the only API to test, or `None` to test all APIs.
     api: Option<String>,
-    /// Whether every round concentrates on consumer groups and share groups (`--groups`).
+    /// Whether every round concentrates on consumer, share or streams groups (`--groups`).
     groups: bool,
     /// Whether SASL users send the requests under generated ACLs (`--acls`).
     acls: bool,
+    /// Whether the nodes have two log directories and a remote store (`--storage`).
+    storage: bool,
     /// Whether Kafka's tools perform operations on whole clusters instead (`--operations`).
     operations: bool,
     binary: Option<PathBuf>,
@@ -117,9 +126,17 @@ pub fn compare(args: &[String]) -> Result<()> {
     if options.acls {
         return compare_acls(&options, &apis, &libs, &binary);
     }
-    let (kafka, ours) = start_pair(&libs, &binary)?;
-    let theirs = pair::served(&apis, &kafka.bootstrap)?;
-    let ours_serve = pair::served(&apis, &ours.bootstrap)?;
+    if options.storage {
+        return compare_storage(&options, &apis, &binary);
+    }
+    compare_requests(&options, &apis, &libs, &binary)
+}
+
+/// Runs the ordinary rounds concurrently, and then the cluster-wide ones.
+fn compare_requests(options: &Options, apis: &pair::Apis, libs: &Path, binary: &Path) -> Result<()> {
+    let (kafka, ours) = start_pair(libs, binary)?;
+    let theirs = pair::served(apis, &kafka.bootstrap)?;
+    let ours_serve = pair::served(apis, &ours.bootstrap)?;
     let (built, mut unbuilt): (seeds::Served, seeds::Served) =
         theirs.into_iter().partition(|(key, _)| ours_serve.contains_key(key));
     if options.built {
@@ -132,7 +149,7 @@ pub fn compare(args: &[String]) -> Result<()> {
     let end = options.start + options.seeds;
     let failed = std::thread::scope(|scope| {
         let work = |number: usize| {
-            let (report, next, apis, served, options) = (&report, &next, &apis, &served, &options);
+            let (report, next, served) = (&report, &next, &served);
             let (kafka, ours) = (&kafka.bootstrap, &ours.bootstrap);
             move || -> Result<()> {
                 let mut worker = Worker::new(number, apis, served, report, kafka, ours)?;
@@ -156,13 +173,13 @@ pub fn compare(args: &[String]) -> Result<()> {
         // slowly.
         let count = if options.api.is_some() || options.groups { 0 } else { options.seeds.div_ceil(100) };
         for seed in options.start..options.start + count {
-            let (kafka, ours) = start_pair(&libs, &binary)?;
-            let mut worker = Worker::new(0, &apis, &served, &report, &kafka.bootstrap, &ours.bootstrap)?;
+            let (kafka, ours) = start_pair(libs, binary)?;
+            let mut worker = Worker::new(0, apis, &served, &report, &kafka.bootstrap, &ours.bootstrap)?;
             worker.run_cluster_wide(seed).with_context(|| format!("seed {seed}, on dedicated clusters"))?;
         }
         Ok(())
     });
-    conclude(&report, begun, &options, failed)
+    conclude(&report, begun, options, failed)
 }
 
 /// Runs the rounds of `--acls`, those with odd seeds under `allow.everyone.if.no.acl.found=true`. They run one at a time,
@@ -175,17 +192,34 @@ fn compare_acls(options: &Options, apis: &pair::Apis, libs: &Path, binary: &Path
         if seeds.peek().is_none() {
             return Ok(());
         }
-        let nodes = acls::SecuredNodes::start(libs, binary, allow_if_no_acl)?;
-        let (kafka, lab) = (&nodes.kafka.plaintext, &nodes.lab.plaintext);
-        let (mut built, ours) = (pair::served(apis, kafka)?, pair::served(apis, lab)?);
-        built.retain(|key, _| ours.contains_key(key));
-        let served = BothServed { built, unbuilt: seeds::Served::new() };
-        let mut worker = Worker::new(0, apis, &served, &report, kafka, lab)?;
+        let nodes = Nodes::start(libs, binary, &|addresses, _| acls::properties(addresses, allow_if_no_acl))?;
+        let served = served_by_both(apis, &nodes)?;
+        let mut worker = Worker::new(0, apis, &served, &report, &nodes.kafka.plaintext, &nodes.lab.plaintext)?;
         (worker.only, worker.groups) = (options.api.clone(), options.groups);
         worker.secure(&nodes);
         seeds.try_for_each(|seed| worker.seed(seed).with_context(|| format!("seed {seed}")))
     });
     conclude(&report, begun, options, failed)
+}
+
+/// Runs the rounds of `--storage`, one at a time.
+fn compare_storage(options: &Options, apis: &pair::Apis, binary: &Path) -> Result<()> {
+    let (begun, report, root) = (Instant::now(), Report::new(options.verbose), tempfile::tempdir()?);
+    let libs = peer::tiered_jars()?.context("--storage needs a JDK and Maven")?;
+    let properties = |addresses: &_, is_kafka| storage::properties(root.path(), addresses, is_kafka);
+    let nodes = Nodes::start(&libs, binary, &properties)?;
+    let served = served_by_both(apis, &nodes)?;
+    let mut worker = Worker::new(0, apis, &served, &report, &nodes.kafka.plaintext, &nodes.lab.plaintext)?;
+    worker.use_storage(&nodes, root.path())?;
+    let mut seeds = options.start..options.start + options.seeds;
+    let failed = seeds.try_for_each(|seed| worker.seed(seed).with_context(|| format!("seed {seed}")));
+    conclude(&report, begun, options, failed)
+}
+
+fn served_by_both(apis: &pair::Apis, nodes: &Nodes) -> Result<BothServed> {
+    let (mut built, ours) = (pair::served(apis, &nodes.kafka.plaintext)?, pair::served(apis, &nodes.lab.plaintext)?);
+    built.retain(|key, _| ours.contains_key(key));
+    Ok(BothServed { built, unbuilt: seeds::Served::new() })
 }
 
 /// Prints the report, and fails if a round could not run or a difference is unexplained.
@@ -195,6 +229,7 @@ fn conclude(report: &Report, begun: Instant, options: &Options, failed: Result<(
     if let Some(origin) = &options.record {
         let (title, flag) = match options {
             Options { acls: true, .. } => ("Authorization", " --acls"),
+            Options { storage: true, .. } => ("Log directories and tiered storage", " --storage"),
             Options { groups: true, .. } => ("Groups", " --groups"),
             _ => ("Requests and batches", ""),
         };
@@ -228,6 +263,7 @@ impl Options {
             api: None,
             groups: false,
             acls: false,
+            storage: false,
             operations: false,
             binary: None,
             built: false,
@@ -245,6 +281,7 @@ impl Options {
                 "--binary" => options.binary = Some(value()?.into()),
                 "--groups" => options.groups = true,
                 "--acls" => options.acls = true,
+                "--storage" => options.storage = true,
                 "--operations" => options.operations = true,
                 "--built" => options.built = true,
                 "--record" => options.record = Some(Origin::now()?),
@@ -252,7 +289,7 @@ impl Options {
                 "--verbose" => options.verbose = true,
                 other => bail!(
                     "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
-                     --groups, --acls, --operations, --built, --record, --verbose and --json"
+                     --groups, --acls, --storage, --operations, --built, --record, --verbose and --json"
                 ),
             }
         }

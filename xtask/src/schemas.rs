@@ -31,6 +31,9 @@ const JARS: [&str; 6] = [
     "kafka-share-coordinator",
 ];
 
+/// The fields that Kafka renamed after the lab had released them, as (the lab's name, Kafka's).
+const RENAMED: [(&str, &str); 1] = [("generation_id", "generation_id_or_member_epoch")];
+
 /// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's, and fails on a mismatch.
 /// `args` may hold the directory of Kafka's jars.
 ///
@@ -196,7 +199,8 @@ fn compare_fields(
     differences: &mut Vec<String>,
 ) -> usize {
     let names = |fields: &[Value]| fields.iter().map(|field| snake_case(text(&field["name"]))).collect::<Vec<_>>();
-    if names(ours) != names(kafka) {
+    let keeps_name = |(ours, kafka): (&String, &String)| ours == kafka || RENAMED.contains(&(ours, kafka));
+    if ours.len() != kafka.len() || !names(ours).iter().zip(&names(kafka)).all(keeps_name) {
         differences.push(format!("{path}: fields {:?}, Kafka has {:?}", names(ours), names(kafka)));
         return 0;
     }

@@ -2,29 +2,19 @@
 //! `StandardAuthorizer`. The state is prepared and finally read by a super user, so a request that one side wrongly
 //! executes shows even if its response is the same.
 
-use std::{
-    path::Path,
-    process::{Child, Command, Stdio},
-};
-
-use anyhow::{Result, ensure};
 use fastrand::Rng;
 use serde_json::{Value as Json, json};
 
 use super::{
-    CONFIG,
     generate::TOPICS,
     names::topic_id,
+    nodes::Properties,
     pair::Pair,
     request::{Request, Sender},
     round::of_round,
     seeds::Served,
     side::Addresses,
     value::Value,
-};
-use crate::{
-    bench::cluster::wait_port,
-    peer::{Peer, free_port},
 };
 
 /// The users that send requests. Each one's password is its name.
@@ -37,53 +27,8 @@ const CREATE_ACLS: i16 = 30;
 const DELETE_ACLS: i16 = 31;
 const SHARE_ACKNOWLEDGE: i16 = 79;
 
-/// One node of Apache Kafka and one of Kafka Lab with the same security settings. Both are killed on drop.
-pub struct SecuredNodes {
-    pub kafka: Addresses,
-    pub lab: Addresses,
-    _peer: Peer,
-    _node: LabNode,
-}
-
-struct LabNode(Child);
-
-impl Drop for LabNode {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl SecuredNodes {
-    /// Starts both nodes. `allow_if_no_acl` is the value of `allow.everyone.if.no.acl.found`.
-    pub fn start(libs: &Path, binary: &Path, allow_if_no_acl: bool) -> Result<Self> {
-        let (kafka, lab) = (free_addresses()?, free_addresses()?);
-        let theirs = properties(&kafka, allow_if_no_acl);
-        let peer = Peer::up_with(libs, 1, &theirs.iter().map(|(key, value)| (*key, &**value)).collect::<Vec<_>>())?;
-        let (file, data) = (peer.dir.path().join("lab.properties"), peer.dir.path().join("lab"));
-        let mut text = format!("process.roles=broker,controller\nnode.id=1\nlog.dirs={}\n", data.display());
-        properties(&lab, allow_if_no_acl).iter().for_each(|(key, value)| text += &format!("{key}={value}\n"));
-        std::fs::write(&file, text)?;
-        let format = ["format", "--cluster-id", "Y29tcGFyZS1hY2xzLTAwMQ", "--config"];
-        let formatted = Command::new(binary).args(format).arg(&file).output()?;
-        ensure!(formatted.status.success(), "kafka-lab format: {}", String::from_utf8_lossy(&formatted.stderr));
-        let mut node = Command::new(binary);
-        node.args(["node", "--config"]).arg(&file).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let node = LabNode(node.spawn()?);
-        [&kafka.sasl, &kafka.plaintext, &lab.sasl, &lab.plaintext]
-            .into_iter()
-            .try_for_each(|address| wait_port(address))?;
-        Ok(Self { kafka, lab, _peer: peer, _node: node })
-    }
-}
-
-fn free_addresses() -> Result<Addresses> {
-    let address = || free_port().map(|port| format!("127.0.0.1:{port}"));
-    Ok(Addresses { plaintext: address()?, sasl: address()?, controller: address()? })
-}
-
 /// Returns a node's settings. Connections to its plaintext listener are anonymous, and so act as a super user.
-fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Vec<(&'static str, String)> {
+pub fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Properties {
     let Addresses { plaintext, sasl, controller } = addresses;
     let users = USERS.map(|user| format!("user_{user}=\"{user}\"")).join(" ");
     let jaas = format!(
@@ -92,19 +37,16 @@ fn properties(addresses: &Addresses, allow_if_no_acl: bool) -> Vec<(&'static str
     );
     let fixed = [
         ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"),
-        ("controller.listener.names", "CONTROLLER"),
         ("inter.broker.listener.name", "PLAINTEXT"),
         ("sasl.enabled.mechanisms", "PLAIN"),
         ("sasl.mechanism.controller.protocol", "PLAIN"),
         ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
         ("super.users", "User:ANONYMOUS;User:node"),
-        ("offsets.topic.replication.factor", "1"),
     ];
-    let mut all: Vec<_> = CONFIG.into_iter().chain(fixed).map(|(key, value)| (key, value.to_owned())).collect();
+    let mut all: Properties = fixed.map(|(key, value)| (key, value.to_owned())).into();
     all.extend([
         ("listeners", format!("PLAINTEXT://{plaintext},USERS://{sasl},CONTROLLER://{controller}")),
         ("advertised.listeners", format!("PLAINTEXT://{plaintext},USERS://{sasl}")),
-        ("controller.quorum.voters", format!("1@{controller}")),
         ("listener.name.users.plain.sasl.jaas.config", jaas.clone()),
         ("listener.name.controller.plain.sasl.jaas.config", jaas),
         ("allow.everyone.if.no.acl.found", allow_if_no_acl.to_string()),
@@ -179,6 +121,7 @@ fn probes(pair: &Pair, served: &Served) -> Vec<(bool, Request)> {
         (64, json!({ "BrokerId": 99 })),
         (80, json!({ "ClusterId": "other" })),
         (81, json!({ "ClusterId": "other" })),
+        (94, json!({ "ControllerId": 99 })),
     ] {
         let request = pair.request(key, served[&key].1, &fields);
         probes.extend([(false, request.clone()), (true, request)]);
@@ -188,7 +131,7 @@ fn probes(pair: &Pair, served: &Served) -> Vec<(bool, Request)> {
     for (key, version) in [(1, 13), (52, 0), (53, 0), (54, 0), (59, 0), (62, 0), (82, 0)] {
         probes.push((true, pair.request(key, version, &json!({ "ClusterId": "other" }))));
     }
-    for (key, version) in [(56, 2), (58, 0), (63, 0), (67, 0)] {
+    for (key, version) in [(56, 2), (58, 0), (63, 0), (67, 0), (73, 0)] {
         probes.push((true, pair.request(key, version, &json!({}))));
     }
     probes
@@ -223,8 +166,8 @@ fn acl(rng: &mut Rng) -> Json {
 /// Generates the name and the pattern type of a resource pattern, which is literal (3) or prefixed (4).
 fn pattern(rng: &mut Rng, kind: i8) -> (String, i8) {
     let names: &[&str] = match kind {
-        2 => &["a", "a", "a", "b", "c", "t", "x", "n", "u"],
-        3 => &["g", "g", "e", "k", "s", "n"],
+        2 => &["a", "a", "a", "b", "c", "t", "x", "n", "u", "w0-changelog", "w0-repartition"],
+        3 => &["g", "g", "e", "k", "s", "n", "w0"],
         4 => return if rng.u8(..10) == 0 { ("kafka-cluster".into(), 4) } else { ("kafka-cluster".into(), 3) },
         _ => &["txn", "t"],
     };

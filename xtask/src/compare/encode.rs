@@ -79,6 +79,9 @@ impl Writer<'_> {
         let real = match value {
             Value::Int(symbol) if is_producer(field) => Some(Value::Int(self.names.real_producer(*symbol))),
             Value::Int(symbol) if field.name == "SessionId" => Some(Value::Int(self.names.real_session(*symbol))),
+            Value::Int(symbol) if field.name == "BrokerEpoch" => {
+                Some(Value::Int(self.names.real_broker_epoch(*symbol)))
+            }
             _ => None,
         };
         self.value(&field.kind, real.as_ref().unwrap_or(value), flexible, out);

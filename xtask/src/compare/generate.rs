@@ -9,12 +9,18 @@ use super::{
     generate_batch, generate_config,
     names::{self, PREFIX},
     schema::{Api, Field, Kind},
+    streams,
     value::Value,
 };
 
 /// The topics that each test round creates, without the round's name prefix. Topic `n` has the placeholder id
 /// `names::topic_id(n)`. The name `u` is left out, so that requests can use it as an unknown topic.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
+
+/// The only quota of an IP address (KIP-612).
+pub const IP_RATE: &str = "connection_creation_rate";
+/// Addresses that no client uses (RFC 5737). The first and the last are the same.
+pub const IPS: [&str; 3] = ["192.0.2.7", "192.0.2.8", "::ffff:192.0.2.7"];
 
 pub struct Generator<'a> {
     pub rng: &'a mut Rng,
@@ -117,8 +123,11 @@ impl Generator<'_> {
         match (field.entity.as_str(), field.name.as_str(), self.api.name()) {
             ("topicName", ..) | (_, "TopicName", _) => self.topic_name(),
             ("groupId", _, api) if api.contains("Share") => of_round(self.pick(&["s", "s", "s", "s", "k", "e", "n"])),
+            ("groupId", _, api) if api.contains("Streams") && !self.one_in(4) => {
+                streams::group(streams::any_topology(self.rng))
+            }
             ("groupId", ..) | (_, "GroupId", _) | (_, "CoordinatorKeys" | "Key", "FindCoordinator") => {
-                of_round(self.pick(&["g", "g", "g", "e", "e", "u", "n", "k", "k", "s"]))
+                of_round(self.pick(&["g", "g", "g", "e", "e", "u", "n", "k", "k", "s", "w0"]))
             }
             ("transactionalId", ..) | (_, "TransactionalId", _) => of_round("txn"),
             (_, "MemberId", _) => match self.rng.u8(..4) {
@@ -135,8 +144,8 @@ impl Generator<'_> {
             (_, "Value", "CreateTopics" | "AlterConfigs" | "IncrementalAlterConfigs") => {
                 generate_config::value(self.rng, "retention.ms")
             }
-            (_, "StatesFilter", _) => self.pick(&["Stable", "Empty", "stable", "Dead"]).into(),
-            (_, "TypesFilter", _) => self.pick(&["classic", "consumer", "Classic", "share"]).into(),
+            (_, "StatesFilter", _) => self.pick(&["Stable", "Empty", "stable", "Dead", "NotReady"]).into(),
+            (_, "TypesFilter", _) => self.pick(&["classic", "consumer", "Classic", "share", "streams"]).into(),
             (_, "StateFilters", _) => self.pick(&["Ongoing", "Empty", "CompleteCommit"]).into(),
             (_, "ClientSoftwareName" | "ClientSoftwareVersion", _) => self.pick(&["compare", "1.0", "a-b.c"]).into(),
             (_, "Mechanism", _) => self.pick(&["PLAIN", "SCRAM-SHA-256"]).into(),
@@ -147,7 +156,7 @@ impl Generator<'_> {
             (_, "EntityType", _) => self.pick(&["user", "client-id", "ip"]).into(),
             (_, "Match" | "EntityName", _) => of_round("q"),
             (_, "Key", "AlterClientQuotas") => {
-                self.pick(&["producer_byte_rate", "consumer_byte_rate", "request_percentage"]).into()
+                self.pick(&["producer_byte_rate", "consumer_byte_rate", "request_percentage", IP_RATE, IP_RATE]).into()
             }
             (_, "Feature", _) => {
                 self.pick(&["metadata.version", "eligible.leader.replicas.version", "no.such.version"]).into()
@@ -157,6 +166,7 @@ impl Generator<'_> {
             (_, "Reason", _) => "because".into(),
             (_, "SubscribedTopicRegex" | "TransactionalIdPattern", _) => format!("{PREFIX}.*"),
             (_, "ServerAssignor", _) => self.pick(&["uniform", "range"]).into(),
+            (_, "ClusterId", "ApiVersions") => self.pick(&[names::CLUSTER_ID, names::CLUSTER_ID, "cluster"]).into(),
             (_, "ClusterId", _) => "cluster".into(),
             _ => of_round("s"),
         }
@@ -165,6 +175,7 @@ impl Generator<'_> {
     fn int(&mut self, field: &Field) -> i64 {
         match (field.entity.as_str(), field.name.as_str(), self.api.name()) {
             (_, "ReplicaId", _) => self.pick(&[-1, -1, -1, -1, -1, -1, -2, 1]),
+            (_, "NodeId", "ApiVersions") | (_, "ControllerId", _) => self.pick(&[1, 1, 2, -1]),
             ("brokerId", ..) => 1,
             ("producerId", ..) | (_, "ProducerId", _) => match self.api.name() {
                 "InitProducerId" => self.pick(&[-1, -1, -1, names::PRODUCER]),
@@ -271,6 +282,13 @@ impl Generator<'_> {
                 32 => values[name] = of_round("g"),
                 _ => {}
             }
+        }
+        // An IP entity is named by an address.
+        if let (Some(kind), Some(name)) = (at("EntityType"), at("EntityName").or(at("Match")))
+            && values[kind] == Value::text("ip")
+            && values[name] != Value::Null
+        {
+            values[name] = Value::text(self.pick(&IPS));
         }
         // A manual assignment excludes a partition count and a replication factor.
         if let (Some(assignments), Some(partitions)) = (at("Assignments"), at("NumPartitions"))

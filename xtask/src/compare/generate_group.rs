@@ -1,4 +1,4 @@
-//! Generates requests that are meaningful for the consumer groups and share groups that `groups` prepares.
+//! Generates requests that are meaningful for the consumer, share and streams groups of a round.
 
 use fastrand::Rng;
 use serde_json::{Value as Json, json};
@@ -7,18 +7,25 @@ use super::{
     groups::{CURRENT_EPOCH, MEMBERS, topic_id},
     round::of_round,
     schema::Api,
+    streams,
     value::Value,
 };
 
-/// Returns a request body, or `None` if the general generator serves the API.
-pub fn body(rng: &mut Rng, api: &Api) -> Option<Value> {
+/// Returns a request body, or `None` if the general generator serves the API. With `for_streams`, offset commits go to
+/// streams groups.
+pub fn body(rng: &mut Rng, api: &Api, for_streams: bool) -> Option<Value> {
     let mut generator = Generator(rng);
     let fields = match api.name() {
         "ConsumerGroupHeartbeat" => generator.consumer_heartbeat(),
         "ShareGroupHeartbeat" => generator.share_heartbeat(),
         "ShareFetch" => generator.share_fetch(),
         "ShareAcknowledge" => generator.acknowledge(false),
-        "OffsetCommit" if generator.0.bool() => generator.commit(),
+        "StreamsGroupHeartbeat" => {
+            let (member, epoch) = (generator.member(), if generator.0.u8(..20) == 0 { -2 } else { generator.epoch() });
+            streams::heartbeat(generator.0, member, epoch)
+        }
+        "OffsetCommit" if for_streams => generator.commit("w0"),
+        "OffsetCommit" if generator.0.bool() => generator.commit("k"),
         name if name.contains("ShareGroupState") => generator.state(api.key),
         _ => return None,
     };
@@ -34,7 +41,7 @@ impl Generator<'_> {
 
     /// Returns the group `usual`, or occasionally a group of another type or a new one.
     fn group(&mut self, usual: &str) -> String {
-        of_round(if self.0.u8(..8) == 0 { self.pick(&["k", "s", "e", "n"]) } else { usual })
+        of_round(if self.0.u8(..8) == 0 { self.pick(&["k", "s", "e", "n", "w0"]) } else { usual })
     }
 
     fn member(&mut self) -> &'static str {
@@ -80,9 +87,9 @@ impl Generator<'_> {
         fields
     }
 
-    fn commit(&mut self) -> Json {
+    fn commit(&mut self, group: &str) -> Json {
         let partition = json!({ "PartitionIndex": self.0.u8(..2), "CommittedOffset": self.0.u8(..8) });
-        json!({ "GroupId": self.group("k"), "MemberId": self.member(), "GenerationIdOrMemberEpoch": self.epoch(),
+        json!({ "GroupId": self.group(group), "MemberId": self.member(), "GenerationIdOrMemberEpoch": self.epoch(),
             "Topics": [{ "Name": of_round("a"), "TopicId": topic_id(0), "Partitions": [partition] }] })
     }
 
@@ -127,7 +134,7 @@ impl Generator<'_> {
             partition["StartOffset"] = json!(self.pick(&[0, 0, 2, 2, 3, -1]));
         }
         if matches!(key, 84 | 85 | 87) {
-            partition["LeaderEpoch"] = json!(self.pick(&[0, 1, 1, 2, -1]));
+            partition["LeaderEpoch"] = json!(self.pick(&[0, 1, 1, 1, 1, 2, -1]));
         }
         if key == 85 {
             let first = self.0.i64(0..8);

@@ -14,6 +14,7 @@ use super::{
     request::Request,
     round::of_round,
     schema::Api,
+    streams,
     value::Value,
 };
 
@@ -29,22 +30,58 @@ pub const CURRENT_EPOCH: i64 = 7_800_000;
 
 pub const MEMBERS: [&str; 2] = ["m1", "m2"];
 
-/// Whether the API belongs to consumer groups or share groups.
+/// The resource types of configurations (`ConfigResource.Type`).
+pub const TOPIC: i8 = 2;
+pub const GROUP: i8 = 32;
+
+/// Whether the API belongs to consumer, share or streams groups.
 pub fn is_modern(key: i16) -> bool {
-    matches!(key, 68 | 69 | 76..=79 | 83..=87 | 90..=92)
+    matches!(key, 68 | 69 | 76..=79 | 83..=93)
 }
 
 /// How long to wait for background work, whose end no request shows without changing the group.
 pub const BACKGROUND_WORK: Duration = Duration::from_millis(100);
 
 /// Whether a broker may still work on `request` after responding: it resolves a regular expression, initializes share
-/// partitions, or releases the records of a closed share session.
+/// partitions, releases the records of a closed share session, writes dead letters, or creates internal topics.
 pub fn continues_in_background(api: &Api, request: &Request, outcome: &Outcome) -> bool {
     let field = |name| request.body.get(&api.request.fields, name);
     outcome.kafka == Received::Closed
         || *field("SubscribedTopicRegex") != Value::Null
         || [-1, CURRENT_EPOCH - 2].contains(&field("ShareSessionEpoch").int())
         || api.key == 76
+        || (matches!(api.key, 78 | 79) && rejects_records(field("Topics")))
+        || streams::awaits_topics(api, outcome.kafka.body())
+}
+
+fn rejects_records(topics: &Value) -> bool {
+    const REJECT: Value = Value::Int(3);
+    let partitions = topics.items().iter().flat_map(|topic| member(topic, 1).items());
+    let fields = partitions.flat_map(|partition| if let Value::Struct(fields) = partition { &fields[..] } else { &[] });
+    fields.flat_map(Value::items).any(|batch| member(batch, 2).items().contains(&REJECT))
+}
+
+/// Returns the request that sets `settings` on the resource `name` of type `kind`.
+pub fn configure(pair: &Pair, kind: i8, name: &str, settings: &[(&str, &str)]) -> Request {
+    let configs: Vec<Json> = settings.iter().map(|(key, value)| json!({ "Name": key, "Value": value })).collect();
+    pair.request(44, 1, &json!({ "Resources": [{ "ResourceType": kind, "ResourceName": name, "Configs": configs }] }))
+}
+
+/// Returns the requests that make topic `y` the dead-letter queue of the share group (KIP-1191).
+pub fn enable_dead_letters(pair: &Pair, copies_records: bool) -> Vec<Request> {
+    let (topic, copies) = (of_round("y"), copies_records.to_string());
+    let settings =
+        [("errors.deadletterqueue.topic.name", &*topic), ("errors.deadletterqueue.copy.record.enable", &copies)];
+    vec![
+        configure(pair, TOPIC, &topic, &[("errors.deadletterqueue.group.enable", "true")]),
+        configure(pair, GROUP, &of_round("s"), &settings),
+    ]
+}
+
+/// Returns the request that reads the dead-letter queue.
+pub fn read_dead_letters(pair: &Pair) -> Request {
+    let topics = json!([{ "Topic": of_round("y"), "Partitions": [{ "PartitionMaxBytes": 1 << 20 }] }]);
+    pair.request(1, 11, &json!({ "Topics": topics }))
 }
 
 pub fn topic_id(n: usize) -> String {
@@ -87,7 +124,7 @@ pub fn prepare(pair: &mut Pair) -> Result<()> {
 pub fn state_requests(pair: &Pair) -> Vec<Request> {
     let groups = ["k", "s", "g", "e", "n"].map(of_round);
     let all_topics = |group: &str| json!({ "Groups": [{ "GroupId": of_round(group), "Topics": null }] });
-    let state = json!([{ "TopicId": topic_id(0), "Partitions": [{ "Partition": 0, "LeaderEpoch": -1 }] }]);
+    let state = json!([{ "TopicId": topic_id(0), "Partitions": [{ "Partition": 0, "LeaderEpoch": 1 }] }]);
     vec![
         pair.request(69, 1, &json!({ "GroupIds": groups })),
         pair.request(77, 1, &json!({ "GroupIds": groups })),
@@ -138,7 +175,7 @@ impl Epochs {
     /// Records the epoch that follows from a resolved `request` and its `response`.
     pub fn observe(&mut self, api: &Api, request: &Request, response: &Value) {
         let epoch = match api.key {
-            68 | 76 => response.get(&api.response.fields, "MemberEpoch").int(),
+            68 | 76 | 88 => response.get(&api.response.fields, "MemberEpoch").int(),
             78 | 79 => request.body.get(&api.request.fields, "ShareSessionEpoch").int() + 1,
             _ => return,
         };
@@ -152,7 +189,6 @@ impl Epochs {
 /// the reasons.
 #[derive(Default)]
 pub struct Comparable {
-    highest_start_offset: i64,
     has_share_member_left: bool,
     /// Whether the state of a share group or its topic may have been replaced or deleted under its share sessions.
     is_share_state_reset: bool,
@@ -161,6 +197,7 @@ pub struct Comparable {
 impl Comparable {
     pub fn admits(&mut self, api: &Api, request: &Request) -> bool {
         let field = |name| request.body.get(&api.request.fields, name);
+        let partitions = || field("Topics").items().iter().flat_map(|topic| member(topic, 1).items());
         self.has_share_member_left |= api.key == 76 && field("MemberEpoch").int() == -1;
         self.is_share_state_reset |= api.key == 20 || (self.has_share_member_left && matches!(api.key, 42 | 91 | 92));
         match api.name() {
@@ -172,6 +209,7 @@ impl Comparable {
                     && *field("SubscribedTopicNames") != Value::Array(Vec::new())
                     && (request.version > 0 || !field("MemberId").as_text().is_empty())
             }
+            "StreamsGroupHeartbeat" => streams::creates_only_own_topics(api, request),
             "JoinGroup" => field("GroupId").as_text() != of_round("k"),
             // A subscription to a single partition has one valid assignment.
             "ShareGroupHeartbeat" => match field("SubscribedTopicNames").items() {
@@ -185,19 +223,10 @@ impl Comparable {
                 .all(|group| !member(group, 0).as_text().is_empty() && name_first_partitions(member(group, 1))),
             "AlterShareGroupOffsets" => name_first_partitions(field("Topics")),
             "ShareFetch" => is_comparable_fetch(api, request),
-            "InitializeShareGroupState" | "WriteShareGroupState" => {
-                let partitions = field("Topics").items().iter().flat_map(|topic| member(topic, 1).items());
-                let writes = api.key == 85;
+            "InitializeShareGroupState" => partitions().all(|partition| member(partition, 2).int() != -1),
+            "WriteShareGroupState" => {
                 let is_range = |batch: &Value| (0..=member(batch, 1).int()).contains(&member(batch, 0).int());
-                if writes && !partitions.clone().all(|partition| member(partition, 5).items().iter().all(is_range)) {
-                    return false;
-                }
-                partitions.map(|partition| member(partition, if writes { 3 } else { 2 }).int()).all(|offset| {
-                    let admitted =
-                        if writes { offset == -1 || offset >= self.highest_start_offset } else { offset != -1 };
-                    self.highest_start_offset = self.highest_start_offset.max(offset);
-                    admitted
-                })
+                partitions().all(|partition| member(partition, 5).items().iter().all(is_range))
             }
             _ => true,
         }
@@ -225,6 +254,6 @@ fn name_first_partitions(topics: &Value) -> bool {
 }
 
 /// Returns the field of a struct at this position.
-fn member(value: &Value, position: usize) -> &Value {
+pub fn member(value: &Value, position: usize) -> &Value {
     if let Value::Struct(values) = value { &values[position] } else { &Value::Null }
 }

@@ -17,6 +17,13 @@ pub const PRODUCER: i64 = 7_000_000;
 /// compared, because Apache Kafka and Kafka Lab assign different ones.
 pub const SESSION: i64 = 7_700_000;
 
+/// The placeholder for the broker's epoch.
+pub const BROKER_EPOCH: i64 = 7_900_000;
+/// The placeholder for the cluster's id.
+pub const CLUSTER_ID: &str = "own-cluster-id";
+/// The placeholder for the parent of the node's log directories.
+pub const LOG_ROOT: &str = "/log-root";
+
 /// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
 /// test round with this number.
 pub fn prefix(round: u64) -> String {
@@ -37,6 +44,20 @@ pub fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
 
+/// Returns the placeholder for the id of the node's `n`th log directory.
+pub fn directory_id(n: usize) -> [u8; 16] {
+    format!("log-dir-id-{n:05}").into_bytes().try_into().expect("16 bytes")
+}
+
+/// The real values of the placeholders that outlast a round. Only `--storage` learns all of them.
+#[derive(Clone, Debug, Default)]
+pub struct NodeNames {
+    pub cluster_id: Vec<u8>,
+    pub broker_epoch: i64,
+    pub log_root: String,
+    pub directories: Vec<[u8; 16]>,
+}
+
 /// The mapping between cluster-independent placeholders and one cluster's real name prefix, topic ids, member ids,
 /// producer ids and fetch session ids.
 #[derive(Clone, Debug, Default)]
@@ -46,11 +67,13 @@ pub struct Names {
     members: Vec<Vec<u8>>,
     producers: Vec<i64>,
     sessions: Vec<i64>,
+    pub node: NodeNames,
 }
 
 impl Names {
-    pub fn new(round: u64) -> Self {
-        Self { prefix: prefix(round), ..Self::default() }
+    /// Starts the round with this number, and discards the ids of the previous one.
+    pub fn begin(&mut self, round: u64) {
+        *self = Self { prefix: prefix(round), node: std::mem::take(&mut self.node), ..Self::default() };
     }
 
     pub fn prefix(&self) -> &str {
@@ -79,10 +102,19 @@ impl Names {
     }
 
     pub fn real_uuid(&self, id: [u8; 16]) -> [u8; 16] {
-        (0..self.uuids.len()).find(|&n| topic_id(n) == id).map_or(id, |n| self.uuids[n])
+        let real = |known: &[[u8; 16]], symbol: fn(usize) -> [u8; 16]| {
+            (0..known.len()).find(|&n| symbol(n) == id).map(|n| known[n])
+        };
+        real(&self.uuids, topic_id).or_else(|| real(&self.node.directories, directory_id)).unwrap_or(id)
     }
 
     pub fn real_text(&self, text: &[u8]) -> Vec<u8> {
+        if text == CLUSTER_ID.as_bytes() {
+            return self.node.cluster_id.clone();
+        }
+        if let Some(rest) = text.strip_prefix(LOG_ROOT.as_bytes()) {
+            return [self.node.log_root.as_bytes(), rest].concat();
+        }
         let mut text = text.to_vec();
         if text.len() >= 36 {
             for (n, real) in self.members.iter().enumerate() {
@@ -96,6 +128,10 @@ impl Names {
         real(&self.producers, PRODUCER, symbol)
     }
 
+    pub fn real_broker_epoch(&self, symbol: i64) -> i64 {
+        if symbol.abs_diff(BROKER_EPOCH) < 10 { symbol - BROKER_EPOCH + self.node.broker_epoch } else { symbol }
+    }
+
     pub fn real_session(&self, symbol: i64) -> i64 {
         real(&self.sessions, SESSION, symbol)
     }
@@ -104,7 +140,8 @@ impl Names {
         if is_reserved(id) {
             return id;
         }
-        topic_id(position(&mut self.uuids, id))
+        let directory = self.node.directories.iter().position(|known| *known == id);
+        directory.map_or_else(|| topic_id(position(&mut self.uuids, id)), directory_id)
     }
 
     /// Returns `text` with placeholders for the test round's name prefix and for the UUID in a member id. These parts
@@ -207,7 +244,8 @@ mod tests {
 
     #[test]
     fn the_random_part_of_a_member_id_is_a_symbol_whatever_stands_behind_it() {
-        let mut names = Names::new(1);
+        let mut names = Names::default();
+        names.begin(1);
         let real = "compare-ff4c447d-27df-40bf-b119-af680b49f1a1";
         assert_eq!(names.known_text(real.as_bytes()), None);
         for behind in ["", " ", "\u{fffd}\u{fffd}"] {

@@ -8,6 +8,7 @@ use super::{
     names::{self, Names, PREFIX},
     request::plain,
     schema::{Api, Field, Kind},
+    streams,
     value::Value,
 };
 
@@ -15,12 +16,13 @@ use super::{
 /// from each broker's clock, so they cannot be compared.
 const NOW: i64 = 1_000_000_000_000_000;
 
-/// The names of internal topics that a cluster creates only when the matching coordinator is first looked up. Whether
-/// they exist can therefore differ between the compared clusters.
-const INTERNAL: [&[u8]; 2] = [b"__transaction_state", b"__share_group_state"];
+/// The names of internal topics that a cluster creates only when it first needs them. Whether they exist can therefore
+/// differ between the compared clusters.
+const INTERNAL: [&[u8]; 3] = [b"__transaction_state", b"__share_group_state", b"__remote_log_metadata"];
 
 const LIST_OFFSETS: i16 = 2;
 const LIST_GROUPS: i16 = 16;
+const DESCRIBE_LOG_DIRS: i16 = 35;
 const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 const DESCRIBE_USERS: i16 = 50;
 
@@ -97,6 +99,10 @@ impl Normalizer<'_> {
             Value::Struct(values) if [LIST_GROUPS, DESCRIBE_USERS].contains(&self.key) => {
                 matches!(&values[0], Value::Text(name) if name.starts_with(self.names.prefix().as_bytes()))
             }
+            // With several directories, only the round's own partitions have a known place.
+            Value::Struct(values) if self.key == DESCRIBE_LOG_DIRS && !self.names.node.log_root.is_empty() => {
+                !matches!(&values[0], Value::Text(name) if !name.starts_with(self.names.prefix().as_bytes()))
+            }
             Value::Struct(values) => !values.iter().any(of_another),
             _ => !of_another(item),
         }
@@ -146,13 +152,25 @@ impl Normalizer<'_> {
                 "Documentation" => Value::text("documentation"),
                 // The host of an ACL is compared.
                 "Host" if !text.is_empty() && ![29, 31].contains(&self.key) => Value::text("host"),
-                "ClusterId" => Value::text("cluster"),
-                "LogDir" if self.key == 35 => Value::text("dir"),
+                "ClusterId" => {
+                    if !text.is_empty() {
+                        self.names.node.cluster_id.clone_from(text);
+                    }
+                    Value::text("cluster")
+                }
+                "LogDir" => match self.names.node.log_root.as_str() {
+                    "" => Value::text("dir"),
+                    root => Value::text(&value.as_text().replace(root, names::LOG_ROOT)),
+                },
+                "StatusDetail" => {
+                    Value::text(&streams::status_words(&self.normalize_kind(&field.kind, value).as_text()))
+                }
                 _ => self.normalize_kind(&field.kind, value),
             },
             Value::Int(number) => match name {
                 "ThrottleTimeMs" | "BrokerEpoch" | "FinalizedFeaturesEpoch" => Value::Int(0),
                 "Port" if *number > 0 => Value::Int(1),
+                "PartitionSize" if !self.names.node.log_root.is_empty() => value.clone(),
                 "TotalBytes" | "UsableBytes" | "PartitionSize" if *number > 0 => Value::Int(1),
                 "HighWatermark" | "LogEndOffset" | "LeaderEpoch" if self.key == 55 => Value::Int(0),
                 "SessionId" => Value::Int(self.names.symbol_session(*number)),

@@ -13,7 +13,6 @@ use super::{
     diff::Difference,
     encode,
     groups::{self, Epochs},
-    names::Names,
     normalize,
     request::{Request, show},
     schema::Api,
@@ -83,7 +82,8 @@ impl<'a> Pair<'a> {
     /// Starts the test round with the number `round`. Requests to Apache Kafka and Kafka Lab then use that round's
     /// prefix in topic and group names, and the ids seen in earlier rounds are discarded.
     pub fn begin(&mut self, round: u64) {
-        (self.kafka.names, self.lab.names) = (Names::new(round), Names::new(round));
+        self.kafka.names.begin(round);
+        self.lab.names.begin(round);
         self.epochs = Epochs::default();
         self.kafka.close_share_sessions();
         self.lab.close_share_sessions();
@@ -166,7 +166,7 @@ impl<'a> Pair<'a> {
 /// Whether a broker may delay its response to the API with this `key`, for example until the request's timeout or until
 /// other group members join.
 fn may_be_delayed(key: i16) -> bool {
-    matches!(key, 1 | 11 | 14 | 21 | 43 | 78)
+    matches!(key, 1 | 2 | 11 | 14 | 21 | 43 | 78)
 }
 
 fn receive_response(

@@ -24,7 +24,7 @@ pub struct Request {
     /// The number of bytes to remove from the end of the encoded request, to test how brokers handle a truncated one.
     pub cut: usize,
     pub trailing: usize,
-    /// The SASL user that sends the request, or `None` for the plaintext listener.
+    /// The user that sends the request, or `None` for the usual connection to the plaintext listener.
     pub sender: Option<Sender>,
 }
 
@@ -34,6 +34,15 @@ pub struct Sender {
     pub to_controller: bool,
     /// Whether only the authorization errors of the responses are compared.
     pub is_probe: bool,
+}
+
+impl Sender {
+    /// The user of a connection without a login.
+    pub const ANONYMOUS: &str = "ANONYMOUS";
+
+    pub const fn anonymous(to_controller: bool) -> Self {
+        Self { user: Self::ANONYMOUS, to_controller, is_probe: false }
+    }
 }
 
 pub const CLIENT_ID: &str = "compare";

@@ -11,6 +11,7 @@ use super::{
     names::{self, PREFIX},
     pair::{Outcome, Pair},
     request::Request,
+    streams,
     value::Value,
 };
 
@@ -55,7 +56,7 @@ pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     groups::prepare(pair)
 }
 
-fn produce(pair: &mut Pair, topic: &str, batches: Vec<Batch>) -> Result<()> {
+pub fn produce(pair: &mut Pair, topic: &str, batches: Vec<Batch>) -> Result<()> {
     let mut request = pair.request(
         0,
         9,
@@ -105,7 +106,7 @@ fn classic_groups(pair: &mut Pair) -> Result<()> {
 /// Whether `request` can change the cluster metadata. A broker may apply the change only after responding, so the test
 /// must wait before its next request.
 pub fn propagates_asynchronously(request: &Request) -> bool {
-    matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
+    matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51 | 88)
 }
 
 /// Waits until both the Apache Kafka broker and the Kafka Lab broker have applied all earlier metadata changes. To do
@@ -180,6 +181,7 @@ pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     all.push(pair.request(15, 5, &json!({ "Groups": [of_round("g"), of_round("e")] })));
     all.push(pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })));
     all.extend(groups::state_requests(pair));
+    all.extend(streams::state_requests(pair));
     all
 }
 
@@ -200,7 +202,8 @@ pub fn clean_up(pair: &mut Pair) -> Result<()> {
         .collect();
     pair.exchange(&pair.request(13, 4, &json!({ "GroupId": of_round("g"), "Members": members })))?;
     groups::leave(pair)?;
-    let groups: Vec<_> = ["g", "e", "n", "u", "k", "s"].iter().map(|name| of_round(name)).collect();
+    streams::leave(pair)?;
+    let groups = [["g", "e", "n", "u", "k", "s"].map(of_round).into(), streams::all_groups()].concat();
     pair.exchange(&pair.request(42, 2, &json!({ "GroupsNames": groups })))?;
     Ok(())
 }

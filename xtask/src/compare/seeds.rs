@@ -10,8 +10,9 @@ use super::{
     generate_batch, generate_group, groups, mutate,
     names::PREFIX,
     pair::{Apis, Pair},
-    request::Request,
+    request::{Request, Sender},
     schema::Api,
+    streams,
     value::Value,
 };
 
@@ -31,6 +32,8 @@ pub enum RoundKind {
     Batches,
     /// Requests for consumer groups and share groups. The groups' state is read back after every few of them.
     Groups,
+    /// The same for streams groups.
+    Streams,
     /// A test round that uses only APIs that Kafka Lab does not implement. These requests get their own round because
     /// they change Apache Kafka's state but not Kafka Lab's.
     Unbuilt,
@@ -41,6 +44,7 @@ impl RoundKind {
         match seed % 16 {
             3 | 11 => Self::Batches,
             1 | 5 | 9 => Self::Groups,
+            7 | 13 => Self::Streams,
             15 => Self::Unbuilt,
             _ => Self::Mixed,
         }
@@ -56,11 +60,12 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec
     }
     let keys: Vec<i16> = match sort {
         RoundKind::Groups => groups::KEYS.into_iter().filter(|key| served.contains_key(key)).collect(),
+        RoundKind::Streams => streams::KEYS.into_iter().filter(|key| served.contains_key(key)).collect(),
         _ => served.keys().copied().collect(),
     };
     let (mut all, mut comparable) = (Vec::new(), groups::Comparable::default());
     while all.len() < REQUESTS && !keys.is_empty() {
-        let mut request = request(&mut rng, pair.apis, served, &keys);
+        let mut request = request(&mut rng, pair.apis, served, &keys, sort);
         let api = &pair.apis[&request.key];
         if sort == RoundKind::Unbuilt || groups::is_modern(request.key) {
             keep_groups_in_round(api, &mut request);
@@ -69,28 +74,58 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec
             all.push(request);
         }
     }
-    if sort == RoundKind::Groups {
-        let state = groups::state_requests(pair);
-        return all.chunks(10).flat_map(|some| [some, &state].concat()).collect();
-    }
-    all
+    let (first, state) = match sort {
+        RoundKind::Groups if rng.bool() => (Vec::new(), groups::state_requests(pair)),
+        RoundKind::Groups => {
+            let state = [groups::state_requests(pair), vec![groups::read_dead_letters(pair)]].concat();
+            (groups::enable_dead_letters(pair, rng.bool()), state)
+        }
+        RoundKind::Streams => (streams::form_group(pair, &mut rng), streams::state_requests(pair)),
+        _ => return all,
+    };
+    first.into_iter().chain(all.chunks(10).flat_map(|some| [some, &state].concat())).collect()
 }
 
 /// Generates random requests that change the broker or the whole cluster, such as its configs, quotas, features or
 /// quorum voters. They would disturb other test rounds, so send them only to clusters that nothing else uses.
 pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
-    const KEYS: [i16; 8] = [33, 44, 49, 57, 64, 80, 81, 82];
+    const KEYS: [i16; 12] = [33, 44, 48, 49, 49, 49, 57, 64, 80, 81, 82, 94];
     let mut rng = Rng::with_seed(seed);
     let keys: Vec<i16> = KEYS.into_iter().filter(|key| served.contains_key(key)).collect();
-    let mut all = Vec::new();
+    let mut all = limit_connections(pair);
     while all.len() < REQUESTS && !keys.is_empty() {
-        let mut request = request(&mut rng, pair.apis, served, &keys);
+        let mut request = request(&mut rng, pair.apis, served, &keys, RoundKind::Mixed);
         if matches!(request.key, 33 | 44) {
             aim_at_brokers(&mut rng, &mut request.body);
         }
-        all.push(request);
+        if !names_a_host(&request.body) {
+            all.push(request);
+        }
     }
     all
+}
+
+/// Whether `value` has a quota entity of type `ip` that is not a generated address. Kafka would look its name up in DNS.
+fn names_a_host(value: &Value) -> bool {
+    match value {
+        Value::Struct(values) if values.first() == Some(&Value::text("ip")) => {
+            matches!(values.last(), Some(name @ Value::Text(_)) if !generate::IPS.contains(&&*name.as_text()))
+        }
+        Value::Array(items) | Value::Struct(items) => items.iter().any(names_a_host),
+        _ => false,
+    }
+}
+
+/// Returns requests that show the effect of a quota for the test's own IP address (KIP-612). A new connection is closed
+/// while the quota is zero, and served once it is removed.
+fn limit_connections(pair: &Pair) -> Vec<Request> {
+    let steps = [false, true].map(|remove| {
+        let entry = json!({ "Entity": [{ "EntityType": "ip", "EntityName": "127.0.0.1" }],
+            "Ops": [{ "Key": generate::IP_RATE, "Value": 0, "Remove": remove }] });
+        let connect = Request { sender: Some(Sender::anonymous(false)), ..pair.request(60, 0, &json!({})) };
+        [pair.request(49, 1, &json!({ "Entries": [entry] })), connect]
+    });
+    steps.concat()
 }
 
 /// Makes an AlterConfigs or IncrementalAlterConfigs request target brokers instead of topics. Each resource randomly
@@ -107,7 +142,7 @@ fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
     }
 }
 
-fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16]) -> Request {
+fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16], sort: RoundKind) -> Request {
     let key = keys[rng.usize(..keys.len())];
     let (lowest, highest) = served[&key];
     let version = match rng.u8(..60) {
@@ -116,7 +151,7 @@ fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16]) -> Request
         _ => rng.i16(lowest..=highest),
     };
     let api = &apis[&key];
-    let body = generate_group::body(rng, api)
+    let body = generate_group::body(rng, api, sort == RoundKind::Streams)
         .unwrap_or_else(|| Generator { rng, api, version: version.clamp(lowest, highest) }.body());
     let mut request = Request::new(key, version, body);
     let changes = [0, 0, 0, 1, 1, 1, 1, 2, 2, 3][rng.usize(..10)];
@@ -165,8 +200,8 @@ fn changes_shared_state(request: &Request, apis: &Apis) -> bool {
     let fields = &apis[&request.key].request.fields;
     let validates = *request.body.get(fields, "ValidateOnly") == Value::Bool(true);
     match request.key {
-        // UnregisterBroker, UpdateFeatures, the voters of the quorum, quotas.
-        64 | 80 | 81 | 82 | 49 => true,
+        // Registrations, the voters of the quorum, and quotas.
+        64 | 94 | 80 | 81 | 82 | 49 => true,
         57 => !validates,
         // Configurations of anything but this round's topics, and changes to internal topics.
         33 | 44 => !mentions_only_round(&request.body),

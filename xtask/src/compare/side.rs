@@ -23,7 +23,7 @@ pub enum ReadResult {
 /// How long to wait for a response. It exceeds the longest delay that any generated request can cause.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// The listeners of a node. Only a node of `--acls` has the two with SASL.
+/// The listeners of a node. Only `--acls` has the one with SASL, and only `nodes` sets the controller's.
 #[derive(Clone, Debug, Default)]
 pub struct Addresses {
     pub plaintext: String,
@@ -60,14 +60,15 @@ impl Side {
 
     fn connected(&mut self) -> Result<&mut TcpStream> {
         if !self.streams.contains_key(&self.connection) {
+            let user = self.sender.map(|sender| sender.user).filter(|user| *user != Sender::ANONYMOUS);
             let address = match self.sender {
-                None => &self.addresses.plaintext,
                 Some(sender) if sender.to_controller => &self.addresses.controller,
-                Some(_) => &self.addresses.sasl,
+                _ if user.is_some() => &self.addresses.sasl,
+                _ => &self.addresses.plaintext,
             };
             let mut stream = TcpStream::connect(address).with_context(|| format!("connecting to {address}"))?;
             stream.set_nodelay(true)?;
-            if let Some(Sender { user, .. }) = self.sender {
+            if let Some(user) = user {
                 log_in(&mut stream, user).with_context(|| format!("logging in to {address} as {user}"))?;
             }
             self.streams.insert(self.connection.clone(), stream);

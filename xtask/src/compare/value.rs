@@ -92,6 +92,7 @@ impl Value {
             }
             (Kind::Uuid, Json::String(text)) => Self::Uuid(text.as_bytes().try_into().expect("16 bytes")),
             (_, Json::String(text)) => Self::text(text),
+            (Kind::Float64, Json::Number(number)) => Self::Float(number.as_f64().expect("a number")),
             (_, Json::Number(number)) => Self::Int(number.as_i64().expect("a whole number")),
             _ => panic!("{json} is not a {kind:?}"),
         }

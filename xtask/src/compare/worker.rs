@@ -1,20 +1,24 @@
 //! A worker that runs rounds concurrently with others: it sends the requests and shrinks any difference.
 
-use std::time::Instant;
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use anyhow::Result;
 use serde_json::json;
 
 use super::{
-    acls::{self, SecuredNodes},
+    acls,
     diff::Difference,
     groups, known,
-    pair::{Apis, Outcome, Pair, Received},
+    nodes::Nodes,
+    pair::{Apis, Outcome, Pair},
     report::{Finding, Report},
     request::Request,
     round::{self, Barrier},
     seeds::{self, RoundKind, Served},
-    shrink,
+    shrink, storage,
     value::Value,
 };
 
@@ -32,10 +36,12 @@ pub struct Worker<'a> {
     /// goes into their names. Workers start at different numbers and count in steps of 64, so names never collide.
     round: u64,
     pub only: Option<String>,
-    /// Whether every round is of the kind [`RoundKind::Groups`].
+    /// Whether every round is of the kind [`RoundKind::Groups`] or [`RoundKind::Streams`].
     pub groups: bool,
     /// Whether SASL users send the generated requests, under generated ACLs.
     is_secured: bool,
+    /// Whether the nodes have two log directories and a remote store.
+    has_storage: bool,
 }
 
 /// The APIs to test, with their version ranges. `built` holds those that both Apache Kafka and Kafka Lab implement, and
@@ -68,6 +74,8 @@ impl<'a> Worker<'a> {
         pair.retry_until_ok(&pair.request(10, 2, &json!({ "Key": "compare" })))?;
         let share_partition = json!({ "KeyType": 2, "CoordinatorKeys": ["compare:AAAAAAAAAAAAAAAAAAAAAQ:0"] });
         pair.retry_until_ok(&pair.request(10, 6, &share_partition))?;
+        // The response has the cluster's id.
+        pair.retry_until_ok(&pair.request(60, 0, &json!({})))?;
         let barrier = Barrier::new(&mut pair, number)?;
         Ok(Self {
             pair,
@@ -78,22 +86,38 @@ impl<'a> Worker<'a> {
             only: None,
             groups: false,
             is_secured: false,
+            has_storage: false,
         })
     }
 
-    pub fn secure(&mut self, nodes: &SecuredNodes) {
+    pub fn secure(&mut self, nodes: &Nodes) {
         (self.pair.kafka.addresses, self.pair.lab.addresses) = (nodes.kafka.clone(), nodes.lab.clone());
         self.is_secured = true;
     }
 
-    pub fn seed(&mut self, seed: u64) -> Result<()> {
+    /// Makes every round one of `storage`, on `nodes` whose directories are below `root`.
+    pub fn use_storage(&mut self, nodes: &Nodes, root: &Path) -> Result<()> {
+        (self.pair.kafka.addresses, self.pair.lab.addresses) = (nodes.kafka.clone(), nodes.lab.clone());
+        self.has_storage = true;
+        storage::learn_names(&mut self.pair, root)
+    }
+
+    fn requests(&self, seed: u64) -> Vec<Request> {
         let sort = match self.only {
-            _ if self.groups => RoundKind::Groups,
+            _ if self.has_storage => return storage::requests(&self.pair, &self.served.built, seed),
+            _ if self.groups => [RoundKind::Groups, RoundKind::Streams][usize::from(seed % 2 == 1)],
             Some(_) => RoundKind::Mixed,
-            None if self.is_secured => [RoundKind::Groups, RoundKind::Mixed][usize::from(seed % 8 > 1)],
-            None => RoundKind::of(seed),
+            None if self.is_secured => match seed % 8 {
+                0 | 1 => RoundKind::Groups,
+                2 | 3 => RoundKind::Streams,
+                _ => RoundKind::Mixed,
+            },
+            None => match RoundKind::of(seed) {
+                RoundKind::Unbuilt if self.served.unbuilt.is_empty() => RoundKind::Mixed,
+                sort => sort,
+            },
         };
-        let requests = match sort {
+        match sort {
             RoundKind::Unbuilt => seeds::requests(&self.pair, &self.served.unbuilt, seed, sort),
             _ => {
                 let mut built = self.served.built.clone();
@@ -105,7 +129,11 @@ impl<'a> Worker<'a> {
                 requests.extend(round::final_state_requests(&self.pair));
                 requests
             }
-        };
+        }
+    }
+
+    pub fn seed(&mut self, seed: u64) -> Result<()> {
+        let requests = self.requests(seed);
         let Some(stop) = self.run(&requests, true)? else { return Ok(()) };
         let kind = self.kind(&requests[stop.at], &stop.unknown);
         if !self.report.is_new(&kind) {
@@ -184,7 +212,7 @@ impl<'a> Worker<'a> {
             let api = &self.pair.apis[&request.key];
             if counts {
                 self.report.record_request(api.name(), batches(&request.body));
-                if request.sender.is_some() {
+                if self.is_secured && request.sender.is_some() {
                     self.report.record_verdict(api.name(), outcome.kafka.denials(api, request.version) > 0);
                 }
             }
@@ -217,10 +245,16 @@ impl<'a> Worker<'a> {
         for _ in 0..3 {
             self.round += 64;
             self.pair.begin(self.round);
+            if self.has_storage {
+                storage::place_partitions(&mut self.pair)?;
+            }
             outcome = round::prepare(&mut self.pair, &mut self.barrier);
             if outcome.is_ok() {
                 break;
             }
+        }
+        if self.has_storage {
+            outcome = outcome.and_then(|()| storage::prepare(&mut self.pair, &mut self.barrier));
         }
         self.report.spent("rounds prepared", began.elapsed());
         outcome
@@ -228,15 +262,28 @@ impl<'a> Worker<'a> {
 
     fn exchange(&mut self, request: &Request) -> Result<Outcome> {
         let began = Instant::now();
-        let outcome = self.pair.exchange(request)?;
-        self.report.spent(self.pair.apis[&request.key].name(), began.elapsed());
+        let api = &self.pair.apis[&request.key];
+        let mut outcome = self.pair.exchange(request)?;
+        while self.has_storage
+            && storage::only_reads(request)
+            && began.elapsed() < storage::SETTLES_WITHIN
+            && !self.report.unknown(api, request, &outcome.differences).is_empty()
+        {
+            std::thread::sleep(Duration::from_millis(100));
+            outcome = self.pair.exchange(request)?;
+        }
+        self.report.spent(api.name(), began.elapsed());
         if round::propagates_asynchronously(request) {
             let began = Instant::now();
             self.barrier.pass(&mut self.pair)?;
             self.report.spent("barriers", began.elapsed());
         }
-        if groups::continues_in_background(&self.pair.apis[&request.key], request, &outcome) {
+        if groups::continues_in_background(api, request, &outcome) {
             std::thread::sleep(groups::BACKGROUND_WORK);
+        }
+        // Otherwise the two sides could agree only because neither has begun.
+        if self.has_storage && storage::starts_background_work(&self.pair, request) {
+            std::thread::sleep(storage::BACKGROUND_WORK);
         }
         Ok(outcome)
     }
@@ -309,8 +356,9 @@ impl<'a> Worker<'a> {
                 if !groups::Comparable::default().admits(api, &simpler) {
                     continue;
                 }
+                let began = Instant::now();
                 let outcome = self.exchange(&simpler)?;
-                let waited = outcome.kafka == Received::Silence || outcome.lab == Received::Silence;
+                let waited = began.elapsed() > Duration::from_secs(2);
                 left = left.saturating_sub(if waited { MAX_SHRINK_REQUESTS / 8 } else { 1 });
                 let unknown = self.report.unknown(api, &simpler, &outcome.differences);
                 if !unknown.is_empty() && self.kind(&simpler, &unknown) == kind {
