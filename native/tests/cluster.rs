@@ -5,6 +5,8 @@
 mod lab;
 #[path = "cluster/skip.rs"]
 mod skip;
+#[path = "cluster/tiered.rs"]
+mod tiered;
 
 use std::{
     io::{Read, Write},

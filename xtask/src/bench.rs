@@ -21,6 +21,7 @@ mod simulator;
 mod size;
 mod startup;
 mod throughput;
+mod tiered;
 mod transactions;
 pub mod usage;
 
@@ -53,6 +54,7 @@ const ALL: &[(&str, Bench)] = &[
     ("coordinator", coordinator::coordinator),
     ("security", |binary| recorded("security", "Security", || security::security(binary, &security::FULL))),
     ("cleaner", cleaner::cleaner),
+    ("tiered", tiered::tiered),
     ("metrics", metrics::metrics),
     ("browse", browse::browse),
     ("partitions", partitions::partitions),

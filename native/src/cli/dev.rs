@@ -74,7 +74,7 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
     for (name, partitions) in &args.topic {
         builder = builder.topic_with(name, *partitions);
     }
-    let config = if args.tiered { tiered::settings(args.brokers, &args.config, None) } else { args.config.clone() };
+    let config = if args.tiered { tiered::settings(&args.config, None) } else { args.config.clone() };
     for (key, value) in &config {
         builder = builder.config(key, value);
     }

@@ -117,14 +117,13 @@ impl UpArgs {
             secure: false,
         };
         let base = stored.unwrap_or_else(new);
-        let brokers = self.brokers.unwrap_or(base.brokers);
         let existing = Some(dir).filter(|_| !self.fresh);
         Ok(ClusterSpec {
-            brokers,
+            brokers: self.brokers.unwrap_or(base.brokers),
             controllers: self.controllers.unwrap_or(base.controllers),
             combined: self.combined || base.combined,
             port: self.port.unwrap_or(base.port),
-            config: if self.tiered { tiered::settings(brokers, &self.config, existing) } else { self.config.clone() },
+            config: if self.tiered { tiered::settings(&self.config, existing) } else { self.config.clone() },
             host: self.host.clone(),
             bind: self.bind.clone(),
             secure: self.secure || base.secure,

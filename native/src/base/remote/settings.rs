@@ -165,9 +165,9 @@ fn storage_prefix(properties: &Properties) -> &str {
     properties.get("remote.log.storage.manager.impl.prefix").map_or("rsm.config.", String::as_str)
 }
 
-/// Whether Kafka passes `key` to the storage plug-in, whose prefix is `prefix` or else the default.
+/// Whether Kafka passes `key` to a plug-in of tiered storage. `prefix` is that of the storage plug-in, if it is set.
 pub(crate) fn is_plugin_key(key: &str, prefix: Option<&str>) -> bool {
-    key.starts_with(prefix.unwrap_or("rsm.config."))
+    key.starts_with(prefix.unwrap_or("rsm.config.")) || key.starts_with("rlmm.config.")
 }
 
 /// Empties the values of the storage plug-in's settings, and the secrets for the metadata topic's clients. The state

@@ -12,7 +12,7 @@ use tracing::info;
 use super::{
     Supervisor, credentials,
     disks::names,
-    files::{replace_file, replace_private_file},
+    files::replace_config,
     layout::{CONFIG_FILE, ClusterFile, Layout, MAX_NODES, NodeEntry, node_dir},
     metrics_port,
     process::NodeProcess,
@@ -190,11 +190,10 @@ impl Layout {
     fn create_broker(&mut self, entry: &NodeEntry, config: &[u8]) -> Outcome {
         if self.file.secure {
             credentials::Credentials::read(&self.dir)?.add_broker(&self.file.cluster_id, entry)?;
-            replace_private_file(&entry.dir.join(CONFIG_FILE), config)?;
         } else {
             fs::create_dir(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
-            replace_file(&entry.dir.join(CONFIG_FILE), config)?;
         }
+        replace_config(&entry.dir.join(CONFIG_FILE), config, self.file.secure)?;
         self.check_node(entry)?;
         self.format_node(entry)?;
         self.resize(|file| file.nodes.push(entry.clone()))

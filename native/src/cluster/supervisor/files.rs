@@ -46,3 +46,10 @@ fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
     };
     write().doing(|| format!("cannot write {}", path.display()))
 }
+
+/// Writes a node's `server.properties`. Only its owner may read it if the cluster `is_secured`, or if it holds the
+/// secret key of an object store.
+pub(super) fn replace_config(path: &Path, config: &[u8], is_secured: bool) -> Outcome {
+    let is_private = is_secured || String::from_utf8_lossy(config).contains("secret.access.key");
+    if is_private { replace_private_file(path, config) } else { replace_file(path, config) }
+}

@@ -22,7 +22,7 @@ use super::{
     confine, control,
     credentials::{self, Credentials},
     disks,
-    files::{replace_file, replace_private_file, replace_temporary_file},
+    files::{replace_config, replace_file, replace_temporary_file},
 };
 use crate::{
     base::{
@@ -286,13 +286,12 @@ impl Layout {
         if let Some(credentials) = &credentials {
             credentials.write(&layout, spec.host.is_some())?;
         }
-        let replace = if spec.secure { replace_private_file } else { replace_file };
         for (entry, config) in layout.file.nodes.iter().zip(configs) {
             fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
             confine::claim_linked_data(&entry.dir)?;
             let path = entry.dir.join(CONFIG_FILE);
             if fs::read(&path).ok().as_ref() != Some(&config) {
-                replace(&path, &config)?;
+                replace_config(&path, &config, spec.secure)?;
             }
         }
         // Save `cluster.json` last, because its old node locations are needed to recognize the absolute paths replaced

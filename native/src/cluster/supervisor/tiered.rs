@@ -11,9 +11,9 @@ use crate::base::{
 /// The directory of the store, within the cluster's directory.
 const DIRECTORY: &str = "remote-storage";
 
-/// Returns the settings that enable tiered storage on `brokers` brokers, followed by the user's `config`. A key that
+/// Returns the settings that enable tiered storage, followed by the user's `config`. A key that
 /// `config` or the cluster in `existing` already sets keeps its value.
-pub(crate) fn settings(brokers: u16, config: &[(String, String)], existing: Option<&Path>) -> Vec<(String, String)> {
+pub(crate) fn settings(config: &[(String, String)], existing: Option<&Path>) -> Vec<(String, String)> {
     let stored = existing.and_then(stored_settings).unwrap_or_default();
     let is_set = |key: &str| config.iter().chain(&stored).any(|(set, _)| set == key);
     let mut settings = vec![
@@ -21,8 +21,6 @@ pub(crate) fn settings(brokers: u16, config: &[(String, String)], existing: Opti
         ("remote.log.manager.task.interval.ms", "1000".to_owned()),
         ("log.retention.check.interval.ms", "1000".to_owned()),
         ("rlmm.config.remote.log.metadata.topic.num.partitions", "1".to_owned()),
-        ("rlmm.config.remote.log.metadata.topic.replication.factor", brokers.min(3).to_string()),
-        ("rlmm.config.remote.log.metadata.topic.min.isr", if brokers < 3 { "1" } else { "2" }.to_owned()),
     ];
     if !is_set(CLASS) {
         // The path is relative to a node's directory, so that the cluster can be copied or moved.

@@ -110,10 +110,7 @@ impl Scenario {
             ("linger", _) => return self.set_of_all("linger.ms", value),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
-            ("brokers", _) => {
-                self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32);
-                self.size_remote_metadata_topic()?;
-            }
+            ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
             ("controllers", _) => self.set_controllers(at_most("controllers", MAX_CONTROLLERS as u64)?.max(1) as i32),
             ("kraft.version", level @ ("0" | "1")) => self.kraft_version = Some(i16::from(level == "1")),
             ("kraft.version", _) => return Err(format!("{key}={value} is not a feature level; write 0 or 1")),

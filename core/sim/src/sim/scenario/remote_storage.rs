@@ -7,27 +7,15 @@ const ENABLE: &str = "remote.log.storage.system.enable";
 const DEFAULT_LATENCY_US: u64 = 50_000;
 
 impl Scenario {
-    /// Enables tiered storage with a store of the given latency, or disables it. The first call also shrinks the
-    /// metadata topic and the copy interval, whose defaults suit a large cluster that runs for days.
+    /// Enables tiered storage with a store of the given latency, or disables it. The first call also shortens the
+    /// interval between copies, whose default suits a cluster that runs for days.
     pub(super) fn set_remote_storage(&mut self, latency_us: Option<u64>) -> Result<(), String> {
         let before = std::mem::replace(&mut self.remote_storage_us, latency_us);
         self.set_of_nodes(ENABLE, &latency_us.is_some().to_string())?;
         if before.is_none() && latency_us.is_some() {
             self.set_of_nodes("remote.log.manager.task.interval.ms", "500")?;
-            self.set_of_nodes("remote.log.metadata.topic.num.partitions", "1")?;
-            self.size_remote_metadata_topic()?;
         }
         Ok(())
-    }
-
-    /// Fits the replicas of `__remote_log_metadata` to the number of brokers.
-    pub(super) fn size_remote_metadata_topic(&mut self) -> Result<(), String> {
-        if self.remote_storage_us.is_none() {
-            return Ok(());
-        }
-        let brokers = self.brokers.len();
-        self.set_of_nodes("remote.log.metadata.topic.replication.factor", &brokers.min(3).to_string())?;
-        self.set_of_nodes("remote.log.metadata.topic.min.isr", &brokers.min(2).to_string())
     }
 
     fn set_of_nodes(&mut self, key: &str, value: &str) -> Result<(), String> {
