@@ -19,8 +19,8 @@ broker_configs() { kafka-configs --describe --entity-type brokers --entity-name 
 cordon() { kafka-configs --alter --entity-type brokers --entity-name "$1" --add-config "cordoned.log.dirs=$2"; }
 uncordon() { kafka-configs --alter --entity-type brokers --entity-name "$1" --delete-config cordoned.log.dirs; }
 cordon_at_controller() {
-  run_class kafka.admin.ConfigCommand --bootstrap-controller "${CONTROLLER[1]}" --alter --entity-type brokers \
-    --entity-name "$1" --add-config "cordoned.log.dirs=$2"
+  run_class org.apache.kafka.tools.ConfigCommand --bootstrap-controller "${CONTROLLER[1]}" --alter \
+    --entity-type brokers --entity-name "$1" --add-config "cordoned.log.dirs=$2"
 }
 brokers() { kafka-cluster list-endpoints --include-fenced-brokers | tr -s ' ' | sort; }
 count_unfenced() { brokers | grep -c ' unfenced'; }

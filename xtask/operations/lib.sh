@@ -61,7 +61,7 @@ kafka-get-offsets() { tool GetOffsetShell "$@"; }
 kafka-leader-election() { tool LeaderElectionCommand "$@"; }
 kafka-metadata-quorum() { tool MetadataQuorumCommand "$@"; }
 kafka-reassign-partitions() { tool reassign.ReassignPartitionsCommand "$@"; }
-kafka-configs() { run_class kafka.admin.ConfigCommand --bootstrap-server "${BROKER[1]}" "$@"; }
+kafka-configs() { tool ConfigCommand "$@"; }
 kafka-cluster() { run_class org.apache.kafka.tools.ClusterTool "$@" --bootstrap-server "${BROKER[1]}"; }
 
 # produce TOPIC COUNT: writes records of 1000 bytes with acks=all.

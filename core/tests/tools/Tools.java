@@ -17,6 +17,7 @@ public class Tools {
     static final String[][] NAMES = {
         {"kafka-topics", "TopicCommand"}, {"kafka-console-producer", "ConsoleProducer"},
         {"kafka-console-consumer", "consumer.ConsoleConsumer"}, {"kafka-consumer-groups", "consumer.group.ConsumerGroupCommand"},
+        {"kafka-configs", "ConfigCommand"},
         {"kafka-acls", "AclCommand"}, {"kafka-groups", "GroupsCommand"}, {"kafka-metadata-quorum", "MetadataQuorumCommand"},
         {"kafka-leader-election", "LeaderElectionCommand"}, {"kafka-reassign-partitions", "reassign.ReassignPartitionsCommand"},
         {"kafka-broker-api-versions", "BrokerApiVersionsCommand"}, {"kafka-features", "FeatureCommand"},
@@ -26,7 +27,6 @@ public class Tools {
         {"kafka-console-share-consumer", "consumer.ConsoleShareConsumer"}, {"kafka-streams-groups", "streams.StreamsGroupCommand"}};
 
     static Class<?> tool(String name) throws Exception {
-        if (name.equals("kafka-configs")) return Class.forName("kafka.admin.ConfigCommand");
         for (String[] row : NAMES) if (row[0].equals(name)) return Class.forName("org.apache.kafka.tools." + row[1]);
         throw new IllegalArgumentException(name);
     }

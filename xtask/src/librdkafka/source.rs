@@ -60,13 +60,15 @@ fn kafka_path(place: &Path) -> Result<Option<std::path::PathBuf>> {
     let bin = place.join("kafka/bin");
     fs::create_dir_all(&bin)?;
     let jars = place.join("kafka/libs");
-    if !jars.exists() {
-        std::os::unix::fs::symlink(&libs, jars)?;
+    // An existing link may lead to the jars of an earlier release.
+    if jars.is_symlink() {
+        fs::remove_file(&jars)?;
     }
+    std::os::unix::fs::symlink(&libs, jars)?;
     for (name, class) in [
         ("kafka-topics", "org.apache.kafka.tools.TopicCommand"),
-        ("kafka-configs", "kafka.admin.ConfigCommand"),
-        ("kafka-acls", "kafka.admin.AclCommand"),
+        ("kafka-configs", "org.apache.kafka.tools.ConfigCommand"),
+        ("kafka-acls", "org.apache.kafka.tools.AclCommand"),
         // The caller passes the class as an argument.
         ("kafka-run-class", ""),
     ] {
