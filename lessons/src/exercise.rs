@@ -16,8 +16,8 @@ pub use crate::deprecated::exercise::*;
 /// The name of the file in a lesson's directory that holds its hands-on exercise.
 pub const FILE: &str = "exercise.toml";
 /// The instructions for a learner whose exercise needs Apache Kafka's distribution.
-pub const GET_KAFKA: &str = "Install Java 17 or later, download and unpack the binary release of Apache Kafka 4.3.1 \
-    from https://kafka.apache.org/downloads, and run `export KAFKA_HOME=/path/to/kafka_2.13-4.3.1`.";
+pub const GET_KAFKA: &str = "Install Java 17 or later, download and unpack the binary release of Apache Kafka 4.4.0 \
+    from https://kafka.apache.org/downloads, and run `export KAFKA_HOME=/path/to/kafka_2.13-4.4.0`.";
 /// The instructions for a learner whose exercise needs Python.
 pub const GET_PYTHON: &str = "Install Python 3 with its `venv` module, which on Debian and Ubuntu is the \
     package `python3-venv`. One command downloads a client library from PyPI.";

@@ -1,4 +1,4 @@
-//! The differences between the lab and Apache Kafka 4.3.1. The page and `docs/reference/differences.md` show these
+//! The differences between the lab and Apache Kafka 4.4.0. The page and `docs/reference/differences.md` show these
 //! lists.
 //!
 //! A change that introduces a simplification must add an entry here, and a change that removes one must delete its

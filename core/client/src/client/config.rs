@@ -1,4 +1,4 @@
-//! Client configuration, with Kafka's keys and defaults (`ProducerConfig` and `ConsumerConfig` of 4.3.1). Times are in
+//! Client configuration, with Kafka's keys and defaults (`ProducerConfig` and `ConsumerConfig` of 4.4.0). Times are in
 //! milliseconds and sizes in bytes.
 
 use lab_common::id::{Endpoint, NodeId, TopicPartition};

@@ -1,4 +1,4 @@
-//! `kafka-configs`: settings of topics, brokers and groups (`kafka.admin.ConfigCommand`).
+//! `kafka-configs`: settings of topics, brokers and groups (`ConfigCommand`).
 
 mod clients;
 

@@ -483,7 +483,7 @@ fn server_properties(
 ) -> String {
     let voters = voters(spec);
     let mut text = format!(
-        "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
+        "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.4.0.\n\
          process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
          listeners={}\n",
         entry.id,

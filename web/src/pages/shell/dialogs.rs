@@ -175,7 +175,7 @@ fn Fidelity(props: &FidelityProps) -> Html {
     };
     html! {
         <>
-            <p>{ "Reference: Apache Kafka 4.3.1. Brokers, controllers and clients are the same code that runs as a real cluster; every message is a real Kafka frame." }</p>
+            <p>{ "Reference: Apache Kafka 4.4.0. Brokers, controllers and clients are the same code that runs as a real cluster; every message is a real Kafka frame." }</p>
             <h2>{ "Settings that differ from Kafka's defaults" }</h2>
             if view.presets.is_empty() { <p>{ "none" }</p> } else {
                 <table><thead><tr><th>{ "key" }</th><th>{ "here" }</th><th>{ "Kafka's default" }</th></tr></thead>

@@ -29,7 +29,7 @@ pub(super) fn Sheet(props: &SheetProps) -> Html {
             show_top(heading);
         }
     });
-    let label = ["Handbook"].into_iter().chain(props.context.as_deref()).chain(["Apache Kafka 4.3"]);
+    let label = ["Handbook"].into_iter().chain(props.context.as_deref()).chain(["Apache Kafka 4.4"]);
     let print = Callback::from(|_: MouseEvent| drop(gloo::utils::window().print()));
     html! {
         <>
