@@ -90,6 +90,9 @@ pub struct NodeConfig {
     /// in earlier recordings, and in a scenario that does not set `kraft.version`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub supports_dynamic_quorum: bool,
+    /// Whether a controller registers itself in the metadata log (KIP-919). Real nodes do, and simulated ones do not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub registers_controller: bool,
     /// The release of Kafka as which the node behaves. Only the replay of a recording changes it.
     #[serde(skip)]
     pub release: Release,
@@ -224,6 +227,7 @@ impl Default for NodeConfig {
             voters: Vec::new(),
             quorum_bootstrap_servers: Vec::new(),
             supports_dynamic_quorum: false,
+            registers_controller: false,
             release: Release::LATEST,
             properties: BTreeMap::new(),
             acls: None,

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     config::NodeConfig,
+    features::default_levels,
     wire::{
         batch::{BatchBuilder, ControlType, batches},
         control_records::{SnapshotFooterRecord, SnapshotHeaderRecord},
@@ -23,7 +24,7 @@ pub(crate) use self::log_dirs::read_identity;
 pub use self::log_dirs::{format_log_dirs, log_dirs};
 use crate::{
     controller::METADATA_DIR,
-    metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord},
+    metadata::{configs, record::MetadataRecord},
     raft::{
         VoterNode,
         snapshot::{self, SnapshotKey},
@@ -185,14 +186,8 @@ pub fn format_with_voters(
     let directory_id = listed.map_or(directory_id, |voter| voter.key.directory_id);
     let meta =
         MetaProperties { cluster_id: config.cluster_id.clone(), node_id: config.node_id.to_string(), directory_id };
-    let mut records = bootstrap_records();
-    if let Some(&feature_level) = features.get(configs::METADATA_VERSION) {
-        records[0] = FeatureLevelRecord { name: configs::METADATA_VERSION.into(), feature_level }.into();
-        // The other defaults follow the metadata version (`Feature.defaultLevel`), and 4.4-IV0 is level 31.
-        if feature_level < 31 {
-            records[3] = FeatureLevelRecord { name: configs::SHARE_VERSION.into(), feature_level: 1 }.into();
-        }
-    }
+    let mut records =
+        default_features(features.get(configs::METADATA_VERSION).copied().unwrap_or(METADATA_VERSION_LEVEL));
     // `metadata.version` stays first. `kraft.version` is stored with the voters.
     let has_record = |name: &str| name != configs::METADATA_VERSION && name != configs::KRAFT_VERSION;
     for (name, &feature_level) in features.iter().filter(|(name, _)| has_record(name)) {
@@ -245,15 +240,14 @@ fn check_config(config: &NodeConfig) -> Result<(), StartError> {
 
 /// Returns the `FeatureLevelRecord`s with which a new cluster starts, at Kafka 4.4's levels.
 pub fn bootstrap_records() -> Vec<MetadataRecord> {
-    let level = |name: &str, feature_level| FeatureLevelRecord { name: name.into(), feature_level }.into();
-    vec![
-        level(configs::METADATA_VERSION, METADATA_VERSION_LEVEL),
-        level(configs::ELR_VERSION, 1),
-        level(configs::GROUP_VERSION, 1),
-        level(configs::SHARE_VERSION, 2),
-        level(configs::STREAMS_VERSION, 1),
-        level(configs::TRANSACTION_VERSION, TRANSACTION_VERSION_LEVEL),
-    ]
+    default_features(METADATA_VERSION_LEVEL)
+}
+
+/// Returns the records for this level of `metadata.version`, and for the levels of the other features that go with it.
+fn default_features(metadata_version: i16) -> Vec<MetadataRecord> {
+    let others = default_levels(metadata_version).into_iter().filter(|(name, _)| *name != configs::KRAFT_VERSION);
+    let record = |(name, feature_level): (&str, i16)| FeatureLevelRecord { name: name.into(), feature_level }.into();
+    [(configs::METADATA_VERSION, metadata_version)].into_iter().chain(others).map(record).collect()
 }
 
 /// Encodes the bootstrap checkpoint in snapshot format: a header, `records` and a footer (Kafka: `BatchFileWriter`).
@@ -276,17 +270,29 @@ fn bootstrap_checkpoint(records: &[MetadataRecord]) -> Bytes {
     file.into()
 }
 
-/// Returns the metadata records in the `bootstrap.checkpoint` file, which initialize a new cluster. If the file is
-/// missing, returns the default records from `bootstrap_records`, as Kafka does (`BootstrapDirectory`).
+/// Returns the metadata records that initialize a new cluster. They are in `bootstrap.checkpoint`, or, if Kafka 4.4
+/// formatted the directory, in the checkpoint at offset 0. With neither, returns the defaults from
+/// [`bootstrap_records`], as Kafka does (`BootstrapMetadata.fromDirectory`).
 pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
-    let bytes = match disk.read(BOOTSTRAP_CHECKPOINT) {
-        Ok(bytes) => bytes,
-        Err(DiskError::NotFound(_)) => return Ok(bootstrap_records()),
-        Err(error) => return Err(error.into()),
-    };
-    let damaged = |what: String| StartError::Damaged { file: BOOTSTRAP_CHECKPOINT.into(), what };
+    for file in [BOOTSTRAP_CHECKPOINT, &initial_voters_path()] {
+        match disk.read(file) {
+            Ok(bytes) => {
+                let records = decode_bootstrap(file, &bytes)?;
+                if !records.is_empty() {
+                    return Ok(records);
+                }
+            }
+            Err(DiskError::NotFound(_)) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(bootstrap_records())
+}
+
+fn decode_bootstrap(file: &str, bytes: &Bytes) -> Result<Vec<MetadataRecord>, StartError> {
+    let damaged = |what: String| StartError::Damaged { file: file.into(), what };
     let mut records = Vec::new();
-    for batch in batches(&bytes) {
+    for batch in batches(bytes) {
         let batch = batch.map_err(|e| damaged(e.to_string()))?;
         batch.check_crc().map_err(|e| damaged(e.to_string()))?;
         if batch.header.is_control() {

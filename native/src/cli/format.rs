@@ -11,7 +11,7 @@ use clap::Args;
 use lab_core::{
     metadata::{
         configs::KRAFT_VERSION,
-        features::{KAFKA_FEATURES, SUPPORTED},
+        features::{KAFKA_FEATURES, SUPPORTED, metadata_version_level},
     },
     node::{META_PROPERTIES, MetaProperties},
     raft::DYNAMIC_KRAFT_VERSION,
@@ -48,6 +48,9 @@ pub(super) struct FormatOptions {
     pub ignore_formatted: bool,
     #[command(flatten)]
     pub quorum: QuorumArgs,
+    /// Start with the feature levels of this release of Kafka, such as 4.3, instead of the latest
+    #[arg(short, long, value_name = "VERSION")]
+    pub release_version: Option<String>,
     /// Start a feature at this level instead of its default. May be repeated
     #[arg(short, long, value_name = "NAME=LEVEL")]
     pub feature: Vec<String>,
@@ -58,7 +61,7 @@ pub(super) struct FormatOptions {
 
 pub(super) fn run(args: &FormatArgs) -> Outcome {
     args.cluster_id.as_deref().map_or(Ok(()), check_cluster_id)?;
-    let features = feature_levels(&args.options.feature)?;
+    let features = feature_levels(&args.options)?;
     let credentials = scram::credentials(&args.options.add_scram)?;
     let environment = Environment { only_formats: true, ..Environment::read(Path::new("/"))? };
     let config = with_warnings(node::config::read_in(Some(&args.config), &environment)?);
@@ -93,10 +96,12 @@ pub(super) fn warn_of_ignored_users(add_scram: &[String]) {
     }
 }
 
-/// Parses the `--feature NAME=LEVEL` arguments. Fails for a level that Kafka Lab does not support.
-pub(super) fn feature_levels(arguments: &[String]) -> Outcome<BTreeMap<String, i16>> {
+/// Parses `--feature NAME=LEVEL` and `--release-version`. Fails for a level that Kafka Lab does not support.
+pub(super) fn feature_levels(options: &FormatOptions) -> Outcome<BTreeMap<String, i16>> {
+    let release = options.release_version.as_deref().map(metadata_version_level).transpose().map_err(Failure::usage)?;
+    let release = release.map(|level| format!("metadata.version={level}"));
     let mut levels = BTreeMap::new();
-    for text in arguments {
+    for text in release.iter().chain(&options.feature) {
         let parsed = text.split_once('=').and_then(|(name, level)| Some((name.trim(), level.trim().parse().ok()?)));
         let (name, level) = parsed.ok_or_else(|| Failure::usage(format!("--feature {text}: expected NAME=LEVEL")))?;
         let Some(&(_, min, max)) = SUPPORTED.iter().find(|(known, ..)| *known == name) else {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt::Write};
 
 use lab_common::printable::printable;
 use lab_protocol::{
-    features::level_name,
+    features::{METADATA_VERSION, default_levels, level_name, metadata_version_level},
     wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
 };
 
@@ -20,8 +20,9 @@ use super::{
 pub(super) const FEATURES: Spec = Spec {
     name: "kafka-features",
     about: "Describe, upgrade, downgrade and disable features",
-    usage: "(describe | upgrade --feature NAME=LEVEL | downgrade --feature NAME=LEVEL | disable --feature NAME) [OPTIONS]",
-    flags: "feature* dry-run unsafe node-id= metadata! release-version! bootstrap-controller!",
+    usage: "(describe | (upgrade | downgrade) (--feature NAME=LEVEL | --release-version VERSION) | \
+            disable --feature NAME) [OPTIONS]",
+    flags: "feature* dry-run unsafe node-id= metadata! release-version= bootstrap-controller!",
     run: Run::Asks(run),
     format_error: |error, _| error.text.clone(),
 };
@@ -34,15 +35,15 @@ const UNSAFE_DOWNGRADE: i8 = 3;
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let usage = || misused(format!("usage: kafka-features {}", FEATURES.usage));
     let [command] = &flags.words[..] else { return usage() };
+    let downgrade = if flags.has("unsafe") { UNSAFE_DOWNGRADE } else { SAFE_DOWNGRADE };
     let (used, upgrade_type) = match command.as_str() {
         "describe" => {
             flags.only(command, "node-id")?;
             return describe(flags, cluster, out);
         }
-        "upgrade" => ("feature dry-run", UPGRADE),
-        "downgrade" | "disable" => {
-            ("feature dry-run unsafe", if flags.has("unsafe") { UNSAFE_DOWNGRADE } else { SAFE_DOWNGRADE })
-        }
+        "upgrade" => ("feature release-version dry-run", UPGRADE),
+        "downgrade" => ("feature release-version dry-run unsafe", downgrade),
+        "disable" => ("feature dry-run unsafe", downgrade),
         "version-mapping" | "feature-dependencies" => {
             return failed(format!("Kafka's {command} command is not supported by the lab's tool"));
         }
@@ -83,8 +84,16 @@ fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resu
 }
 
 /// Parses the `--feature NAME=LEVEL` flags into a map from feature name to level. If the subcommand `command` is
-/// `disable`, the flags hold only names and every level is 0.
+/// `disable`, the flags hold only names and every level is 0. `--release-version` selects all levels of a release.
 fn levels<'a>(command: &str, flags: &'a Flags) -> Result<BTreeMap<&'a str, i16>, Stop> {
+    if let Some(release) = flags.value("release-version") {
+        if flags.has("feature") {
+            return failed("Can not specify `release-version` with other feature flags.");
+        }
+        let level = metadata_version_level(release).or_else(failed)?;
+        let others = default_levels(level).into_iter().filter(|(_, level)| *level > 0 || command != "upgrade");
+        return Ok(others.chain([(METADATA_VERSION, level)]).collect());
+    }
     let mut levels = BTreeMap::new();
     for text in flags.values("feature") {
         let (name, level) = match (command, text.split_once('=')) {

@@ -108,7 +108,7 @@ const SUBCOMMANDS: [(&str, &str); 4] = [
     (quorum::METADATA_QUORUM.name, "describe add-controller remove-controller"),
     (transactions::TRANSACTIONS.name, "list describe describe-producers abort find-hanging forceTerminateTransaction"),
     (features::FEATURES.name, "describe upgrade downgrade disable"),
-    (registrations::CLUSTER.name, "cluster-id list-endpoints unregister"),
+    (registrations::CLUSTER.name, "cluster-id list-endpoints api-versions unregister unregister-controller"),
 ];
 
 /// The Ctrl+C character, which interrupts a tool.
@@ -349,7 +349,7 @@ impl Tool {
             }
         };
         if self.flags.has("help") || self.flags.has("version") {
-            self.out.push_str(&if self.flags.has("help") { help::help(self.spec) } else { "4.3.1\n".into() });
+            self.out.push_str(&if self.flags.has("help") { help::help(self.spec) } else { "4.4.0\n".into() });
             return Ok(());
         }
         // Kafka ignores a stray word, although it is usually the rest of a value that lacks quotes.

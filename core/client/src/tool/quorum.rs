@@ -22,8 +22,8 @@ pub(super) const METADATA_QUORUM: Spec = Spec {
     name: "kafka-metadata-quorum",
     about: "Describe the metadata quorum, and add or remove controllers",
     usage: "(describe (--status | --replication [--human-readable]) | --command-config FILE add-controller | \
-            remove-controller --controller-id ID --controller-directory-id ID)",
-    flags: "status replication human-readable dry-run controller-id= controller-directory-id= \
+            remove-controller --controller-id ID --controller-directory-id ID [--unregister])",
+    flags: "status replication human-readable dry-run unregister controller-id= controller-directory-id= \
             bootstrap-controller! i:controller-id d:controller-directory-id",
     run: Run::Asks(run),
     format_error: |error, _| match error.code {

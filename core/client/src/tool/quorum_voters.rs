@@ -6,15 +6,17 @@ use std::fmt::Write;
 use lab_common::{id::Uuid, printable::printable};
 use lab_protocol::wire::{
     add_raft_voter::{AddRaftVoterRequest, Listener},
+    error::ErrorCode,
     remove_raft_voter::RemoveRaftVoterRequest,
 };
 
 use super::{
     Host,
     admin::{Destination, Transport},
-    cluster::{Cluster, Stop, check, failed},
+    cluster::{Cluster, Stop, ToolError, check, failed},
     flags::Flags,
     properties,
+    registrations::unregister_controller,
     streams::Out,
 };
 
@@ -81,7 +83,7 @@ pub(super) fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -
 }
 
 pub(super) fn remove(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
-    flags.only("remove-controller", "dry-run controller-id= controller-directory-id=")?;
+    flags.only("remove-controller", "dry-run unregister controller-id= controller-directory-id=")?;
     flags.require("controller-id")?;
     flags.require("controller-directory-id")?;
     let voter_id: i32 = flags.number("controller-id")?.unwrap_or_default();
@@ -92,15 +94,35 @@ pub(super) fn remove(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out
     let Some(voter_directory_id) = Uuid::parse(directory) else {
         return failed(format!("Failed to parse --controller-directory-id: {directory} is not a Kafka UUID"));
     };
-    if !flags.has("dry-run") {
+    let (is_dry_run, unregisters) = (flags.has("dry-run"), flags.has("unregister"));
+    let fail = |what: &str, code, message: Option<String>| {
+        failed(format!(
+            "Failed to {what} {voter_id}: {}. To unregister the controller from the cluster, run `kafka-cluster.sh \
+             unregister-controller --id {voter_id}`.",
+            ToolError::new(code, message.as_deref()).text
+        ))
+    };
+    if !is_dry_run {
         let request = RemoveRaftVoterRequest { cluster_id: None, voter_id, voter_directory_id };
         let response =
             cluster.request("removeRaftVoter", Destination::Any, &request, |response| response.error_code)?;
+        let error = ErrorCode::from_code(response.error_code);
+        if unregisters && matches!(error, ErrorCode::UnsupportedVersion | ErrorCode::VoterNotFound) {
+            return fail("remove KRaft voter", response.error_code, response.error_message);
+        }
         check(response.error_code, response.error_message.as_deref())?;
     }
-    // Kafka's tool prints two spaces after the verb.
-    let verb = if flags.has("dry-run") { "DRY RUN of removing" } else { "Removed" };
-    Ok(writeln!(out, "{verb}  KRaft controller {voter_id} with directory id {voter_directory_id}")?)
+    let verb = if is_dry_run { "DRY RUN of removing" } else { "Removed" };
+    writeln!(out, "{verb} KRaft controller {voter_id} with directory id {voter_directory_id}")?;
+    if unregisters && is_dry_run {
+        writeln!(out, "DRY RUN of unregistering KRaft controller {voter_id}")?;
+    } else if unregisters {
+        match unregister_controller(voter_id, cluster)? {
+            (0, _) => writeln!(out, "Unregistered KRaft controller {voter_id}")?,
+            (code, message) => return fail("unregister controller", code, message),
+        }
+    }
+    Ok(())
 }
 
 fn setting<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use lab_common::printable::printable;
 use lab_protocol::wire::{
     describe_cluster::DescribeClusterRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
+    unregister_controller::UnregisterControllerRequest,
 };
 
 use super::{
@@ -14,12 +15,14 @@ use super::{
     errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
+    versions,
 };
 
 pub(super) const CLUSTER: Spec = Spec {
     name: "kafka-cluster",
-    about: "Print the cluster id, list broker endpoints and unregister brokers",
-    usage: "(cluster-id | list-endpoints [--include-fenced-brokers] | unregister --id ID) [OPTIONS]",
+    about: "Print the cluster id, list endpoints and API versions, and unregister brokers or controllers",
+    usage: "(cluster-id | list-endpoints [--include-fenced-brokers] | api-versions | unregister --id ID | \
+            unregister-controller --id ID) [OPTIONS]",
     flags: "id= include-fenced-brokers bootstrap-controller! i:id c:command-config config:command-config \
             C:bootstrap-controller",
     run: Run::Asks(run),
@@ -33,7 +36,21 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     match flags.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["cluster-id"] => cluster_id(flags, cluster, out),
         ["list-endpoints"] => list_endpoints(flags, cluster, out),
+        ["api-versions"] => {
+            flags.only("api-versions", "")?;
+            versions::run(flags, cluster, out)
+        }
         ["unregister"] => unregister(flags, cluster, out),
+        ["unregister-controller"] => {
+            flags.only("unregister-controller", "id")?;
+            let Some(id) = flags.number::<i32>("id")? else { return flags.require("id") };
+            let (code, message) = unregister_controller(id, cluster)?;
+            if code == ErrorCode::UnsupportedVersion.code() {
+                writeln!(out, "The target cluster does not support the controller unregistration API.")?;
+            }
+            check(code, message.as_deref())?;
+            Ok(writeln!(out, "Controller {id} is no longer registered.")?)
+        }
         _ => misused(format!("usage: kafka-cluster {}", CLUSTER.usage)),
     }
 }
@@ -80,4 +97,15 @@ fn unregister(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
     let response = cluster.request("unregisterBroker", Destination::Any, &request, |response| response.error_code)?;
     check(response.error_code, response.error_message.as_deref())?;
     Ok(writeln!(out, "Broker {broker_id} is no longer registered.")?)
+}
+
+/// Sends UnregisterController, and returns the error code and message of its response.
+pub(super) fn unregister_controller(
+    controller_id: i32,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<(i16, Option<String>), Stop> {
+    let request = UnregisterControllerRequest { controller_id };
+    let response =
+        cluster.request("unregisterController", Destination::Any, &request, |response| response.error_code)?;
+    Ok((response.error_code, response.error_message))
 }

@@ -25,7 +25,7 @@ pub(super) const SHARE_GROUPS: Spec = Spec {
     about: "List, describe or delete share groups, or reset their offsets",
     usage: "(--list | --describe | --delete | --reset-offsets | --delete-offsets) [--group GROUP] [OPTIONS]",
     flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? verbose topic* \
-            all-topics to-earliest to-latest to-datetime= execute dry-run timeout=",
+            all-topics to-earliest to-latest to-datetime= to-offset= to-current from-file= export execute dry-run timeout=",
     run: Run::Asks(run),
     format_error: |error, _| match error.code {
         ErrorCode::None => format!("\nError: {}", error.text),
@@ -41,7 +41,10 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "list" => "state all-groups timeout",
         "describe" => "group all-groups all-topics members offsets state verbose timeout",
         "delete" => "group all-groups execute timeout",
-        "reset-offsets" => "group topic all-topics to-earliest to-latest to-datetime execute dry-run timeout",
+        "reset-offsets" => {
+            "group topic all-topics to-earliest to-latest to-datetime to-offset to-current from-file export execute \
+             dry-run timeout"
+        }
         _ => "group topic execute timeout",
     };
     flags.only(action, used)?;
@@ -97,7 +100,9 @@ fn delete(groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Ou
     for group in groups {
         let name = printable(group);
         let error = match listed.iter().find(|listed| listed.group_id == *group) {
-            None => Some(format!("java.lang.IllegalArgumentException: Group '{name}' is not a share group.")),
+            None => Some(format!(
+                "org.apache.kafka.common.errors.GroupIdNotFoundException: Group '{name}' is not a share group."
+            )),
             Some(listed) if listed.group_state != "Empty" => {
                 let text = format!("Share group '{name}' is not EMPTY.");
                 Some(exception(&ToolError { code: ErrorCode::NonEmptyGroup, text }))

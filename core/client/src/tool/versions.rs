@@ -26,7 +26,7 @@ pub(super) const BROKER_API_VERSIONS: Spec = Spec {
     format_error: |error, _| error.text.clone(),
 };
 
-fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+pub(super) fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let mut brokers = cluster.metadata("listNodes", Some(&[]))?.brokers;
     brokers.sort_by_key(|broker| broker.node_id);
     for broker in brokers {

@@ -109,6 +109,7 @@ pub(crate) const SASL_ACTED_ON: &[&str] = &[
     "sasl.login.retry.backoff.ms",
     "sasl.mechanism.controller.protocol",
     "sasl.mechanism.inter.broker.protocol",
+    "sasl.oauthbearer.allow.unverified.audience",
     "sasl.oauthbearer.client.credentials.client.id",
     "sasl.oauthbearer.client.credentials.client.secret",
     "sasl.oauthbearer.clock.skew.seconds",

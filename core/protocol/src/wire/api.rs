@@ -369,6 +369,7 @@ const CONTROLLER_APIS: &[ApiKey] = &[
     ApiKey::UnregisterBroker,
     ApiKey::UnregisterController,
     ApiKey::AllocateProducerIds,
+    ApiKey::ControllerRegistration,
     ApiKey::AssignReplicasToDirs,
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
@@ -420,7 +421,6 @@ mod tests {
     /// differences.
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
-        ApiKey::ControllerRegistration,
     ];
 
     #[test]

@@ -216,7 +216,7 @@ impl Controller {
     /// If there are more than `MAX_RECORDS` records, they are split into several batches, and the write is not atomic.
     /// If a crash loses the later batches, the next active controller recomputes the lost changes (Kafka:
     /// `QuorumController.appendRecords`).
-    fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
+    pub(super) fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };
             let base_offset = self.raft.log_end_offset();

@@ -10,7 +10,7 @@ use lab_protocol::{
 use lab_runtime::reply::Reply;
 
 use super::Controller;
-use crate::raft::VoterNode;
+use crate::{metadata::registration::ControllerRegistration, raft::VoterNode};
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
@@ -24,6 +24,9 @@ impl Controller {
             return error_response(error, error.message());
         }
         let brokers = match request.endpoint_type {
+            CONTROLLERS if self.config.registers_controller => {
+                self.committed.controllers().filter_map(|it| registered(it, self.raft.listener())).collect()
+            }
             CONTROLLERS => {
                 self.raft.voters().iter().filter_map(|voter| described(voter, self.raft.listener())).collect()
             }
@@ -58,6 +61,16 @@ fn described(voter: &VoterNode, listener: &str) -> Option<DescribeClusterBroker>
     let endpoint = voter.endpoint(listener)?;
     Some(DescribeClusterBroker {
         broker_id: voter.key.id.0,
+        host: endpoint.host.clone(),
+        port: endpoint.port.into(),
+        ..Default::default()
+    })
+}
+
+fn registered(controller: &ControllerRegistration, listener: &str) -> Option<DescribeClusterBroker> {
+    let endpoint = &controller.endpoints.iter().find(|it| it.name == listener)?.endpoint;
+    Some(DescribeClusterBroker {
+        broker_id: controller.id.0,
         host: endpoint.host.clone(),
         port: endpoint.port.into(),
         ..Default::default()

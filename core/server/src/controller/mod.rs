@@ -29,6 +29,7 @@ mod acls;
 mod alter_partition_reassignments;
 mod client_quotas;
 mod configs;
+mod controller_registration;
 mod create_partitions;
 mod create_topics;
 mod delete_topics;
@@ -74,6 +75,7 @@ use lab_protocol::{
         assign_replicas_to_dirs::AssignReplicasToDirsRequest,
         broker_heartbeat::BrokerHeartbeatRequest,
         broker_registration::BrokerRegistrationRequest,
+        controller_registration::ControllerRegistrationRequest,
         create_acls::CreateAclsRequest,
         create_partitions::CreatePartitionsRequest,
         create_topics::CreateTopicsRequest,
@@ -169,6 +171,7 @@ pub struct Controller {
     active: Option<Active>,
     /// The AddRaftVoter or RemoveRaftVoter request that the quorum is working on.
     voter_change: Option<Reply>,
+    registrar: Option<Box<controller_registration::Registrar>>,
     conns: Connections<()>,
     authenticator: Authenticator,
     snapshots: Snapshots,
@@ -196,6 +199,7 @@ impl Controller {
         let mut controller = Self {
             rng: fastrand::Rng::with_seed(config.seed ^ 0xC0_17_01),
             authorizer: Authorizer::loading(&config),
+            registrar: controller_registration::Registrar::new(&config),
             config: Arc::new(config),
             raft,
             bootstrap: Arc::new(bootstrap),
@@ -245,6 +249,7 @@ impl Controller {
 impl Machine for Controller {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         match input {
+            _ if self.handle_registrar_input(ctx, &input) => {}
             Input::Frame { conn, bytes, cause } if !self.raft.owns(conn) => {
                 let max_bytes = self.config.socket_request_max_bytes as usize;
                 if !self.conns.received(conn, bytes, cause, ctx.now.mono, max_bytes) {
@@ -272,6 +277,7 @@ impl Machine for Controller {
         // Timer work is not caused by whichever input happened to arrive at the same time.
         ctx.out.because(None);
         self.run_timers(ctx);
+        self.drive_registrar(ctx);
         while let Some(conn) = self.authenticator.next_expired(ctx, &self.conns) {
             self.close(ctx, conn);
         }
@@ -294,6 +300,7 @@ impl Machine for Controller {
             self.snapshots.deadline(&self.config),
             self.conns.admission_deadline(),
             self.authenticator.deadline(),
+            self.registrar.as_ref().and_then(|registrar| registrar.deadline()),
         ];
         self.raft.deadline().into_iter().chain(others.into_iter().flatten()).min()
     }
@@ -392,6 +399,7 @@ impl Controller {
             ApiKey::ListPartitionReassignments => self.read::<ListPartitionReassignmentsRequest>(ctx, to, body),
             ApiKey::UpdateFeatures => self.read::<UpdateFeaturesRequest>(ctx, to, body),
             ApiKey::UnregisterBroker => self.read::<UnregisterBrokerRequest>(ctx, to, body),
+            ApiKey::ControllerRegistration => self.read::<ControllerRegistrationRequest>(ctx, to, body),
             ApiKey::UnregisterController => self.read::<UnregisterControllerRequest>(ctx, to, body),
             ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter | ApiKey::UpdateRaftVoter => {
                 self.change_voters(ctx, &to, body)

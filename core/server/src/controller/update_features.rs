@@ -166,4 +166,11 @@ fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
             let others = state.image.controllers().filter(|c| c.id != state.config.node_id);
             others.into_iter().find_map(|c| rejected(format!("Controller {}", c.id), of(&c.features)))
         })
+        .or_else(|| {
+            // A controller of an earlier release of Kafka Lab never registers.
+            let is_known = |id| id == state.config.node_id || state.image.controllers().any(|c| c.id == id);
+            let mut voters = state.raft.voters().iter().map(|voter| voter.key.id);
+            let unknown = voters.find(|id| state.config.registers_controller && !is_known(*id))?;
+            Some(format!("controller {unknown} has not registered, and may not support this feature"))
+        })
 }

@@ -1,6 +1,6 @@
 //! Feature levels (KIP-584) that Kafka Lab's nodes support.
 
-pub use lab_protocol::features::level_name;
+pub use lab_protocol::features::{level_name, metadata_version_level};
 use lab_protocol::{config::NodeConfig, release::Release};
 
 use super::configs;

@@ -213,7 +213,7 @@ impl Raft {
     }
 
     /// Returns the address at which the other nodes reach this controller.
-    pub(super) fn local_endpoint(&self) -> Endpoint {
+    pub(crate) fn local_endpoint(&self) -> Endpoint {
         let configured = self.config.voters.iter().find(|voter| voter.id == self.config.node_id);
         let configured = configured.filter(|_| !self.voters.latest().is_dynamic());
         configured.map_or(&self.config.advertised, |voter| &voter.endpoint).clone()

@@ -268,6 +268,7 @@ impl Reader<'_> {
         let listeners = self.listeners(broker, controller)?;
         self.node.quorum_bootstrap_servers = self.bootstrap_servers()?;
         self.node.supports_dynamic_quorum = true;
+        self.node.registers_controller = true;
         let is_dynamic = self.node.voters.is_empty();
         if is_dynamic {
             self.node.voters.extend(self.standalone_voter(&listeners));

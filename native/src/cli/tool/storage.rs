@@ -24,8 +24,8 @@ use crate::{
     server::node,
 };
 
-/// The space-separated subcommands and options of Apache Kafka's `kafka-storage` that this implementation rejects.
-const UNSUPPORTED: &str = "version-mapping feature-dependencies --release-version -r";
+/// The space-separated subcommands of Apache Kafka's `kafka-storage` that this implementation rejects.
+const UNSUPPORTED: &str = "version-mapping feature-dependencies";
 
 /// Format and inspect a data directory, and generate cluster IDs
 #[derive(Debug, Parser)]
@@ -57,8 +57,7 @@ enum Storage {
 pub(super) fn run(words: &[String]) -> Outcome {
     let is_given = |name: &&str| words.iter().any(|word| word.split('=').next() == Some(*name));
     if let Some(name) = UNSUPPORTED.split(' ').find(is_given) {
-        return Err(Failure::new(format!("only Apache Kafka's kafka-storage has {name}"))
-            .next("The lab formats only at metadata.version 4.3-IV0."));
+        return Err(Failure::new(format!("only Apache Kafka's kafka-storage has {name}")));
     }
     let result = match Storage::try_parse_from(words) {
         Ok(Storage::RandomUuid) => {
@@ -101,16 +100,16 @@ fn info(config: &Path) -> Outcome {
 }
 
 fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
-    let FormatOptions { ignore_formatted, quorum, feature: features, add_scram: scram } = options;
+    let FormatOptions { ignore_formatted, quorum, add_scram: scram, .. } = options;
     cli::format::check_cluster_id(cluster_id)?;
-    let features = cli::format::feature_levels(features)?;
+    let features = cli::format::feature_levels(options)?;
     let credentials = cli::scram::credentials(scram)?;
     let config = cli::format::read_config(config)?;
     let voters = quorum.voters(&config, &features)?;
     let dir = config.data_dir.display();
     let Some(stored) = stored_identity(&config.data_dir)? else {
         node::format_with_voters(&config, cluster_id, &features, &credentials, &voters)?;
-        let version = level_name(METADATA_VERSION, METADATA_VERSION_LEVEL);
+        let version = level_name(METADATA_VERSION, *features.get(METADATA_VERSION).unwrap_or(&METADATA_VERSION_LEVEL));
         let kind = match voters.iter().find(|voter| voter.key.id == config.node.node_id) {
             Some(_) => "dynamic metadata voter",
             None if voters.is_empty() => "metadata",

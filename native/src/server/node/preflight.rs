@@ -104,8 +104,7 @@ impl Target<'_> {
         if unsupported.is_empty() {
             return Ok(());
         }
-        let mut steps =
-            vec!["Start Apache Kafka 4.3 on this directory, run the following, and stop Kafka again:".into()];
+        let mut steps = vec!["Start Apache Kafka on this directory, run the following, and stop Kafka again:".into()];
         let changes = [("disable", disable), ("downgrade", downgrade), ("upgrade", upgrade)];
         for (verb, flags) in changes.iter().filter(|(_, flags)| !flags.is_empty()) {
             steps.push(format!("  kafka-features.sh {} {verb}{flags}", self.bootstrap));
@@ -134,7 +133,7 @@ impl Target<'_> {
     fn check_records(&self, stored: &StoredMetadata) -> Outcome {
         let Some(cause) = &stored.unreadable else { return Ok(()) };
         Err(self.failure(&format!("has metadata that Kafka Lab cannot read: {cause}")).next(format!(
-            "Delegation tokens and ZooKeeper migration records are not supported. Start Apache Kafka 4.3 as \
+            "Delegation tokens and ZooKeeper migration records are not supported. Start Apache Kafka as \
              follows,\n  delete any tokens, wait a few seconds for a metadata snapshot, and stop Kafka again:\n    \
              kafka-server-start.sh {} --override metadata.log.max.snapshot.interval.ms=1000",
             quoted_path(self.config_file)
@@ -156,7 +155,7 @@ impl Target<'_> {
         let problem =
             format!("holds streams groups (KIP-1071), which Kafka Lab does not support: {}", names.join(", "));
         Err(self.failure(&problem).next(format!(
-            "Start Apache Kafka 4.3 on this directory, stop the Streams applications, run the following, and stop Kafka \
+            "Start Apache Kafka on this directory, stop the Streams applications, run the following, and stop Kafka \
              again.\n  This also deletes the groups' committed offsets:\n    \
              kafka-streams-groups.sh {} --delete --group {}\n  \
              The applications run on Kafka Lab with group.protocol=classic.",

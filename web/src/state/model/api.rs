@@ -94,6 +94,7 @@ fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
         ApiKey::DeleteAcls => ("XA", Family::Quorum),
         ApiKey::UpdateFeatures => ("UF", Family::Quorum),
         ApiKey::UnregisterBroker => ("UB", Family::Quorum),
+        ApiKey::ControllerRegistration => ("RC", Family::Quorum),
         ApiKey::UnregisterController => ("UC", Family::Quorum),
         ApiKey::Vote => ("Vo", Family::Quorum),
         ApiKey::BeginQuorumEpoch => ("BQ", Family::Quorum),

@@ -74,15 +74,15 @@ impl Scenario {
         file.map(Self::File).or_else(|why| failed(format!("Invalid offsets in {path}: {why}")))
     }
 
-    /// Returns the partitions to reset for `group`, each with its target.
-    fn targets(
+    /// Returns the partitions to reset for `group`, which is of this `kind`, each with its target.
+    pub(in crate::tool) fn targets(
         &self,
         flags: &Flags,
-        group: &str,
+        (kind, group): (&str, &str),
         committed: &CommittedOffsets,
         cluster: &mut Cluster<'_, '_>,
     ) -> Result<Vec<(TopicPartition, ResetTarget)>, Stop> {
-        let named = named_partitions(flags, "consumer", cluster)?;
+        let named = named_partitions(flags, kind, cluster)?;
         let offsets = match self {
             Self::Target(target) => {
                 let partitions = if flags.has("all-topics") { committed.keys().cloned().collect() } else { named };
@@ -145,7 +145,7 @@ pub(super) fn reset(
         }
         let committed = admin::committed_offsets(cluster, group, coordinator)?;
         let mut offsets = Offsets::new();
-        for (partition, target) in scenario.targets(flags, group, &committed, cluster)? {
+        for (partition, target) in scenario.targets(flags, ("consumer", group), &committed, cluster)? {
             let offset = new_offset(target, &partition, &committed, cluster)?;
             table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
             exported += &OffsetsFile::line(only_group(flags).is_none().then_some(group.as_str()), &partition, offset);

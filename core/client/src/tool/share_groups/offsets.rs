@@ -6,18 +6,18 @@ use lab_common::printable::printable;
 use lab_protocol::wire::error::ErrorCode;
 
 use crate::tool::{
-    admin::{self, AdminError, CommittedOffsets, Offsets},
+    admin::{self, AdminError, CommittedOffset, CommittedOffsets, Offsets, OffsetsFile},
     cluster::{Cluster, Stop, ToolError, misused},
     coordinator::coordinator_of_group,
     flags::Flags,
     format::Table,
-    groups::reset::{COLUMNS, named_partitions, new_offset, target},
+    groups::reset::{COLUMNS, Scenario, new_offset},
     streams::Out,
 };
 
 pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     check_reset_flags(flags)?;
-    let (group, target) = (only_group(flags)?, target(flags, cluster.ctx.now.wall_ms)?);
+    let (group, scenario) = (only_group(flags)?, Scenario::of(flags, cluster.ctx.now.wall_ms)?);
     let coordinator = coordinator_of_group(group, cluster)?.node_id;
     match admin::describe_share_group(cluster, group, coordinator) {
         Ok(description) if description.is_inactive() => {}
@@ -29,13 +29,17 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
         Err(AdminError::Rejected { code, .. }) if code == ErrorCode::GroupIdNotFound.code() => {}
         Err(error) => return Err(error.into()),
     }
-    let partitions = match flags.has("all-topics") {
-        true => admin::share_offsets(cluster, group, coordinator)?.into_keys().collect(),
-        false => named_partitions(flags, "share", cluster)?,
-    };
+    let (mut known, mut current) = (CommittedOffsets::new(), CommittedOffsets::new());
+    if flags.has("all-topics") || flags.has("to-current") {
+        for (partition, it) in admin::share_offsets(cluster, group, coordinator)? {
+            let offset = CommittedOffset { offset: it.start_offset.unwrap_or(-1), leader_epoch: None };
+            current.extend(it.start_offset.map(|_| (partition.clone(), offset)));
+            known.insert(partition, offset);
+        }
+    }
     let (mut table, mut offsets) = (Table::new(&COLUMNS), Offsets::new());
-    for partition in partitions {
-        let offset = new_offset(target, &partition, &CommittedOffsets::new(), cluster)?;
+    for (partition, target) in scenario.targets(flags, ("share", group), &known, cluster)? {
+        let offset = new_offset(target, &partition, &current, cluster)?;
         table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
         offsets.insert(partition, offset);
     }
@@ -58,7 +62,9 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
             result => result?,
         }
     }
-    Ok(write!(out, "{table}")?)
+    let exported: String =
+        offsets.iter().map(|(partition, offset)| OffsetsFile::line(None, partition, *offset)).collect();
+    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
 }
 
 /// Checks the flags of `--reset-offsets` (`ShareGroupCommandOptions.checkArgs`).
@@ -70,12 +76,12 @@ fn check_reset_flags(flags: &Flags) -> Result<(), Stop> {
         "takes the option: [execute] or [dry-run]"
     } else if !flags.has("group") {
         "takes the option: [group]"
-    } else if !has_any(&["all-topics", "topic"]) {
-        "takes one of these options: [all-topics], [topic]"
-    } else if !has_any(&["to-datetime", "to-earliest", "to-latest"]) {
-        "takes one of these options: [to-datetime], [to-earliest], [to-latest]"
+    } else if !has_any(&["all-topics", "from-file", "topic"]) {
+        "takes one of these options: [all-topics], [from-file], [topic]"
+    } else if !has_any(&["from-file", "to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"]) {
+        "takes one of these options: [from-file], [to-current], [to-datetime], [to-earliest], [to-latest], [to-offset]"
     } else {
-        return flags.at_most_one(&["topic", "all-topics"]);
+        return flags.at_most_one(&["topic", "all-topics", "from-file"]);
     };
     misused(format!("Option [reset-offsets] {problem}"))
 }

@@ -36,7 +36,7 @@ impl ModernGroup {
         let is_disabled = env.config.group_consumer_migration_policy.eq_ignore_ascii_case("disabled");
         let result = if !self.is_consumer() || is_disabled {
             Err(ErrorCode::InconsistentGroupProtocol)
-        } else if let Err(error) = draft.check_size(&id, env.config.group_consumer_max_size) {
+        } else if let Err(error) = draft.check_consumer_size(env, &id, request.group_instance_id.as_deref()) {
             Err(error.code)
         } else if !self.supports(request) {
             Err(ErrorCode::InconsistentGroupProtocol)
@@ -156,7 +156,7 @@ impl Draft<'_> {
         }
         let first = request.protocols.first().ok_or(ErrorCode::InconsistentGroupProtocol)?;
         let subscribed: ConsumerProtocolSubscription =
-            consumer_protocol::decode(&first.metadata).map_err(|_| ErrorCode::UnknownServerError)?;
+            consumer_protocol::decode(&first.metadata).map_err(|_| ErrorCode::InconsistentGroupProtocol)?;
         let old = self.subscription(id);
         let rebalance_timeout_ms =
             if caller.reply.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
@@ -175,6 +175,7 @@ impl Draft<'_> {
             },
             assignor: old.assignor,
             classic: Some(ClassicMember { session_timeout_ms: request.session_timeout_ms, protocols }),
+            ..Subscription::default()
         };
         let why = self.subscribe(id, subscription).or(self.change_regex(&old.regex, "").map_err(|error| error.code)?);
         self.update_epoch(env, why);

@@ -2,6 +2,7 @@
 //! `GroupMetadataManager.consumerGroupHeartbeat`).
 
 use lab_common::id::Uuid;
+use lab_protocol::release::Release;
 use lab_protocol::wire::{
     consumer_group_heartbeat::{
         Assignment, ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, TopicPartitions,
@@ -61,13 +62,21 @@ impl Shard {
 }
 
 impl Draft<'_> {
+    /// Checks `group.consumer.max.size`. A static member that returns takes its predecessor's place in a full group.
+    pub(super) fn check_consumer_size(&self, env: &Env, id: &str, instance_id: Option<&str>) -> Result<(), GroupError> {
+        if instance_id.is_some_and(|it| self.group.static_member(it).is_some()) {
+            return Ok(());
+        }
+        self.check_size(id, env.config.group_consumer_max_size)
+    }
+
     fn heartbeat(
         &mut self,
         env: &mut Env,
         caller: &Caller,
         request: &ConsumerGroupHeartbeatRequest,
     ) -> Result<ConsumerGroupHeartbeatResponse, GroupError> {
-        self.check_size(&request.member_id, env.config.group_consumer_max_size)?;
+        self.check_consumer_size(env, &request.member_id, request.instance_id.as_deref())?;
         // Only in version 0 does the coordinator choose the member ID (KIP-1082).
         let id =
             if request.member_id.is_empty() { Uuid::random(env.rng).to_string() } else { request.member_id.clone() };
@@ -90,12 +99,17 @@ impl Draft<'_> {
                 request.rebalance_timeout_ms
             },
             assignor: request.server_assignor.clone().or(old.assignor),
-            classic: None,
+            ..Subscription::default()
         };
         let regex = subscription.regex.clone();
+        let assignor =
+            (subscription.assignor != self.subscription(&id).assignor).then(|| self.group.assignor(env.config));
         let why = self.subscribe(&id, subscription);
         let has_resubscribed = why.is_some() || regex != old.regex;
         let why = why.or(self.change_regex(&old.regex, &regex)?);
+        let has_new_assignor = assignor.is_some_and(|old| old != self.group.assignor(env.config));
+        let why =
+            why.or((has_new_assignor && env.config.release >= Release::Kafka4_4).then_some("its assignor changed"));
         self.update_epoch(env, why);
         self.update_target(env);
         self.reconcile(env, &id, owned.as_ref(), has_resubscribed);

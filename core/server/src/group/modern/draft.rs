@@ -7,16 +7,17 @@ use std::{
 };
 
 use lab_protocol::config::table::{self, Scope};
+use lab_protocol::release::Release;
 use lab_runtime::trace::{EventKind, GroupEvent};
 
 use super::{
-    Change, CurrentAssignment, MemberState, ModernGroup, Partitions, Subscription, Unit, Units,
+    Change, CurrentAssignment, Kind, MemberState, ModernGroup, Partitions, Subscription, Unit, Units,
     assignor::{self, Subscriber},
     by_topic, named, partitions,
     record::ModernRecord,
 };
 use crate::{
-    group::{Env, record::GroupRecord},
+    group::{Env, record::GroupRecord, timer::GroupTimerKind},
     metadata::{configs, image::ConfigResource},
 };
 
@@ -122,23 +123,39 @@ impl<'g> Draft<'g> {
         if member.current == next {
             return false;
         }
+        let (group, client, epoch) = (self.group.id.clone(), member.subscription.client_id.clone(), next.epoch);
         let waiting =
             self.group.target(member_id).iter().filter(|key| next.state == MemberState::Unreleased && !next.owns(key));
-        let event = GroupEvent::MemberReconciled {
-            group: self.group.id.clone(),
-            member: member_id.to_owned(),
-            client: member.subscription.client_id.clone(),
-            epoch: next.epoch,
-            assigned: named(env.image, next.assigned.keys()),
-            revoking: named(env.image, next.revoking.keys()),
-            waiting: named(env.image, waiting),
+        let event = match self.group.member_tasks(member_id, &next) {
+            Some(tasks) => GroupEvent::TasksReconciled { group, member: member_id.to_owned(), client, epoch, tasks },
+            None => GroupEvent::MemberReconciled {
+                group,
+                member: member_id.to_owned(),
+                client,
+                epoch,
+                assigned: named(env.image, next.assigned.keys()),
+                revoking: named(env.image, next.revoking.keys()),
+                waiting: named(env.image, waiting),
+            },
         };
         self.write(Change::Current(member_id.to_owned(), Some(next)));
         self.note(event);
-        if self.group.is_reconciled() {
+        if self.group.is_reconciled() && !self.group.is_not_ready() {
             self.note(GroupEvent::Stable { group: self.group.id.clone(), epoch: self.group.epoch });
         }
         true
+    }
+
+    /// Stores a member's next assignment. If it must revoke units, it has its rebalance timeout to do so.
+    pub fn advance(&mut self, env: &mut Env, member_id: &str, next: CurrentAssignment) {
+        let must_revoke = next.state == MemberState::Unrevoked;
+        if self.set_current(env, member_id, next) && must_revoke {
+            let member = &self.group.members[member_id];
+            if !member.is_classic() {
+                let timer = self.group.timer(GroupTimerKind::Revocation { member: member_id.to_owned() });
+                env.set_timer(timer, member.rebalance_timeout_ms());
+            }
+        }
     }
 
     pub fn remove_member(&mut self, member_id: &str) {
@@ -160,7 +177,15 @@ impl<'g> Draft<'g> {
             return self.downgrade(env, true);
         }
         self.remove_unused_regexes();
-        self.update_epoch(env, Some("a member left"));
+        if self.group.is_streams() {
+            self.streams_member_left("a member left");
+        } else {
+            self.update_epoch(env, Some("a member left"));
+        }
+        // An empty group's assignment is complete, and the next member need not wait for the assignment interval.
+        if self.group.is_empty() && env.config.release >= Release::Kafka4_4 {
+            self.write(Change::TargetEpoch(Some((self.group.epoch, 0))));
+        }
     }
 }
 
@@ -178,10 +203,11 @@ impl ModernGroup {
             .chain([Change::TargetEpoch(None)])
             .chain(ids().map(|id| Change::Member(id, None)))
             .chain(self.regexes().keys().map(|regex| Change::Regex(regex.clone(), None)))
-            .chain([
-                if self.is_share() { Change::ShareTopics(None) } else { Change::PartitionMetadata },
-                Change::Epoch(None),
-            ]);
+            .chain(match self.kind {
+                Kind::Consumer(_) => [Change::PartitionMetadata, Change::Epoch(None)],
+                Kind::Share(_) => [Change::ShareTopics(None), Change::Epoch(None)],
+                Kind::Streams(_) => [Change::Epoch(None), Change::Topology(None)],
+            });
         changes.map(|change| self.record(change)).collect()
     }
 
@@ -215,6 +241,8 @@ impl ModernGroup {
     pub(super) fn assignor(&self, config: &lab_protocol::config::NodeConfig) -> String {
         if self.is_share() {
             return assignor::SIMPLE.to_owned();
+        } else if self.is_streams() {
+            return super::streams::STICKY.to_owned();
         }
         let mut votes: BTreeMap<&str, usize> = BTreeMap::new();
         self.members
@@ -237,9 +265,10 @@ impl ModernGroup {
         all
     }
 
-    /// Hashes the IDs and partition counts of the subscribed topics with FNV-1a. It is 0 if none exists.
+    /// Hashes the IDs and partition counts of the subscribed topics and changelogs with FNV-1a. It is 0 if none exists.
     pub(super) fn hash_topics(&self, env: &Env) -> i64 {
-        let topics = self.subscribed_topics().into_iter().filter_map(|name| env.image.topic(name));
+        let names = self.subscribed_topics().into_iter().chain(self.changelog_topics());
+        let topics = names.filter_map(|name| env.image.topic(name));
         let bytes =
             topics.flat_map(|topic| topic.id.0.into_iter().chain((topic.partitions.len() as u32).to_be_bytes()));
         bytes.fold(0_i64, |hash, byte| (hash ^ i64::from(byte)).wrapping_mul(0x0100_0000_01b3))

@@ -162,6 +162,8 @@ fn read_mechanism(config: &NodeConfig, name: &str, mechanism: Mechanism) -> Resu
             Verifier::Tokens(Validator {
                 jwks: jwks(config, name)?,
                 audiences: audiences.into_iter().map(Into::into).collect(),
+                allows_any_audience: get("sasl.oauthbearer.allow.unverified.audience")
+                    .is_some_and(|it| it.trim().eq_ignore_ascii_case("true")),
                 issuer: get("sasl.oauthbearer.expected.issuer").map(Into::into),
                 subject_claim: get("sasl.oauthbearer.sub.claim.name").unwrap_or("sub").into(),
                 clock_skew_ms: i64::from(number(get, "sasl.oauthbearer.clock.skew.seconds", 30_i32)?) * 1000,
