@@ -195,6 +195,30 @@ bugs! {
         /// Injected bug: A cleaning pass marks the whole dirty range as clean although its key map filled up.
         FullKeyMapIgnored,
     }
+    "tiered storage" {
+        /// Injected bug: Local retention deletes a segment that has not been copied to remote storage (KIP-405).
+        DeleteLocalBeforeCopy,
+        /// Injected bug: A copy is recorded as finished although the object store failed.
+        CopyFinishedDespiteFailure,
+        /// Injected bug: The leader copies segments above the last stable offset.
+        CopyPastStableOffset,
+        /// Injected bug: A remote segment is used regardless of its leader epochs.
+        RemoteReadIgnoresEpoch,
+        /// Injected bug: Remote segments are deleted at the local retention limits.
+        RemoteRetentionUsesLocal,
+        /// Injected bug: The high watermark stops while remote storage fails.
+        UploadBlocksProduce,
+        /// Injected bug: A failed remote read also fails the other partitions of its fetch.
+        RemoteFetchBlocksLocal,
+        /// Injected bug: A remote read omits the transactions that were aborted in later segments.
+        RemoteAbortedOfOneSegment,
+        /// Injected bug: A follower that skips the remote segments starts without their producer state.
+        TieredFollowerForgetsProducers,
+        /// Injected bug: A follower that skips the remote segments starts without their leader epochs.
+        TieredFollowerForgetsEpochs,
+        /// Injected bug: A copy that was interrupted stays in remote storage.
+        UnfinishedCopyKept,
+    }
     "failed syncs" {
         /// Injected bug: A log's recovery point advances although its flush has failed.
         RecoveryPointAfterFailedSync,

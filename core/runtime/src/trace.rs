@@ -15,6 +15,7 @@ mod rule;
 mod security;
 mod settings;
 mod text;
+mod tiered;
 mod transaction;
 
 pub use directory::{DirectoryChange, DirectoryEvent};
@@ -31,6 +32,7 @@ pub use payload::{Payload, RecordPreview};
 pub use pipeline::{DropReason, MessageChange, PipelineEvent, Recovery};
 pub use security::SecurityEvent;
 use serde::{Deserialize, Serialize};
+pub use tiered::{TieredChange, TieredEvent};
 pub use transaction::TransactionEvent;
 
 use crate::view::ProducerFailure;
@@ -500,6 +502,8 @@ pub enum EventKind {
     },
     /// An event of a broker with several log directories.
     Directory(Box<DirectoryEvent>),
+    /// An event of tiered storage (KIP-405).
+    Tiered(Box<TieredEvent>),
 }
 
 impl From<PipelineEvent> for EventKind {

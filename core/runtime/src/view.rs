@@ -19,6 +19,7 @@ mod security;
 mod state;
 mod tasks;
 mod terminal;
+mod tiered;
 mod transactions;
 
 use lab_common::{
@@ -47,6 +48,7 @@ pub use self::{
     state::{BrokerState, NodeState, replication_factor},
     tasks::{MemberTasks, TaskId, Tasks},
     terminal::TerminalCommand,
+    tiered::{RemoteSegmentState, RemoteSegmentView, TieredView},
     transactions::TransactionRecordView,
 };
 pub use crate::trace::{Payload, RecordPreview};

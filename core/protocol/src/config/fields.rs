@@ -39,6 +39,8 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "index.interval.bytes",
     "internal.segment.bytes",
     "leader.replication.throttled.replicas",
+    "local.retention.bytes",
+    "local.retention.ms",
     "max.compaction.lag.ms",
     "max.decompressed.message.bytes",
     "max.message.bytes",
@@ -49,6 +51,11 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "min.compaction.lag.ms",
     "min.insync.replicas",
     "preallocate",
+    "remote.copy.lag.bytes",
+    "remote.copy.lag.ms",
+    "remote.log.copy.disable",
+    "remote.log.delete.on.disable",
+    "remote.storage.enable",
     "retention.bytes",
     "retention.ms",
     "segment.bytes",
@@ -231,6 +238,7 @@ pub static FIELDS: &[Field] = fields! {
     "errors.deadletterqueue.auto.create.topics.enable" errors_deadletterqueue_auto_create_topics_enable flag;
     "errors.deadletterqueue.topic.name.prefix" errors_deadletterqueue_topic_name_prefix text;
     "fetch.max.bytes" fetch_max_bytes number;
+    "follower.fetch.last.tiered.offset.enable" properties entry;
     "group.consumer.assignors" group_consumer_assignors text;
     "group.consumer.heartbeat.interval.ms" group_consumer_heartbeat_interval_ms number;
     "group.consumer.max.size" group_consumer_max_size number;
@@ -264,6 +272,8 @@ pub static FIELDS: &[Field] = fields! {
     "log.flush.scheduler.interval.ms" properties entry;
     "log.index.interval.bytes" log_index_interval_bytes number;
     "log.index.size.max.bytes" log_index_size_max_bytes number;
+    "log.local.retention.bytes" properties entry;
+    "log.local.retention.ms" properties entry;
     "log.retention.bytes" log_retention_bytes number;
     "log.retention.check.interval.ms" log_retention_check_interval_ms number;
     "log.retention.ms" log_retention_ms number;
@@ -284,6 +294,19 @@ pub static FIELDS: &[Field] = fields! {
     "offsets.topic.replication.factor" offsets_topic_replication_factor number;
     "offsets.topic.segment.bytes" offsets_topic_segment_bytes number;
     "producer.id.expiration.ms" producer_id_expiration_ms number;
+    "remote.fetch.max.wait.ms" properties entry;
+    "remote.list.offsets.request.timeout.ms" properties entry;
+    "remote.log.manager.copier.thread.pool.size" properties entry;
+    "remote.log.manager.copy.max.bytes.per.second" properties entry;
+    "remote.log.manager.copy.quota.window.num" properties entry;
+    "remote.log.manager.copy.quota.window.size.seconds" properties entry;
+    "remote.log.manager.expiration.thread.pool.size" properties entry;
+    "remote.log.manager.fetch.max.bytes.per.second" properties entry;
+    "remote.log.manager.fetch.quota.window.num" properties entry;
+    "remote.log.manager.fetch.quota.window.size.seconds" properties entry;
+    "remote.log.manager.task.interval.ms" properties entry;
+    "remote.log.reader.max.pending.tasks" properties entry;
+    "remote.log.storage.system.enable" properties entry;
     "replica.fetch.backoff.ms" replica_fetch_backoff_ms number;
     "replica.fetch.max.bytes" replica_fetch_max_bytes number;
     "replica.fetch.min.bytes" replica_fetch_min_bytes number;
@@ -317,6 +340,12 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
+    /// Whether `remote.log.storage.system.enable` allows tiered topics (KIP-405).
+    pub fn has_remote_storage(&self) -> bool {
+        let value = self.properties.get("remote.log.storage.system.enable");
+        value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
     /// Returns the value of the config key `name` in the node's properties file, or `None` if it is not set. A
     /// simulated node has no such file, so a `NodeConfig` field that differs from Kafka's default also counts as set.
     pub fn static_value(&self, name: &str) -> Option<String> {

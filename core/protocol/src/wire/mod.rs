@@ -127,6 +127,7 @@ pub mod describe_quorum;
 pub mod end_quorum_epoch;
 pub mod fetch_snapshot;
 pub mod metadata_records;
+pub mod remote_log_records;
 pub mod remove_raft_voter;
 pub mod update_raft_voter;
 pub mod vote;

@@ -6,7 +6,7 @@ use super::{
     Metric,
     Read::{
         self, Active, Broker, CommittedOffset, Controller, Group, Lag, MinIsr, MinIsrCount, Partition,
-        PartitionsOfTopic, QuorumRole, Replica, Traffic,
+        PartitionsOfTopic, QuorumRole, Replica, Tiered, Traffic,
     },
 };
 use crate::{
@@ -117,6 +117,76 @@ pub static METRICS: &[Metric] = &[
         "kafka_server_brokertopicmetrics_replicationbytesout_total",
         "Bytes sent to followers",
         Broker(|b| replication(b, |s| s.bytes_out)),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotecopyrequests_total",
+        "Copies to remote storage attempted",
+        Tiered(|t, _| t.copies),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotecopybytes_total",
+        "Bytes copied to remote storage",
+        Tiered(|t, _| t.copied_bytes),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotecopyerrors_total",
+        "Copies that failed",
+        Tiered(|t, _| t.failed_copies),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotefetchrequests_total",
+        "Reads from remote storage attempted",
+        Tiered(|t, _| t.remote_reads + t.failed_reads),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotefetchbytes_total",
+        "Bytes read from remote storage",
+        Tiered(|t, _| t.remote_read_bytes),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotefetcherrors_total",
+        "Remote reads that failed",
+        Tiered(|t, _| t.failed_reads),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotedeleterequests_total",
+        "Deletions of remote segments attempted",
+        Tiered(|t, _| t.deletes),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotedeleteerrors_total",
+        "Remote deletions that failed",
+        Tiered(|t, _| t.failed_deletes),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total",
+        "Attempts to start a follower from remote storage",
+        Tiered(|t, _| t.rebuilds),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total",
+        "Those attempts that failed",
+        Tiered(|t, _| t.failed_rebuilds),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotecopylagsegments",
+        "Closed segments of led partitions that are not copied yet",
+        Tiered(|t, leads| t.backlog_segments * u64::from(leads)),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotecopylagbytes",
+        "Size of those segments",
+        Tiered(|t, leads| t.backlog_bytes * u64::from(leads)),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotelogmetadatacount",
+        "Remote segments of led partitions",
+        Tiered(|t, leads| t.remote_segments * u64::from(leads)),
+    ),
+    metric(
+        "kafka_server_brokertopicmetrics_remotelogsizebytes",
+        "Size of those remote segments",
+        Tiered(|t, leads| t.remote_bytes * u64::from(leads)),
     ),
     metric("kafka_log_log_size", "Size of the replica's log in bytes", Replica(|r| Some(r.size_bytes as i64))),
     metric("kafka_cluster_partition_underminisr", "1: the ISR is below min.insync.replicas", MinIsr(usize::lt)),

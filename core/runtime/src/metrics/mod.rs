@@ -22,7 +22,7 @@ use crate::{
     stats::TopicTraffic,
     view::{
         ActiveView, BrokerView, ClusterView, ControllerView, GroupView, NodeView, PartitionView, ProcessState,
-        ReplicaView,
+        ReplicaView, TieredView,
     },
 };
 
@@ -74,6 +74,8 @@ enum Read {
     Active(fn(&ActiveView) -> usize),
     Traffic(fn(&TopicTraffic) -> u64),
     Replica(fn(&ReplicaView) -> Option<i64>),
+    /// Each tiered topic, summed over the broker's replicas. The second argument says whether the replica leads.
+    Tiered(fn(&TieredView, bool) -> u64),
     /// Each led partition. The function compares the size of its ISR with its effective minimum.
     MinIsr(fn(&usize, &usize) -> bool),
     /// Like `MinIsr`, summed for each broker.
@@ -131,6 +133,14 @@ impl Read {
             Self::Replica(read) => {
                 for replica in &broker.replicas {
                     read(replica).into_iter().for_each(|value| emit(node.of(&replica.name), value));
+                }
+            }
+            Self::Tiered(read) => {
+                for topic in broker.replicas.chunk_by(|a, b| a.name.topic == b.name.topic) {
+                    let values = topic.iter().filter_map(|it| Some(read(it.tiered.as_ref()?, it.is_leader)));
+                    if let Some(sum) = values.reduce(u64::saturating_add) {
+                        emit(Labels { topic: Some(&topic[0].name.topic), ..node }, sum as i64);
+                    }
                 }
             }
             Self::MinIsr(compare) => {

@@ -42,6 +42,7 @@ impl EventKind {
             || matches!(self, Self::Group(event) if event.is_interesting())
             || matches!(self, Self::Directory(event) if event.change != super::DirectoryChange::Placed)
             || matches!(self, Self::Security(event) if event.is_interesting())
+            || matches!(self, Self::Tiered(event) if event.is_interesting())
             // A callback on the sender thread follows a `BatchFailed`.
             || matches!(self, Self::ProducerFailed(failure) if failure.channel != FailureChannel::SenderCallback)
             || matches!(
@@ -118,6 +119,7 @@ impl EventKind {
             | Self::Transaction(TransactionEvent::MarkerWritten { partition, .. })
             | Self::RecordProcessed { partition, .. } => Some(partition),
             Self::Directory(event) => event.partition.as_ref(),
+            Self::Tiered(event) => Some(&event.partition),
             Self::Group(event) => event.records().map(|records| &records.partition),
             _ => None,
         }

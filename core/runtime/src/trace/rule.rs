@@ -88,6 +88,7 @@ impl EventKind {
             Self::Group(event) => event.rule(),
             Self::Directory(event) => event.rule(),
             Self::Security(event) => event.rule(),
+            Self::Tiered(event) => event.rule(),
             Self::Transaction(event) => event.rule(),
             Self::ProducerFailed(_) => "KafkaProducer",
             Self::RecordProcessed { .. } => "the application",

@@ -330,6 +330,7 @@ impl EventKind {
             Self::Group(event) => event.text(&who),
             Self::Directory(event) => event.text(&who),
             Self::Security(event) => event.text(&who),
+            Self::Tiered(event) => event.text(&who),
             Self::Transaction(event) => event.text(&who),
             Self::ProducerFailed(failure) => failure.text(&who),
             Self::RecordProcessed { partition, offset } => {

@@ -77,6 +77,9 @@ pub struct ReplicaView {
     /// The copy in another log directory, while the replica moves there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub future: Option<super::FutureView>,
+    /// Set if the topic is tiered. `segments` and `size_bytes` then describe only the local part of the log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tiered: Option<Box<super::TieredView>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

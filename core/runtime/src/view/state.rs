@@ -100,6 +100,11 @@ impl PartitionView {
 }
 
 impl ReplicaView {
+    /// Returns the first offset on the broker's disk, which is the log start offset unless the topic is tiered.
+    pub fn local_log_start_offset(&self) -> i64 {
+        self.tiered.as_ref().map_or(self.log_start_offset, |tiered| tiered.local_log_start_offset)
+    }
+
     /// Like [`PartitionView::is_under_replicated`], as the leader sees it. False on a follower.
     pub fn is_under_replicated(&self) -> bool {
         self.is_leader && self.isr.len() < self.replication_factor

@@ -4,7 +4,7 @@ use lab_protocol::{
     config::NodeConfig,
     wire::batch::{Codec, Compression},
 };
-use lab_storage::log::LogConfig;
+use lab_storage::log::{LogConfig, Tiering};
 
 use crate::metadata::{configs, image::MetadataImage};
 
@@ -29,13 +29,17 @@ impl Settings {
         let policies = text("cleanup.policy");
         let deletes = policies.split(',').any(|p| p.trim() == "delete");
         let base = LogConfig::from(node);
+        // A topic that is only compacted keeps its old segments.
+        let retention_ms = if deletes { number("retention.ms", base.retention_ms) } else { -1 };
+        let retention_bytes = if deletes { number("retention.bytes", base.retention_bytes) } else { -1 };
+        let tiering = tiering(topic, &text, retention_ms, retention_bytes);
         Self {
             min_insync_replicas: number(configs::MIN_INSYNC_REPLICAS, 1).max(1) as usize,
             deletes,
             flush_messages: number("flush.messages", i64::MAX).max(1),
             flush_ms: number("flush.ms", i64::MAX).max(0) as u64,
             log: LogConfig {
-                compacted: policies.split(',').any(|p| p.trim() == "compact"),
+                compacted: tiering.is_none() && policies.split(',').any(|p| p.trim() == "compact"),
                 min_cleanable_dirty_ratio: text("min.cleanable.dirty.ratio")
                     .trim()
                     .parse()
@@ -49,9 +53,8 @@ impl Settings {
                 segment_bytes: size("internal.segment.bytes", size("segment.bytes", base.segment_bytes)),
                 segment_ms: time("segment.ms", base.segment_ms),
                 segment_jitter_ms: time("segment.jitter.ms", 0),
-                // A topic that is only compacted keeps its old segments.
-                retention_ms: if deletes { number("retention.ms", base.retention_ms) } else { -1 },
-                retention_bytes: if deletes { number("retention.bytes", base.retention_bytes) } else { -1 },
+                retention_ms,
+                retention_bytes,
                 index_interval_bytes: size("index.interval.bytes", base.index_interval_bytes),
                 segment_index_bytes: size("segment.index.bytes", base.segment_index_bytes),
                 preallocate: text("preallocate").trim().eq_ignore_ascii_case("true"),
@@ -68,6 +71,7 @@ impl Settings {
                 log_append_time: text("message.timestamp.type") == "LogAppendTime",
                 message_timestamp_before_max_ms: number("message.timestamp.before.max.ms", i64::MAX),
                 message_timestamp_after_max_ms: number("message.timestamp.after.max.ms", 3_600_000),
+                tiering,
             },
         }
     }
@@ -76,6 +80,28 @@ impl Settings {
     pub fn effective_min_isr(&self, replicas: usize) -> usize {
         self.min_insync_replicas.min(replicas)
     }
+}
+
+/// Returns the settings of a tiered topic, whose configs `text` supplies (`UnifiedLog.isRemoteLogEnabled`).
+///
+/// Unlike in Kafka, a topic stays tiered if the brokers' default policy becomes `compact`, or on a broker without remote
+/// storage. Otherwise its log would start at the first local segment, and the remote records would be lost.
+fn tiering(topic: &str, text: &dyn Fn(&str) -> String, retention_ms: i64, retention_bytes: i64) -> Option<Tiering> {
+    let is_internal = ["__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata"];
+    if text("remote.storage.enable") != "true" || is_internal.contains(&topic) {
+        return None;
+    }
+    // Each key has a special value that stands for a wider limit.
+    let limit = |key: &str, special: i64, wider: i64| text(key).parse().ok().filter(|n| *n != special).unwrap_or(wider);
+    let local_retention_ms = limit("local.retention.ms", -2, retention_ms);
+    let local_retention_bytes = limit("local.retention.bytes", -2, retention_bytes);
+    Some(Tiering {
+        local_retention_ms,
+        local_retention_bytes,
+        is_copy_disabled: text("remote.log.copy.disable") == "true",
+        copy_lag_ms: limit("remote.copy.lag.ms", -1, local_retention_ms),
+        copy_lag_bytes: limit("remote.copy.lag.bytes", -1, local_retention_bytes),
+    })
 }
 
 /// Parses `name`, a value of `compression.type` (`BrokerCompressionType`). Returns `None` if batches keep the

@@ -8,7 +8,7 @@ use lab_runtime::{
     seam::Time,
     trace::{
         DirectoryChange, Event, EventKind, FrameFacts, GroupEvent, Names, PipelineEvent, SecurityEvent, ShareOutcome,
-        TransactionEvent,
+        TieredChange, TransactionEvent,
     },
     view::FailureChannel,
 };
@@ -494,6 +494,30 @@ events! { event, known;
         api: ApiKey::from_code(frame.api_key).map(ApiKey::name),
         bytes: frame.bytes,
         encrypted: frame.encrypted,
+    }
+    "SegmentCopied": EventKind::Tiered(it), TieredChange::CopyFinished { start_offset, end_offset, bytes } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        base: *start_offset, last: *end_offset, bytes: *bytes,
+    }
+    "LocalSegmentDeleted": EventKind::Tiered(it), TieredChange::LocalDeleted { local_log_start_offset: to, .. } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        to: *to,
+    }
+    "RemoteSegmentDeleted": EventKind::Tiered(it), TieredChange::RemoteDeleted { start_offset, end_offset, .. } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        base: *start_offset, last: *end_offset,
+    }
+    "RemoteRead": EventKind::Tiered(it), TieredChange::Read { offset, bytes, delay_ms } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        offset: *offset, bytes: *bytes, ms: *delay_ms,
+    }
+    "FollowerSkippedRemote": EventKind::Tiered(it), TieredChange::Rebuilt { local_log_start_offset: to, .. } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        to: *to,
+    }
+    "RemoteFailed": EventKind::Tiered(it), TieredChange::Failed { operation, .. } = &it.change => {
+        topic: it.partition.topic.as_str(), partition: it.partition.partition, broker: event.node,
+        operation: operation.as_str(),
     }
     "TlsFailed": EventKind::Security(change), SecurityEvent::TlsFailed { why, .. } = &**change => {
         node: event.node,

@@ -21,6 +21,11 @@ pub struct AbortedTxn {
 }
 
 impl AbortedTxn {
+    /// Decodes a transaction index, up to its first invalid entry.
+    pub fn decode_all(bytes: &[u8]) -> impl Iterator<Item = Self> {
+        bytes.chunks_exact(LEN).map_while(Self::decode)
+    }
+
     fn encode(&self) -> [u8; LEN] {
         let mut bytes = [0; LEN];
         bytes[..2].copy_from_slice(&VERSION.to_be_bytes());
@@ -60,7 +65,7 @@ impl AbortedTxns {
             Err(DiskError::NotFound(_)) => return Ok(Self { path, ..Self::default() }),
             bytes => bytes?,
         };
-        let entries: Vec<AbortedTxn> = bytes.chunks_exact(LEN).map_while(AbortedTxn::decode).collect();
+        let entries: Vec<AbortedTxn> = AbortedTxn::decode_all(&bytes).collect();
         // A truncated or corrupt file is rewritten in full by the next write.
         let written = if entries.len() * LEN == bytes.len() { entries.len() } else { usize::MAX };
         Ok(Self { path, entries, written, synced: false })
@@ -78,6 +83,10 @@ impl AbortedTxns {
     /// Continues the index at `path`, which is an exact copy of its file.
     pub(super) fn relocate(&mut self, path: String) {
         self.path = path;
+    }
+
+    pub(super) fn to_bytes(&self) -> bytes::Bytes {
+        self.entries.iter().flat_map(AbortedTxn::encode).collect()
     }
 
     pub(super) fn path(&self) -> &str {

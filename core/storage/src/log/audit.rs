@@ -94,6 +94,7 @@ impl Log {
     /// beyond the log end offset.
     fn audit_range(&self) -> Result<(), Mismatch> {
         let (first, start, end) = (self.segments[0].base_offset, self.log_start_offset, self.log_end_offset());
+        let first = if self.tier.is_some() { 0 } else { first };
         require!((first..=end).contains(&start), "the log start offset {start} is outside {first}..={end}");
         require!(self.recovery_point <= end, "the recovery point {} is beyond {end}", self.recovery_point);
         for (id, entry) in self.producers.iter() {

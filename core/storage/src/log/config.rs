@@ -44,6 +44,31 @@ pub struct LogConfig {
     pub log_append_time: bool,
     pub message_timestamp_before_max_ms: i64,
     pub message_timestamp_after_max_ms: i64,
+    /// Set if the topic has `remote.storage.enable`.
+    pub tiering: Option<Tiering>,
+}
+
+/// The effective settings of a tiered topic (KIP-405). A value of -1 means no limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tiering {
+    pub local_retention_ms: i64,
+    pub local_retention_bytes: i64,
+    /// `remote.log.copy.disable`: remote segments stay readable, but no more are added (KIP-950).
+    pub is_copy_disabled: bool,
+    /// `remote.copy.lag.ms`: the age at which a closed segment is copied.
+    pub copy_lag_ms: i64,
+    /// `remote.copy.lag.bytes`: the size of the newer segments at which a segment is copied, whatever its age.
+    pub copy_lag_bytes: i64,
+}
+
+impl LogConfig {
+    /// Returns the age in milliseconds and the size in bytes beyond which local segments are deleted.
+    pub fn local_retention(&self) -> (i64, i64) {
+        match self.tiering.filter(|tiering| !tiering.is_copy_disabled) {
+            Some(tiering) => (tiering.local_retention_ms, tiering.local_retention_bytes),
+            None => (self.retention_ms, self.retention_bytes),
+        }
+    }
 }
 
 impl From<&NodeConfig> for LogConfig {
@@ -70,6 +95,7 @@ impl From<&NodeConfig> for LogConfig {
             log_append_time: false,
             message_timestamp_before_max_ms: i64::MAX,
             message_timestamp_after_max_ms: 3_600_000,
+            tiering: None,
         }
     }
 }

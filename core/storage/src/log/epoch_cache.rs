@@ -24,6 +24,8 @@ pub struct EpochCache {
     /// Whether the `leader-epoch-checkpoint` file is out of date because a write failed, for example on a full disk. If
     /// so, the file is written before the next append to the log.
     deferred: bool,
+    /// Whether a power loss must leave a complete file, because the local segments lack some of its epochs.
+    pub(super) is_durable: bool,
 }
 
 impl EpochCache {
@@ -84,6 +86,13 @@ impl EpochCache {
     pub fn epoch_at(&self, offset: i64) -> Option<i32> {
         let at = self.entries.partition_point(|&(_, start)| start <= offset);
         Some(self.entries[at.checked_sub(1)?].0)
+    }
+
+    /// Returns the leader epochs of the offsets `from..to`, with the first of those offsets that each has.
+    pub(super) fn between(&self, from: i64, to: i64) -> Vec<(i32, i64)> {
+        let first = self.entries.partition_point(|&(_, start)| start <= from).saturating_sub(1);
+        let within = self.entries[first..].iter().filter(|(_, start)| *start < to);
+        within.map(|&(epoch, start)| (epoch, start.max(from))).collect()
     }
 
     /// Records that leader epoch `epoch` starts at offset `start`. First removes every entry whose epoch or start
@@ -189,9 +198,9 @@ impl EpochCache {
         if self.entries.is_empty() { Ok(()) } else { self.store(disk, Vec::new()) }
     }
 
-    fn store(&mut self, disk: &mut dyn Disk, entries: Vec<(i32, i64)>) -> DiskResult<()> {
+    pub(super) fn store(&mut self, disk: &mut dyn Disk, entries: Vec<(i32, i64)>) -> DiskResult<()> {
         if !self.in_memory {
-            disk.replace(&self.path, format(&entries).as_bytes(), false)?;
+            disk.replace(&self.path, format(&entries).as_bytes(), self.is_durable)?;
             (self.dirty, self.deferred) = (true, false);
         }
         self.entries = entries;
@@ -201,7 +210,7 @@ impl EpochCache {
 
 /// Returns the text of a `leader-epoch-checkpoint` file with these `entries`. It has a line with the version 0, a line
 /// with the entry count, and then one line per entry with the epoch and its start offset.
-fn format(entries: &[(i32, i64)]) -> String {
+pub(super) fn format(entries: &[(i32, i64)]) -> String {
     let mut text = format!("0\n{}\n", entries.len());
     for (epoch, start) in entries {
         writeln!(text, "{epoch} {start}").expect("writing to a string");
@@ -209,7 +218,7 @@ fn format(entries: &[(i32, i64)]) -> String {
     text
 }
 
-fn parse(bytes: &[u8]) -> Option<Vec<(i32, i64)>> {
+pub(super) fn parse(bytes: &[u8]) -> Option<Vec<(i32, i64)>> {
     let mut lines = std::str::from_utf8(bytes).ok()?.lines();
     if lines.next()? != "0" {
         return None;

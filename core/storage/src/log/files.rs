@@ -19,6 +19,14 @@ pub(super) const PRODUCER_SNAPSHOT: &str = "snapshot";
 /// from the log file.
 const ALL: [&str; 3] = [LOG, OFFSET_INDEX, TIME_INDEX];
 
+/// The empty file that marks a log as having segments in remote storage. Kafka has no such file, because it reads the
+/// topic's configuration before it opens the log.
+const TIER_MARKER: &str = "remote-storage-enabled";
+
+pub(super) fn tier_marker(dir: &str) -> String {
+    format!("{dir}/{TIER_MARKER}")
+}
+
 /// Returns a segment file's path. The offset is padded to 20 digits, so that names sort in offset order.
 pub(super) fn path(dir: &str, base_offset: i64, kind: &str) -> String {
     format!("{dir}/{base_offset:020}.{kind}")
@@ -64,8 +72,8 @@ pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> 
 }
 
 /// Lists the segments in `dir` in ascending order, as (base offset, whether both its offset and time index files
-/// exist). First cleans up after an interrupted deletion or compaction.
-pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)>> {
+/// exist), and whether the log is marked as tiered. First cleans up after an interrupted deletion or compaction.
+pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<(Vec<(i64, bool)>, bool)> {
     swap::finish_or_undo(disk, dir)?;
     let names = disk.list(dir)?;
     let of_segments = || names.iter().filter_map(|name| Some((name, parse(name)?)));
@@ -76,7 +84,7 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)
         disk.remove(&format!("{dir}/{name}"))?;
     }
     let is_whole = |base: i64| ALL.iter().all(|kind| names.binary_search(&format!("{base:020}.{kind}")).is_ok());
-    Ok(bases.into_iter().map(|base| (base, is_whole(base))).collect())
+    Ok((bases.into_iter().map(|base| (base, is_whole(base))).collect(), names.iter().any(|name| name == TIER_MARKER)))
 }
 
 /// Parses a segment file's name into its base offset and extension.

@@ -142,6 +142,13 @@ impl<E: Entry> Index<E> {
         Ok(())
     }
 
+    /// Returns the contents that the file has once all entries are written.
+    pub(super) fn to_bytes(&self, disk: &dyn Disk) -> DiskResult<bytes::Bytes> {
+        let mut bytes = disk.read_at(self.file, 0, self.written * E::LEN)?.to_vec();
+        self.pending.iter().for_each(|entry| entry.encode(&mut bytes));
+        Ok(bytes.into())
+    }
+
     /// All entries, in order.
     pub(super) fn entries(&self, disk: &dyn Disk) -> DiskResult<Vec<E>> {
         let bytes = disk.read_at(self.file, 0, self.written * E::LEN)?;

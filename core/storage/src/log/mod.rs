@@ -10,6 +10,7 @@ mod config;
 mod error;
 mod partition_log;
 pub mod rejection;
+pub mod remote_index;
 pub mod validator;
 
 // Components of a log.
@@ -33,13 +34,14 @@ mod copy;
 mod read;
 mod recovery;
 mod retention;
+mod tier;
 mod truncate;
 
 pub use self::{
     aborted::AbortedTxn,
     append::Appended,
     audit::SegmentSummary,
-    config::LogConfig,
+    config::{LogConfig, Tiering},
     copy::{CopyError, LogCopy},
     epoch_cache::EpochCache,
     error::{AppendError, LookupError, ReadError},
@@ -47,6 +49,7 @@ pub use self::{
     producer_state::{BatchMetadata, ProducerEntry, ProducerStates},
     read::{Backlog, Fetched, TimestampOffset},
     recovery::{OpenFrom, Recovery},
+    tier::{ClosedSegment, RemoteState, SegmentData},
     validator::{Origin, RecordRules, ValidBatch},
 };
 

@@ -11,6 +11,7 @@ use super::{
     producer_state::{ProducerStates, snapshots},
     retention::DeletedSegment,
     segment::Segment,
+    tier::Tier,
 };
 use crate::disk::{Disk, DiskResult, SyncTarget};
 
@@ -38,6 +39,8 @@ pub struct Log {
     pub(super) topic_id_synced: bool,
     /// Whether the log's files have been created.
     pub(super) has_files: bool,
+    /// Set once some of the log is in remote storage.
+    pub(super) tier: Option<Tier>,
 }
 
 /// A pending flush of a log. Once the caller has synced all `targets`, the records before offset `up_to` survive a
@@ -48,6 +51,8 @@ pub struct Flush {
     pub targets: Vec<SyncTarget>,
     truncations: u32,
     last_epoch: Option<i32>,
+    /// The base offset of the active segment, if the flush includes the files that a tiered log needs.
+    tier_synced_to: Option<i64>,
 }
 
 impl Log {
@@ -69,6 +74,7 @@ impl Log {
             topic_id: Some(topic_id),
             topic_id_synced: false,
             has_files: false,
+            tier: None,
         }
     }
 
@@ -238,9 +244,11 @@ impl Log {
     /// the active segment's file. This method syncs nothing itself. After syncing the files, pass the result to
     /// `flushed`.
     pub fn flush(&self) -> Flush {
-        let mut targets = Vec::new();
+        let mut targets = self.tier_sync_targets();
+        let (truncations, last_epoch) = (self.truncations, self.last_epoch());
+        let tier_synced_to = self.tier.map(|_| self.active().base_offset);
         if !self.has_files {
-            return Flush { up_to: 0, targets, truncations: self.truncations, last_epoch: self.last_epoch() };
+            return Flush { up_to: 0, targets, truncations, last_epoch, tier_synced_to };
         }
         // Without its topic id, the log would be removed as stray after a restart.
         if self.topic_id.is_some() && !self.topic_id_synced {
@@ -266,7 +274,7 @@ impl Log {
                 targets.push(SyncTarget::File(segment.file));
             }
         }
-        Flush { up_to: self.log_end_offset(), targets, truncations: self.truncations, last_epoch: self.last_epoch() }
+        Flush { up_to: self.log_end_offset(), targets, truncations, last_epoch, tier_synced_to }
     }
 
     /// Completes a flush by advancing the recovery point. Call it after syncing every file in `flush.targets`. Does
@@ -279,6 +287,9 @@ impl Log {
         // An epoch or an aborted transaction that was added during the flush is not on disk yet.
         self.epochs.dirty &= flush.last_epoch != self.last_epoch();
         self.topic_id_synced = true;
+        if let (Some(tier), Some(synced_to)) = (&mut self.tier, flush.tier_synced_to) {
+            tier.synced_to = synced_to;
+        }
         self.recovery_point = self.recovery_point.max(flush.up_to);
         for segment in self.segments.iter_mut().filter(|segment| segment.base_offset < flush.up_to) {
             segment.name_synced = true;

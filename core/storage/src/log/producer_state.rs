@@ -294,7 +294,7 @@ impl ProducerStates {
 
     /// Encodes this producer state as a `.snapshot` file, in version 1 of Kafka's `ProducerSnapshot` schema. The file
     /// holds the version, a CRC-32C of the remaining bytes, and the array of producer entries.
-    fn encode(&self) -> Vec<u8> {
+    pub(super) fn encode(&self) -> Vec<u8> {
         let mut body = (self.entries.len() as i32).to_be_bytes().to_vec();
         for (producer_id, entry) in &self.entries {
             let last = entry.batches.back();
@@ -313,7 +313,7 @@ impl ProducerStates {
         snapshot
     }
 
-    fn decode(bytes: &Bytes) -> Option<Self> {
+    pub(super) fn decode(bytes: &Bytes) -> Option<Self> {
         const ENTRY: usize = 46;
         let (version, rest) = bytes.split_first_chunk::<2>()?;
         let (crc, body) = rest.split_first_chunk::<4>()?;

@@ -74,7 +74,7 @@ impl Log {
         upper_bound_offset: i64,
         min_one: bool,
     ) -> Result<Fetched, ReadError> {
-        let (log_start_offset, log_end_offset) = (self.log_start_offset, self.log_end_offset());
+        let (log_start_offset, log_end_offset) = (self.local_log_start_offset(), self.log_end_offset());
         if offset < log_start_offset || offset > log_end_offset {
             return Err(ReadError::OffsetOutOfRange { offset, log_start_offset, log_end_offset });
         }
@@ -166,7 +166,7 @@ impl Log {
     }
 
     /// Reads batches into memory, starting with the one that contains `offset`: up to `max_bytes`, but at least one
-    /// batch. Starts no earlier than the log start offset, and returns nothing at or after the log end offset.
+    /// batch. Starts no earlier than the local log start offset, and returns nothing at or after the log end offset.
     pub fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> DiskResult<Vec<Batch>> {
         let mut found = Vec::new();
         let mut left = max_bytes;
@@ -268,7 +268,7 @@ impl Log {
 /// Whether a lookup by timestamp decodes a whole compressed batch, or stops at the matching record. Stopping early
 /// misses any corrupt records after the match.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum DecodeMode {
+pub(super) enum DecodeMode {
     /// A lookup by timestamp decodes the whole batch, even after it has found its record. Kafka's
     /// `DefaultRecordBatch.iterator` does the same.
     All,
@@ -281,7 +281,7 @@ enum DecodeMode {
 /// timestamp. Returns that record's (offset, timestamp), or `None` if no record matches.
 ///
 /// The parameter `reading` selects whether a compressed batch is decoded in full or only up to the match.
-fn find_in(
+pub(super) fn find_in(
     batch: &Batch,
     reading: DecodeMode,
     is_it: impl Fn(i64, i64) -> bool,

@@ -10,6 +10,7 @@ use super::{
     producer_state::ProducerStates,
     scan::{SMALL_WINDOW, Scan, ScanError},
     segment::Segment,
+    tier::Tier,
 };
 use crate::disk::{Disk, DiskResult};
 
@@ -74,15 +75,20 @@ impl Log {
             topic_id: from.topic_id,
             topic_id_synced: false,
             has_files: true,
+            tier: None,
         };
         let epochs_known = log.epochs.load(disk);
-        let bases = files::find(disk, dir)?;
+        let (bases, is_tiered) = files::find(disk, dir)?;
+        (log.tier, log.epochs.is_durable) = (is_tiered.then_some(Tier::UNKNOWN), is_tiered);
         let mut recovery = log.open_segments(disk, &bases, &from)?;
         if log.segments.is_empty() {
             log.segments.push(Segment::create(disk, dir, from.log_start_offset.max(0))?);
         }
         let end = log.log_end_offset();
-        log.log_start_offset = from.log_start_offset.max(log.segments[0].base_offset).min(end);
+        // The leader epochs of a tiered log begin at its log start offset, and are newer than the checkpoint.
+        let first = log.segments[0].base_offset;
+        let start = if is_tiered { log.epochs.entries().first().map_or(0, |(_, start)| *start) } else { first };
+        log.log_start_offset = from.log_start_offset.max(start).min(end);
         if !epochs_known {
             log.rebuild_epochs(disk)?;
         }

@@ -23,8 +23,12 @@ impl DeletedSegment {
 impl Log {
     /// Deletes segments according to `retention.ms`, `retention.bytes` and the log start offset, but never beyond the
     /// high watermark. Also expires inactive producers. Returns the number of segments deleted.
+    ///
+    /// In a tiered log, the local limits apply instead, and the log start offset stays where it is.
     pub fn delete_old_segments(&mut self, disk: &mut dyn Disk, high_watermark: i64, now_ms: i64) -> DiskResult<usize> {
         self.producers.remove_expired(now_ms, self.config.producer_id_expiration_ms);
+        let (retention_ms, retention_bytes) = self.config.local_retention();
+        let is_copied = self.config.tiering.is_some_and(|tiering| !tiering.is_copy_disabled);
         let mut size = self.size();
         let mut gone = 0;
         while let Some(segment) = self.segments.first() {
@@ -35,23 +39,37 @@ impl Log {
                 break;
             }
             // `UnifiedLog.deleteRetentionMsBreachedSegments`.
-            let is_old = |time: i64| now_ms.saturating_sub(time) > self.config.retention_ms;
-            let expired = self.config.retention_ms >= 0 && segment.largest_timestamp(disk).is_some_and(is_old);
-            let crowded = u64::try_from(self.config.retention_bytes)
+            let is_old = |time: i64| now_ms.saturating_sub(time) > retention_ms;
+            let expired = retention_ms >= 0 && segment.largest_timestamp(disk).is_some_and(is_old);
+            let crowded = u64::try_from(retention_bytes)
                 .is_ok_and(|limit| size.checked_sub(segment.size).is_some_and(|left| left >= limit));
-            let crowded = crowded || (bug!(RetentionBelowSizeLimit) && size > self.config.retention_bytes as u64);
+            let crowded = crowded || (bug!(RetentionBelowSizeLimit) && size > retention_bytes as u64);
             let passed = next.is_some_and(|next| next <= self.log_start_offset);
             if !(expired || crowded || passed) {
                 break;
             }
             size -= segment.size;
+            let stays_remote = is_copied && !passed;
+            if stays_remote {
+                let Some(next) = next else {
+                    // Only a closed segment is copied (`UnifiedLog.deletableSegments`).
+                    self.roll(disk)?;
+                    break;
+                };
+                if !self.is_safe_in_remote_tier(next) {
+                    break;
+                }
+                self.producers_before(disk, 1)?;
+            }
             if self.segments.len() == 1 {
                 // A log needs an active segment, so roll before deleting the last one.
                 self.roll(disk)?;
             }
             self.delete_first_segment(disk, now_ms)?;
             // Updated at once, because deleting the next segment may fail.
-            self.log_start_offset = self.log_start_offset.max(self.segments[0].base_offset);
+            if !stays_remote {
+                self.log_start_offset = self.local_log_start_offset();
+            }
             gone += 1;
         }
         if gone > 0 {

@@ -10,6 +10,7 @@ use super::{
     producer_state::{ProducerStates, snapshot_path, snapshots},
     scan::{SMALL_WINDOW, Scan},
     segment::Segment,
+    tier::Tier,
 };
 use crate::disk::{Disk, DiskResult};
 
@@ -21,9 +22,13 @@ impl Log {
             return self.epochs.truncate_from_end(disk, self.log_end_offset());
         }
         if offset < self.segments[0].base_offset {
-            return self.truncate_fully_and_start_at(disk, offset);
+            // The producer state at `offset` is not on this disk, so a tiered log starts over from remote storage.
+            return self.truncate_fully_and_start_at(disk, offset.min(self.log_start_offset));
         }
         self.truncations += 1;
+        if let Some(tier) = &mut self.tier {
+            *tier = Tier { highest_offset: tier.highest_offset.min(offset - 1), synced_to: -1 };
+        }
         while self.segments.len() > 1 && self.active().base_offset > offset {
             let segment = self.segments.pop().expect("more than one");
             segment.delete(disk, &self.dir)?;
@@ -62,14 +67,7 @@ impl Log {
 
     /// Deletes all data and restarts the log at `offset`. Used when the leader no longer has the earlier offsets.
     pub fn truncate_fully_and_start_at(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
-        self.make_files(disk)?;
-        self.truncations += 1;
-        for segment in &self.segments {
-            segment.delete(disk, &self.dir)?;
-        }
-        for snapshot in snapshots(disk, &self.dir)? {
-            disk.remove(&snapshot_path(&self.dir, snapshot))?;
-        }
+        self.delete_all_segments(disk)?;
         self.segments = vec![Segment::create(disk, &self.dir, offset)?];
         if !bug!(RestartKeepsEpochs) {
             self.epochs.clear(disk)?;
@@ -82,6 +80,17 @@ impl Log {
         Ok(())
     }
 
+    /// Deletes the files of all segments and producer snapshots. The caller must create a new segment.
+    pub(super) fn delete_all_segments(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+        self.make_files(disk)?;
+        self.truncations += 1;
+        self.tier = self.tier.map(|_| Tier::UNKNOWN);
+        for segment in &self.segments {
+            segment.delete(disk, &self.dir)?;
+        }
+        snapshots(disk, &self.dir)?.into_iter().try_for_each(|offset| disk.remove(&snapshot_path(&self.dir, offset)))
+    }
+
     /// Rebuilds the producer state by loading the newest usable snapshot at or before the offset `trusted`, and
     /// replaying the batches after it. Without such a snapshot, the replay begins at the log start offset.
     ///
@@ -89,7 +98,9 @@ impl Log {
     /// replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
-        let mut from = self.log_start_offset;
+        let mut from = self.local_log_start_offset();
+        // The snapshot before a tiered log's first segment was synced before the earlier segments were deleted.
+        let trusted = if self.tier.is_some() { trusted.max(self.segments[0].base_offset) } else { trusted };
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
             // As in `ProducerStateManager.truncateAndReload`, even a snapshot exactly at the log start offset is out of
             // range.
@@ -106,27 +117,39 @@ impl Log {
             }
         }
         for at in self.segment_at(from)..self.segments.len() {
-            let aborted = self.replay_producers(disk, at, from)?;
+            let base = self.segments[at].base_offset;
+            if self.tier.is_some() && base > from {
+                // Copies and local retention need a snapshot at each segment, and rebuild one that is missing.
+                let _ = self.producers.write_snapshot(disk, &self.dir, base);
+            }
+            let aborted = self.producers.replay(disk, &self.segments[at], from, &self.dir)?;
             self.segments[at].aborted.replace_from(disk, from, &aborted)?;
         }
         Ok(())
     }
+}
 
-    /// Replays one segment into the producer state, starting at offset `from`. The parameter `at` is the segment's
-    /// index in `segments`. Returns the transactions that were aborted by the replayed markers.
-    fn replay_producers(&mut self, disk: &dyn Disk, at: usize, from: i64) -> DiskResult<Vec<AbortedTxn>> {
+impl ProducerStates {
+    /// Replays `segment` of the log in `dir`, starting at offset `from`. Returns the transactions that were aborted by
+    /// the replayed markers.
+    pub(super) fn replay(
+        &mut self,
+        disk: &dyn Disk,
+        segment: &Segment,
+        from: i64,
+        dir: &str,
+    ) -> DiskResult<Vec<AbortedTxn>> {
         let mut aborted = Vec::new();
-        let segment = &self.segments[at];
         if let Some(position) = segment.position_of(disk, from)? {
             let mut scan = Scan::new(segment.file, position, segment.size, SMALL_WINDOW);
-            while let Some((position, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
+            while let Some((position, header)) = scan.header(disk).map_err(|error| error.into_disk_error(dir))? {
                 let mut records = Bytes::new();
                 if ProducerStates::wants_body(&header) {
                     let (from, len) = (position + HEADER_LEN as u64, header.total_len() - HEADER_LEN);
                     records = disk.read_at(segment.file, from, len)?;
                 }
-                let completed = self.producers.update(&header, &records);
-                aborted.extend(completed.and_then(|completed| self.producers.aborted(&completed)));
+                let completed = self.update(&header, &records);
+                aborted.extend(completed.and_then(|completed| self.aborted(&completed)));
             }
         }
         Ok(aborted)
