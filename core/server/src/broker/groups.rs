@@ -89,6 +89,9 @@ impl Broker {
             GroupResponse::ShareHeartbeat(response) => {
                 self.conns.respond::<ShareGroupHeartbeatRequest>(ctx, reply, &response)
             }
+            GroupResponse::StreamsHeartbeat(response, missing) => {
+                self.respond_streams_heartbeat(ctx, reply, response, missing)
+            }
             GroupResponse::AlterShareOffsets(response) => {
                 self.conns.respond::<AlterShareGroupOffsetsRequest>(ctx, reply, &response)
             }

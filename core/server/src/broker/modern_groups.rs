@@ -105,18 +105,30 @@ impl Api for ShareGroupDescribeRequest {
 }
 
 impl Broker {
-    /// Checks that the consumer protocol is enabled, and that the client may use this API on `group`.
     fn check_consumer_group(&self, reply: &Reply, group: &str) -> Result<(), ErrorCode> {
+        self.check_group_protocol(reply, group, "consumer", GROUP_VERSION)
+    }
+
+    /// Checks that a rebalance `protocol` and its `feature` are enabled, and that the client may use this API on `group`.
+    pub(super) fn check_group_protocol(
+        &self,
+        reply: &Reply,
+        group: &str,
+        protocol: &str,
+        feature: &str,
+    ) -> Result<(), ErrorCode> {
         let mut protocols = self.config.group_coordinator_rebalance_protocols.split(',');
-        if self.image.feature_level(GROUP_VERSION) == 0
-            || !protocols.any(|name| name.trim().eq_ignore_ascii_case("consumer"))
-        {
+        if self.image.feature_level(feature) == 0 || !protocols.any(|name| name.trim().eq_ignore_ascii_case(protocol)) {
             return Err(ErrorCode::UnsupportedVersion);
         }
         if self.may(reply, Resource::Group(group)) { Ok(()) } else { Err(ErrorCode::GroupAuthorizationFailed) }
     }
 
-    fn check_topics<'a>(&self, reply: &Reply, mut topics: impl Iterator<Item = &'a String>) -> Result<(), ErrorCode> {
+    pub(super) fn check_topics<'a>(
+        &self,
+        reply: &Reply,
+        mut topics: impl Iterator<Item = &'a String>,
+    ) -> Result<(), ErrorCode> {
         if topics.all(|name| self.may(reply, Resource::Topic(name))) {
             Ok(())
         } else {

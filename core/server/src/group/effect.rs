@@ -6,6 +6,7 @@ use bytes::Bytes;
 use lab_protocol::wire::{
     alter_share_group_offsets::AlterShareGroupOffsetsResponse,
     consumer_group_heartbeat::ConsumerGroupHeartbeatResponse,
+    create_topics::CreatableTopic,
     delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
     delete_share_group_offsets::DeleteShareGroupOffsetsResponse,
     error::ErrorCode,
@@ -16,6 +17,7 @@ use lab_protocol::wire::{
     offset_delete::OffsetDeleteResponse,
     offset_fetch::{OffsetFetchResponse, OffsetFetchResponseGroup},
     share_group_heartbeat::ShareGroupHeartbeatResponse,
+    streams_group_heartbeat::StreamsGroupHeartbeatResponse,
     sync_group::SyncGroupResponse,
     txn_offset_commit::TxnOffsetCommitResponse,
 };
@@ -52,6 +54,8 @@ pub enum GroupResponse {
     ShareHeartbeat(ShareGroupHeartbeatResponse),
     AlterShareOffsets(AlterShareGroupOffsetsResponse),
     DeleteShareOffsets(DeleteShareGroupOffsetsResponse),
+    /// The response, and the internal topics that the broker must create for the group.
+    StreamsHeartbeat(StreamsGroupHeartbeatResponse, Vec<CreatableTopic>),
 }
 
 /// The action that the group coordinator takes once a write to `__consumer_offsets` has reached all in-sync replicas,
@@ -161,6 +165,9 @@ impl GroupResponse {
             Self::OffsetDelete(_) => OffsetDeleteResponse { error_code, ..Default::default() }.into(),
             Self::ConsumerHeartbeat(_) => ConsumerGroupHeartbeatResponse { error_code, ..Default::default() }.into(),
             Self::ShareHeartbeat(_) => ShareGroupHeartbeatResponse { error_code, ..Default::default() }.into(),
+            Self::StreamsHeartbeat(..) => {
+                Self::StreamsHeartbeat(StreamsGroupHeartbeatResponse { error_code, ..Default::default() }, Vec::new())
+            }
             Self::AlterShareOffsets(_) => AlterShareGroupOffsetsResponse { error_code, ..Default::default() }.into(),
             Self::DeleteShareOffsets(_) => DeleteShareGroupOffsetsResponse { error_code, ..Default::default() }.into(),
             Self::DeleteGroups(mut response) => {

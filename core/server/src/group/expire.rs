@@ -42,7 +42,7 @@ impl Shard {
                 records.push(group_tombstone(&group.id));
             }
         }
-        // In a consumer group, the offsets of unsubscribed topics expire, measured from each commit.
+        // In a consumer or streams group, the offsets of unsubscribed topics expire, measured from each commit.
         for (id, group) in self.modern.iter().filter(|(_, group)| !group.is_share()) {
             let subscribed = group.subscribed_topics();
             let (expired, kept): (Vec<_>, Vec<_>) = self.offsets.of(id, true).partition(|(partition, offset)| {

@@ -2,6 +2,7 @@
 //! `GroupMetadataManager.listGroups`).
 
 use lab_protocol::wire::list_groups::{ListGroupsRequest, ListedGroup};
+use lab_runtime::view::GroupState;
 
 use super::shard::Shard;
 
@@ -9,7 +10,11 @@ impl Shard {
     pub(super) fn list<'a>(&'a self, request: &'a ListGroupsRequest) -> impl Iterator<Item = ListedGroup> + 'a {
         // Kafka applies Java's `trim` to the state filters but not to the type filters
         // (`GroupMetadataManager.listGroups`).
-        let state = |requested: &str, state: &str| requested.trim_matches(|c| c <= ' ').eq_ignore_ascii_case(state);
+        let state = |requested: &str, state: &str| {
+            // Kafka selects this state by another name than it reports (`StreamsGroupState`).
+            let state = if state == GroupState::NotReady.name() { "not_ready" } else { state };
+            requested.trim_matches(|c| c <= ' ').eq_ignore_ascii_case(state)
+        };
         let kind = |requested: &str, kind: &str| requested.eq_ignore_ascii_case(kind);
         let classic = self.groups.values().map(super::classic::ClassicGroup::listed);
         classic.chain(self.modern.values().map(super::modern::ModernGroup::listed)).filter(move |group| {

@@ -1,4 +1,4 @@
-//! Classic groups, consumer groups and share groups: membership, partition assignment and committed offsets (Kafka:
+//! Classic, consumer, share and streams groups: membership, assignment and committed offsets (Kafka:
 //! `GroupCoordinatorService`, `GroupMetadataManager`, `OffsetMetadataManager`).
 //!
 //! A broker coordinates the groups whose `__consumer_offsets` partition it leads. A [`Shard`] holds the groups of one
@@ -10,7 +10,7 @@
 // The records that groups write to the log.
 pub mod record;
 
-// One group of the classic protocol, one consumer group or share group, and the timers of groups.
+// One group of the classic protocol, one consumer, share or streams group, and the timers of groups.
 pub mod classic;
 pub(crate) mod modern;
 pub mod timer;

@@ -29,7 +29,7 @@ pub(super) const GROUP_VERSION: i16 = 3;
 pub enum GroupRecord {
     Offset(OffsetCommitKey, Option<OffsetCommitValue>),
     Group(GroupMetadataKey, Option<GroupMetadataValue>),
-    /// A record of a consumer group or share group.
+    /// A record of a consumer, share or streams group.
     Modern(Box<ModernRecord>),
     /// A record whose key type, given by the number, Kafka Lab does not implement. The record stays in the log and is
     /// otherwise ignored.

@@ -173,7 +173,7 @@ impl GroupCoordinator {
 }
 
 impl Shard {
-    /// Handles JoinGroup, creating the group if it does not exist. A classic group replaces an empty consumer group.
+    /// Handles JoinGroup, creating the group if it does not exist. It replaces an empty consumer or streams group.
     fn join(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
         let id = request.group_id.as_str();
         if let Some(group) = self.groups.get_mut(id) {

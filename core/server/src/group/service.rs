@@ -27,6 +27,8 @@ pub struct GroupCoordinator {
     pub(super) gathers: BTreeMap<u64, PendingResponse>,
     pub(super) last_gather: u64,
     next_expiry: Time,
+    /// The internal topics of streams groups whose creation failed, each with the time of the next attempt and the error.
+    pub(crate) creation_errors: BTreeMap<String, (Time, String)>,
 }
 
 impl GroupCoordinator {
@@ -37,6 +39,7 @@ impl GroupCoordinator {
             runtime: CoordinatorRuntime::new(Arc::clone(&config), rng),
             gathers: BTreeMap::new(),
             last_gather: 0,
+            creation_errors: BTreeMap::new(),
             next_expiry: now.plus_ms(config.offsets_retention_check_interval_ms),
             config,
         }

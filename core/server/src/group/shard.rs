@@ -26,7 +26,7 @@ use crate::coordinator::{self, CoordinatorShard};
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
     pub(super) groups: BTreeMap<String, ClassicGroup>,
-    /// The consumer groups and share groups. A group ID is in at most one of the two maps.
+    /// The consumer, share and streams groups. A group ID is in at most one of the two maps.
     pub(super) modern: BTreeMap<String, ModernGroup>,
     pub(super) offsets: Offsets,
 }
@@ -53,7 +53,7 @@ impl Shard {
         self.groups.contains_key(id) || self.modern.contains_key(id)
     }
 
-    /// Describes the stored state of a consumer group or share group, so that two shards can be compared.
+    /// Describes the stored state of a consumer, share or streams group, so that two shards can be compared.
     pub fn modern_summary(&self, id: &str) -> Option<String> {
         self.modern.get(id).map(ModernGroup::summary)
     }

@@ -16,14 +16,16 @@ pub enum GroupTimerKind {
     Sync,
     /// The timer that fires when this member's session times out.
     Session { member: String },
-    /// The session timeout of a member of a consumer group or share group.
+    /// The session timeout of a member of a consumer, share or streams group.
     MemberSession { member: String },
-    /// The time that a member of a consumer group has to revoke its partitions.
+    /// The time that a member of a consumer or streams group has to revoke its partitions or tasks.
     Revocation { member: String },
     /// The time that a classic member of a consumer group has to rejoin.
     MemberJoin { member: String },
     /// The time that a classic member of a consumer group has to send SyncGroup.
     MemberSync { member: String },
+    /// The time for which a streams group that was empty waits for more members before it assigns tasks.
+    InitialDelay,
 }
 
 impl GroupTimerKind {

@@ -6,14 +6,19 @@ use lab_protocol::wire::{
 };
 use lab_runtime::view::{GroupType, GroupView, MemberView, PositionView, Reconciliation};
 
-use super::{GroupError, Member, ModernGroup, Units, by_topic, named, partitions};
+use super::{GroupError, Member, ModernGroup, Unit, Units, by_topic, named, partitions};
 use crate::{
     group::{GroupCoordinator, Shard, timer::GroupTimerKind},
     metadata::image::MetadataImage,
 };
 
 impl GroupCoordinator {
-    fn find(&self, image: &MetadataImage, id: &str, group_type: GroupType) -> Result<&ModernGroup, GroupError> {
+    pub(super) fn find(
+        &self,
+        image: &MetadataImage,
+        id: &str,
+        group_type: GroupType,
+    ) -> Result<&ModernGroup, GroupError> {
         if id.is_empty() {
             return Err(ErrorCode::InvalidGroupId.into());
         }
@@ -103,7 +108,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Returns a snapshot, for display, of each consumer group and share group that this broker coordinates.
+    /// Returns a snapshot, for display, of each consumer, share and streams group that this broker coordinates.
     pub(crate) fn modern_views(&self, image: &MetadataImage, coordinator: NodeId) -> Vec<GroupView> {
         let mut views = Vec::new();
         for (partition, context) in self.contexts().filter(|(_, context)| context.is_active()) {
@@ -125,6 +130,10 @@ impl GroupCoordinator {
             position: -1,
             high_watermark: -1,
         };
+        let named = |units: Vec<&Unit>| match group.is_streams() {
+            true => group.active_input(image, &units),
+            false => named(image, units),
+        };
         let members = group.members.iter().map(|(id, member)| MemberView {
             id: id.clone(),
             instance_id: member.subscription.instance_id.clone(),
@@ -135,14 +144,14 @@ impl GroupCoordinator {
             session_ends: self
                 .runtime
                 .timer(partition, &group.timer(GroupTimerKind::MemberSession { member: id.clone() })),
-            partitions: named(image, &member.owned()).into_iter().map(position).collect(),
+            partitions: named(member.owned().iter().collect()).into_iter().map(position).collect(),
             reconciliation: Some(Reconciliation {
                 epoch: member.current.epoch,
-                target: named(image, group.target(id)),
-                revoking: named(image, member.current.revoking.keys()),
+                target: named(group.target(id).iter().collect()),
+                revoking: named(member.current.revoking.keys().collect()),
                 is_classic: member.is_classic(),
             }),
-            tasks: None,
+            tasks: group.member_tasks(id, &member.current),
         });
         GroupView {
             id: group.id.clone(),
@@ -158,6 +167,7 @@ impl GroupCoordinator {
             group_type: group.group_type(),
             assignment_epoch: Some(group.assignment_epoch),
             pending: shard.offsets().unstable(&group.id),
+            not_ready: group.not_ready_status(image),
             ..GroupView::default()
         }
     }

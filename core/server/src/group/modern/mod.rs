@@ -1,5 +1,5 @@
-//! Groups whose coordinator computes the assignment: consumer groups (KIP-848) and share groups (KIP-932). Kafka calls
-//! both "modern" (`ModernGroup`).
+//! Groups whose coordinator computes the assignment: consumer groups (KIP-848), share groups (KIP-932) and streams
+//! groups (KIP-1071). Kafka calls the first two "modern" (`ModernGroup`).
 //!
 //! A change of members, subscriptions or topics bumps the group epoch. The coordinator then computes a target
 //! assignment, and each member moves toward its target in its own heartbeats.
@@ -34,19 +34,28 @@ mod migration;
 mod share;
 pub(crate) mod share_offsets;
 
+// Streams groups.
+mod streams;
+
 // Requests, descriptions and views.
 mod describe;
 mod requests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use bytes::Bytes;
 use lab_common::id::Uuid;
-use lab_protocol::wire::{error::ErrorCode, group_records::GroupMetadataValue};
+use lab_protocol::wire::{error::ErrorCode, group_records::GroupMetadataValue, streams_group_heartbeat::Topology};
 use lab_runtime::view::{GroupState, GroupType};
 
 pub(crate) use self::unit::by_topic;
-use self::unit::{Owned, Unit, Units, keys, named, partitions, units};
+use self::{
+    streams::{EpochInputs, StreamsMember, StreamsState, StreamsTransient},
+    unit::{Owned, Role, Unit, Units, keys, named, partitions, units},
+};
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
 
 pub(crate) type Partitions = BTreeSet<PartitionKey>;
@@ -74,13 +83,14 @@ pub(crate) struct ModernGroup {
 enum Kind {
     Consumer(Regexes),
     Share(ShareTopics),
+    Streams(StreamsState),
 }
 
 /// The topics that each regular expression of a consumer group matches.
 type Regexes = BTreeMap<String, ResolvedRegex>;
 
-/// The state of a group that is not stored, because it only avoids repeated work.
-#[derive(Clone, Copy, Debug, Default)]
+/// The state of a group that is not stored.
+#[derive(Clone, Debug, Default)]
 struct Transient {
     /// The metadata offset at which a heartbeat last found nothing to change.
     verified_at: Option<i64>,
@@ -90,6 +100,7 @@ struct Transient {
     initializing_since_ms: Option<i64>,
     /// When a timer last wrote records for this group, in milliseconds of monotonic time.
     timer_wrote_at_ms: Option<u64>,
+    streams: StreamsTransient,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -112,6 +123,7 @@ struct Subscription {
     assignor: Option<String>,
     /// Set if the member uses the classic protocol.
     classic: Option<ClassicMember>,
+    streams: StreamsMember,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -171,6 +183,9 @@ enum Change {
     Current(String, Option<CurrentAssignment>),
     Regex(String, Option<ResolvedRegex>),
     ShareTopics(Option<ShareTopics>),
+    /// A streams group's form of `Epoch`, whose tombstone it shares.
+    StreamsEpoch(i32, i64, EpochInputs),
+    Topology(Option<Arc<Topology>>),
     /// The tombstone of the topic metadata that Kafka stored before 4.1.
     PartitionMetadata,
     /// The classic group that replaces this one. It is stored as an ordinary classic group record.
@@ -215,6 +230,7 @@ impl Default for Subscription {
             rebalance_timeout_ms: -1,
             assignor: None,
             classic: None,
+            streams: StreamsMember::default(),
         }
     }
 }
@@ -252,7 +268,8 @@ impl ModernGroup {
         let kind = match group_type {
             GroupType::Consumer => Kind::Consumer(Regexes::new()),
             GroupType::Share => Kind::Share(ShareTopics::default()),
-            GroupType::Classic | GroupType::Streams => panic!("group {id} needs a modern type"),
+            GroupType::Streams => Kind::Streams(StreamsState::default()),
+            GroupType::Classic => panic!("group {id} needs a modern type"),
         };
         Self {
             id: id.to_owned(),
@@ -279,6 +296,7 @@ impl ModernGroup {
         match self.kind {
             Kind::Consumer(_) => GroupType::Consumer,
             Kind::Share(_) => GroupType::Share,
+            Kind::Streams(_) => GroupType::Streams,
         }
     }
 
@@ -288,6 +306,10 @@ impl ModernGroup {
 
     pub(super) fn is_share(&self) -> bool {
         self.group_type() == GroupType::Share
+    }
+
+    fn is_streams(&self) -> bool {
+        self.group_type() == GroupType::Streams
     }
 
     fn regexes(&self) -> &Regexes {
@@ -312,6 +334,8 @@ impl ModernGroup {
     fn state(&self) -> GroupState {
         if self.is_empty() {
             GroupState::Empty
+        } else if self.is_not_ready() {
+            GroupState::NotReady
         } else if self.is_share() || self.is_reconciled() {
             GroupState::Stable
         } else if self.epoch > self.assignment_epoch {
@@ -378,7 +402,7 @@ impl ModernGroup {
     }
 
     pub(super) fn subscribed_topics(&self) -> BTreeSet<&str> {
-        let mut topics = BTreeSet::new();
+        let mut topics: BTreeSet<&str> = self.input_topics().filter(|_| !self.is_empty()).collect();
         self.members.values().for_each(|member| topics.extend(self.topics_of(&member.subscription)));
         topics
     }
@@ -397,7 +421,10 @@ impl ModernGroup {
             Change::Member(id, Some(subscription)) => {
                 self.members.entry(id.clone()).or_default().subscription.clone_from(subscription);
             }
-            Change::Member(id, None) => drop(self.members.remove(id)),
+            Change::Member(id, None) => {
+                self.members.remove(id);
+                self.transient.streams.member_removed(id, self.members.is_empty());
+            }
             Change::TargetEpoch(epoch) => (self.assignment_epoch, self.assigned_at_ms) = epoch.unwrap_or((-1, 0)),
             Change::Target(id, target) => set(&mut self.targets, id, target.as_ref()),
             Change::Current(id, Some(current)) => {
@@ -414,6 +441,17 @@ impl ModernGroup {
                 }
             }
             Change::ShareTopics(topics) => self.kind = Kind::Share(topics.clone().unwrap_or_default()),
+            Change::StreamsEpoch(epoch, metadata_hash, inputs) => {
+                (self.epoch, self.metadata_hash) = (*epoch, *metadata_hash);
+                if let Kind::Streams(state) = &mut self.kind {
+                    state.inputs.clone_from(inputs);
+                }
+            }
+            Change::Topology(topology) => {
+                if let Kind::Streams(state) = &mut self.kind {
+                    state.topology.clone_from(topology);
+                }
+            }
             Change::Epoch(None) | Change::PartitionMetadata | Change::Downgrade(_) => {}
         }
     }

@@ -1,7 +1,7 @@
-//! Which offset commits and fetches a consumer group accepts (`ConsumerGroup.validateOffsetCommit`,
+//! Which offset commits and fetches a consumer group or streams group accepts (`validateOffsetCommit`,
 //! `validateOffsetFetch`). A share group has no committed offsets.
 
-use lab_common::bug;
+use lab_common::{bug, id::Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
     offset_commit::{OffsetCommitRequest, OffsetCommitResponse},
@@ -27,9 +27,9 @@ impl ModernGroup {
         if !member.is_classic() && version < MEMBER_EPOCH_SINCE {
             return Err(ErrorCode::UnsupportedVersion);
         }
-        let partitions = response.topics.iter().flat_map(|topic| {
+        let partitions = request.topics.iter().zip(&response.topics).flat_map(|(named, topic)| {
             let valid = topic.partitions.iter().filter(|part| part.error_code == 0);
-            valid.map(|part| PartitionKey { topic_id: topic.topic_id, partition: part.partition_index })
+            valid.map(|part| self.unit_of(&named.name, topic.topic_id, part.partition_index))
         });
         if member.may_commit(epoch, partitions) { Ok(()) } else { Err(member.stale_epoch_error()) }
     }
@@ -48,18 +48,23 @@ impl ModernGroup {
             return Ok(());
         }
         let Some(member) = self.committer(&request.member_id, request.generation_id)? else { return Ok(()) };
-        let partitions = response.topics.iter().flat_map(|topic| {
+        let partitions = request.topics.iter().zip(&response.topics).flat_map(|(named, topic)| {
             let valid = topic.partitions.iter().filter(|part| part.error_code == 0);
-            valid.map(|part| PartitionKey { topic_id: topic.topic_id, partition: part.partition_index })
+            valid.map(|part| self.unit_of(&named.name, topic.topic_id, part.partition_index))
         });
         if member.may_commit(request.generation_id, partitions) { Ok(()) } else { Err(member.stale_epoch_error()) }
+    }
+
+    /// Returns the unit that entitles its owner to commit an offset for a partition.
+    fn unit_of(&self, topic: &str, topic_id: Uuid, partition: i32) -> Unit {
+        self.task_of(topic, partition).unwrap_or(Unit::Partition(PartitionKey { topic_id, partition }))
     }
 
     /// Returns the member that commits, or `None` for an administrator, who may commit while the group is empty.
     fn committer(&self, member_id: &str, epoch: i32) -> Result<Option<&Member>, ErrorCode> {
         if self.is_share() {
             Err(ErrorCode::GroupIdNotFound)
-        } else if epoch < 0 && self.is_empty() {
+        } else if epoch < 0 && self.is_empty() || self.is_streams() && bug!(StaleTaskCommits) {
             Ok(None)
         } else {
             self.member(member_id).map(Some).map_err(|error| error.code)
@@ -78,12 +83,12 @@ impl ModernGroup {
 impl Member {
     /// Whether a commit with `epoch` is safe. An older epoch is, for partitions that the member has owned ever since
     /// (KIP-1251).
-    fn may_commit(&self, epoch: i32, partitions: impl Iterator<Item = PartitionKey>) -> bool {
+    fn may_commit(&self, epoch: i32, mut units: impl Iterator<Item = Unit>) -> bool {
         let current = &self.current;
         bug!(StaleEpochCommits => epoch = current.epoch);
         let is_owned_since =
             |key: Unit| current.assigned.get(&key).or(current.revoking.get(&key)).is_some_and(|since| *since <= epoch);
-        epoch == current.epoch || (epoch < current.epoch && partitions.map(Unit::Partition).all(is_owned_since))
+        epoch == current.epoch || (epoch < current.epoch && units.all(is_owned_since))
     }
 
     fn stale_epoch_error(&self) -> ErrorCode {

@@ -6,19 +6,13 @@
 use lab_common::bug;
 
 use super::{CurrentAssignment, MemberState, ModernGroup, Owned, Units, draft::Draft};
-use crate::group::{Env, timer::GroupTimerKind};
+use crate::group::Env;
 
 impl Draft<'_> {
     /// Takes the member's next step, if it can. `owned` is what the member reports, or `None` if that is unchanged.
     pub(super) fn reconcile(&mut self, env: &mut Env, member_id: &str, owned: Option<&Units>, has_resubscribed: bool) {
-        let Some(next) = self.group.next_assignment(env, member_id, owned, has_resubscribed) else { return };
-        let must_revoke = next.state == MemberState::Unrevoked;
-        if self.set_current(env, member_id, next) && must_revoke {
-            let member = &self.group.members[member_id];
-            if !member.is_classic() {
-                let timer = self.group.timer(GroupTimerKind::Revocation { member: member_id.to_owned() });
-                env.set_timer(timer, member.rebalance_timeout_ms());
-            }
+        if let Some(next) = self.group.next_assignment(env, member_id, owned, has_resubscribed) {
+            self.advance(env, member_id, next);
         }
     }
 }

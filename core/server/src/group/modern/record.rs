@@ -1,5 +1,5 @@
 //! Converts the changes of consumer groups and share groups to and from Kafka's records in `__consumer_offsets`
-//! (`GroupCoordinatorRecordHelpers`).
+//! (`GroupCoordinatorRecordHelpers`). `streams::record` converts those of streams groups.
 
 use bytes::Bytes;
 use lab_protocol::wire::{
@@ -13,14 +13,14 @@ use lab_runtime::{trace::EventKind, view::GroupType};
 
 use super::{
     Change, ClassicMember, CurrentAssignment, MemberState, Owned, ResolvedRegex, ShareTopics, Subscription, Units,
-    by_topic, keys, partitions, units,
+    by_topic, keys, partitions, streams, units,
 };
 use crate::{
     coordinator::framing::{key, read_value, value},
     group::record::GROUP_VERSION,
 };
 
-/// One record of a consumer group or share group.
+/// One record of a consumer group, share group or streams group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ModernRecord {
     pub(super) group: String,
@@ -33,6 +33,9 @@ pub struct ModernRecord {
 impl ModernRecord {
     pub(in crate::group) fn encode_key(&self) -> Bytes {
         let group_id = self.group.clone();
+        if self.group_type == GroupType::Streams {
+            return streams::record::encode_key(group_id, &self.change);
+        }
         match (self.change.key_suffix().to_owned(), &self.change, self.group_type == GroupType::Share) {
             (_, Change::Epoch(_), false) => key(&consumer::ConsumerGroupMetadataKey { group_id }),
             (_, Change::Epoch(_), true) => key(&share::ShareGroupMetadataKey { group_id }),
@@ -60,11 +63,16 @@ impl ModernRecord {
             (_, Change::ShareTopics(_), _) => key(&share::ShareGroupStatePartitionMetadataKey { group_id }),
             (_, Change::PartitionMetadata, _) => key(&consumer::ConsumerGroupPartitionMetadataKey { group_id }),
             (_, Change::Downgrade(_), _) => key(&GroupMetadataKey { group: group_id }),
+            (_, Change::StreamsEpoch(..) | Change::Topology(_), _) => unreachable!("{group_id} is not a streams group"),
         }
     }
 
     pub(in crate::group) fn encode_value(&self) -> Option<Bytes> {
-        if self.group_type == GroupType::Share { share_value(&self.change) } else { consumer_value(&self.change) }
+        match self.group_type {
+            GroupType::Share => share_value(&self.change),
+            GroupType::Streams => streams::record::encode_value(&self.change),
+            GroupType::Consumer | GroupType::Classic => consumer_value(&self.change),
+        }
     }
 
     /// Decodes a record whose key has the type `kind` and continues in `reader`. Returns `None` for the types of other
@@ -77,6 +85,7 @@ impl ModernRecord {
         let (group_type, decoded) = match kind {
             3..=8 | 16 => (GroupType::Consumer, decode_consumer(kind, reader, value)?),
             10..=15 => (GroupType::Share, decode_share(kind, reader, value)?),
+            17 | 19..=23 => (GroupType::Streams, streams::record::decode(kind, reader, value)?),
             _ => return Ok(None),
         };
         Ok(Some(Self { group: decoded.0, group_type, change: decoded.1, events: Vec::new() }))
@@ -85,7 +94,7 @@ impl ModernRecord {
 
 impl Change {
     /// The part of the record's key that follows the group ID.
-    fn key_suffix(&self) -> &str {
+    pub(super) fn key_suffix(&self) -> &str {
         match self {
             Self::Member(id, _) | Self::Target(id, _) | Self::Current(id, _) | Self::Regex(id, _) => id,
             _ => "",
@@ -100,8 +109,9 @@ impl Change {
             Self::Current(_, value) => value.is_none(),
             Self::Regex(_, value) => value.is_none(),
             Self::ShareTopics(value) => value.is_none(),
+            Self::Topology(value) => value.is_none(),
             Self::PartitionMetadata => true,
-            Self::Downgrade(_) => false,
+            Self::StreamsEpoch(..) | Self::Downgrade(_) => false,
         }
     }
 }
@@ -275,6 +285,7 @@ fn consumer_subscription(value: consumer::ConsumerGroupMemberMetadataValue) -> S
             session_timeout_ms: classic.session_timeout_ms,
             protocols: classic.supported_protocols.into_iter().map(|p| (p.name, p.metadata)).collect(),
         }),
+        ..Subscription::default()
     }
 }
 

@@ -120,7 +120,7 @@ impl GroupCoordinator {
         Ok(self.runtime.active(self.partition_for(image, group_id))?.initialized_share_partitions(group_id))
     }
 
-    fn try_serve(
+    pub(super) fn try_serve(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -153,11 +153,11 @@ pub(super) fn assignors(config: &NodeConfig) -> impl Iterator<Item = &'static st
     })
 }
 
-fn check(is_valid: bool, message: &str) -> Result<(), GroupError> {
+pub(super) fn check(is_valid: bool, message: &str) -> Result<(), GroupError> {
     if is_valid { Ok(()) } else { Err(GroupError::new(ErrorCode::InvalidRequest, message)) }
 }
 
-fn check_not_blank(value: Option<&str>, field: &str) -> Result<(), GroupError> {
+pub(super) fn check_not_blank(value: Option<&str>, field: &str) -> Result<(), GroupError> {
     match value {
         Some(value) if value.chars().all(|c| c <= ' ') => check(false, &format!("{field} can't be empty.")),
         _ => Ok(()),

@@ -1,4 +1,4 @@
-//! The consumer groups and share groups of one `__consumer_offsets` partition: replaying their records, and their
+//! The consumer, share and streams groups of one `__consumer_offsets` partition: replaying their records, and their
 //! timers.
 
 use std::collections::BTreeSet;
@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::view::GroupType;
 
-use super::{Change, Downgrade, GroupError, Member, MemberState, ModernGroup, draft::Draft, record::ModernRecord};
+use super::{
+    Change, Downgrade, GroupError, Kind, Member, MemberState, ModernGroup, draft::Draft, record::ModernRecord,
+};
 use crate::group::{
     Continuation, Env, Shard,
     classic::{ClassicGroup, State},
@@ -56,6 +58,10 @@ impl Shard {
         }
         match record.change {
             Change::Downgrade(downgrade) => self.resume_as_classic(env, &record.group, *downgrade),
+            Change::Topology(None) => {
+                env.cancel_timer(&GroupTimer { group: record.group.clone(), what: GroupTimerKind::InitialDelay });
+                self.replay_modern(&record, env.ctx.now.wall_ms);
+            }
             _ => self.replay_modern(&record, env.ctx.now.wall_ms),
         }
     }
@@ -71,7 +77,7 @@ impl Shard {
         self.groups.insert(id.to_owned(), group);
     }
 
-    /// Removes the member whose timer has expired.
+    /// Removes the member whose timer has expired, or ends the initial delay of a streams group.
     pub(in crate::group) fn modern_timer_due(&mut self, env: &mut Env, timer: GroupTimer) {
         let Some(group) = self.modern.get_mut(&timer.group) else { return };
         let (id, why, applies): (_, _, fn(&Member) -> bool) = match &timer.what {
@@ -87,14 +93,13 @@ impl Shard {
             GroupTimerKind::MemberSync { member } => {
                 (member, "it did not send SyncGroup within the rebalance timeout", Member::is_classic)
             }
+            GroupTimerKind::InitialDelay => return group.initial_delay_ended(env, timer),
             GroupTimerKind::Join | GroupTimerKind::Sync | GroupTimerKind::Session { .. } => return,
         };
         if !group.members.get(id).is_some_and(|member| applies(member)) {
             return;
         }
-        // Timers that are due together fire before any of their records are applied, so only one of them may write.
-        let now_ms = env.now().as_ms();
-        if group.transient.timer_wrote_at_ms.replace(now_ms) == Some(now_ms) {
+        if !group.timer_may_write(env) {
             return env.set_timer(timer, 1);
         }
         let mut draft = Draft::of(group);
@@ -129,6 +134,24 @@ impl ModernGroup {
         }
     }
 
+    /// Timers that are due together fire before any of their records are applied, so only the first may write.
+    fn timer_may_write(&mut self, env: &Env) -> bool {
+        let now_ms = env.now().as_ms();
+        self.transient.timer_wrote_at_ms.replace(now_ms) != Some(now_ms)
+    }
+
+    /// Computes the first target assignment. If that fails, the next heartbeat does (`computeDelayedTargetAssignment`).
+    fn initial_delay_ended(&mut self, env: &mut Env, timer: GroupTimer) {
+        if !self.timer_may_write(env) {
+            return env.set_timer(timer, 1);
+        }
+        let mut draft = Draft::of(self);
+        draft.assign_tasks(env, &self.transient.streams);
+        if !draft.records.is_empty() {
+            env.append(draft.records, Continuation::Nothing);
+        }
+    }
+
     pub(super) fn timer(&self, what: GroupTimerKind) -> GroupTimer {
         GroupTimer { group: self.id.clone(), what }
     }
@@ -137,6 +160,7 @@ impl ModernGroup {
     pub(super) fn refresh_session(&self, env: &mut Env, member_id: &str) {
         let timeout_ms = match &self.members[member_id].subscription.classic {
             Some(classic) => u64::try_from(classic.session_timeout_ms).unwrap_or(0),
+            None if self.is_streams() => self.config(env, "streams.session.timeout.ms").unwrap_or(45_000),
             None if self.is_share() => {
                 self.setting(env, "share.session.timeout.ms", env.config.group_share_session_timeout_ms)
             }
@@ -146,11 +170,14 @@ impl ModernGroup {
     }
 
     pub(super) fn heartbeat_interval_ms(&self, env: &Env) -> i32 {
-        let ms = match self.is_share() {
-            true => self.setting(env, "share.heartbeat.interval.ms", env.config.group_share_heartbeat_interval_ms),
-            false => {
+        let ms = match self.kind {
+            Kind::Consumer(_) => {
                 self.setting(env, "consumer.heartbeat.interval.ms", env.config.group_consumer_heartbeat_interval_ms)
             }
+            Kind::Share(_) => {
+                self.setting(env, "share.heartbeat.interval.ms", env.config.group_share_heartbeat_interval_ms)
+            }
+            Kind::Streams(_) => self.config(env, "streams.heartbeat.interval.ms").unwrap_or(5000),
         };
         i32::try_from(ms).unwrap_or(i32::MAX)
     }

@@ -3,12 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::id::{TopicPartition, Uuid};
+use lab_runtime::view::TaskId;
 
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Unit {
     Partition(PartitionKey),
+    /// A task of a streams group. Several members can have it in different roles.
+    Task(Role, TaskId),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Role {
+    Active,
+    Standby,
+    /// Kafka 4.4.0 stores and reports this role, but never assigns it.
+    Warmup,
+}
+
+impl Role {
+    pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 
 pub(super) type Units = BTreeSet<Unit>;
@@ -18,9 +33,16 @@ pub(super) type Owned = BTreeMap<Unit, i32>;
 
 impl Unit {
     pub fn partition(&self) -> Option<&PartitionKey> {
-        match self {
-            Self::Partition(key) => Some(key),
-        }
+        if let Self::Partition(key) = self { Some(key) } else { None }
+    }
+
+    pub fn task(&self) -> Option<(Role, &TaskId)> {
+        if let Self::Task(role, task) = self { Some((*role, task)) } else { None }
+    }
+
+    /// Returns the same task in another role.
+    pub fn in_role(&self, role: Role) -> Self {
+        self.task().map_or_else(|| self.clone(), |(_, task)| Self::Task(role, task.clone()))
     }
 
     /// Whether this is a partition of one of `topics`.
