@@ -1,7 +1,7 @@
 //! A channel to the active controller (Kafka: `NodeToControllerChannelManager`). Requests are queued, sent one at a
 //! time, and retried across controller changes until their deadline.
 //!
-//! A broker has three channels, so that a heartbeat never waits behind a request such as CreateTopics.
+//! A broker has four channels, so that a heartbeat never waits behind a request such as CreateTopics.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! The broker's three channels to the controller, and the dispatch of each response or timeout to the code that sent
+//! The broker's four channels to the controller, and the dispatch of each response or timeout to the code that sent
 //! the request. `controller_channel` implements one channel.
 
 use lab_common::id::ConnId;
@@ -6,8 +6,9 @@ use lab_protocol::{
     config::NodeConfig,
     wire::{
         allocate_producer_ids::AllocateProducerIdsRequest, alter_partition::AlterPartitionRequest,
-        broker_heartbeat::BrokerHeartbeatRequest, broker_registration::BrokerRegistrationRequest,
-        create_topics::CreateTopicsRequest, envelope::EnvelopeRequest, error::ErrorCode,
+        assign_replicas_to_dirs::AssignReplicasToDirsRequest, broker_heartbeat::BrokerHeartbeatRequest,
+        broker_registration::BrokerRegistrationRequest, create_topics::CreateTopicsRequest, envelope::EnvelopeRequest,
+        error::ErrorCode,
     },
 };
 use lab_runtime::seam::{Ctx, Input, Time};
@@ -23,6 +24,8 @@ pub(super) struct ControllerChannels {
     /// The channel for requests sent on behalf of clients: forwarded admin requests, topic auto-creation and producer
     /// ID allocation.
     pub forwarding: ControllerChannel<Purpose>,
+    /// The channel for AssignReplicasToDirs requests.
+    pub assignments: ControllerChannel<Purpose>,
 }
 
 /// The reason for a request to the controller, which determines how its response is handled.
@@ -31,6 +34,7 @@ pub(super) enum Purpose {
     Register,
     Heartbeat,
     AlterPartition,
+    AssignDirectories,
     ProducerIds,
     AutoCreate(Vec<String>),
     /// An auto-creation in an Envelope request, with the principal of the client that caused it.
@@ -50,15 +54,16 @@ impl ControllerChannels {
             heartbeats: ControllerChannel::new(config, "heartbeat", config.broker_session_timeout_ms / 2),
             isrs: ControllerChannel::new(config, "alter-partition", u64::MAX),
             forwarding: ControllerChannel::new(config, "forwarding", config.request_timeout_ms),
+            assignments: ControllerChannel::new(config, "directory-assignments", config.request_timeout_ms),
         }
     }
 
-    fn all(&self) -> [&ControllerChannel<Purpose>; 3] {
-        [&self.heartbeats, &self.isrs, &self.forwarding]
+    fn all(&self) -> [&ControllerChannel<Purpose>; 4] {
+        [&self.heartbeats, &self.isrs, &self.forwarding, &self.assignments]
     }
 
-    fn all_mut(&mut self) -> [&mut ControllerChannel<Purpose>; 3] {
-        [&mut self.heartbeats, &mut self.isrs, &mut self.forwarding]
+    fn all_mut(&mut self) -> [&mut ControllerChannel<Purpose>; 4] {
+        [&mut self.heartbeats, &mut self.isrs, &mut self.forwarding, &mut self.assignments]
     }
 }
 
@@ -107,7 +112,11 @@ impl Broker {
                 Purpose::AutoCreate(topics) | Purpose::AutoCreateForClient(topics) => topics.iter().for_each(|name| {
                     self.creating.remove(name);
                 }),
-                Purpose::Register | Purpose::Heartbeat | Purpose::AlterPartition | Purpose::ProducerIds => {}
+                Purpose::Register
+                | Purpose::Heartbeat
+                | Purpose::AssignDirectories
+                | Purpose::AlterPartition
+                | Purpose::ProducerIds => {}
             }
         }
     }
@@ -133,6 +142,13 @@ impl Broker {
                 }
                 _ => self.channels.isrs.retry(ctx, result.question),
             },
+            // A partition's own error means that it has changed, and the metadata will show how.
+            Purpose::AssignDirectories => {
+                match result.read::<AssignReplicasToDirsRequest>().map(|it| ErrorCode::from_code(it.error_code)) {
+                    Some(ErrorCode::None | ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered) => {}
+                    _ => self.channels.assignments.retry(ctx, result.question),
+                }
+            }
             Purpose::ProducerIds => match result.read::<AllocateProducerIdsRequest>() {
                 Some(response) => self.producer_ids_allocated(ctx, result.question, &response),
                 None => self.channels.forwarding.retry(ctx, result.question),

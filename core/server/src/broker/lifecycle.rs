@@ -1,7 +1,7 @@
 //! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
-use lab_common::id::Uuid;
+use lab_common::{bug, id::Uuid};
 use lab_protocol::config::NodeConfig;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
@@ -10,14 +10,14 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{
     seam::{Ctx, Output, Time},
-    trace::EventKind,
+    trace::{DirectoryChange, EventKind},
     view::BrokerState,
 };
 
 use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
-use crate::metadata::{
-    configs::{self, Layers},
-    features,
+use crate::{
+    metadata::{configs, features},
+    replica::log_dir,
 };
 
 /// The initial and maximum backoff before a rejected registration is retried.
@@ -43,6 +43,11 @@ pub struct Lifecycle {
     /// Whether heartbeats report the log directory as offline because the disk is full. The report makes the controller
     /// move leadership to other brokers.
     reports_full_disk: bool,
+    /// The number of log directories that have failed since the start, and how many the last heartbeat listed.
+    failed_dirs: usize,
+    sent_failed_dirs: usize,
+    /// When the broker stops unless a heartbeat has reported those directories (`log.dir.failure.timeout.ms`).
+    report_deadline: Option<Time>,
     /// When the broker stops unless it has registered (`initial.broker.registration.timeout.ms`).
     registration_deadline: Time,
     next_at: Time,
@@ -64,7 +69,10 @@ impl Lifecycle {
             ready: false,
             listening: false,
             reports_full_disk: false,
-            registration_deadline: now.plus_ms(registration_timeout_ms(config)),
+            failed_dirs: 0,
+            sent_failed_dirs: 0,
+            report_deadline: None,
+            registration_deadline: now.plus_ms(timeout_ms(config, REGISTRATION_TIMEOUT)),
             next_at: now,
             retry_ms: *RETRY_MS.start(),
             wants_shutdown: false,
@@ -93,9 +101,11 @@ impl Lifecycle {
     }
 }
 
-fn registration_timeout_ms(config: &NodeConfig) -> u64 {
-    const KEY: &str = "initial.broker.registration.timeout.ms";
-    let text = config.static_value(KEY).or_else(|| configs::default_value(KEY));
+const REGISTRATION_TIMEOUT: &str = "initial.broker.registration.timeout.ms";
+const DIR_FAILURE_TIMEOUT: &str = "log.dir.failure.timeout.ms";
+
+fn timeout_ms(config: &NodeConfig, key: &str) -> u64 {
+    let text = config.static_value(key).or_else(|| configs::default_value(key));
     // As in Kafka, a negative timeout has already expired.
     text.and_then(|ms| ms.trim().parse().ok()).unwrap_or(0)
 }
@@ -110,7 +120,7 @@ impl Component for LifecycleComponent {
     fn deadline(&self, broker: &Broker) -> Option<Time> {
         // While a heartbeat is in flight, no timer is needed: its completion arrives as an input.
         let next = broker.channels.heartbeats.is_idle().then_some(broker.lifecycle.next_at);
-        next.into_iter().chain(broker.lifecycle.registration_deadline()).min()
+        next.into_iter().chain(broker.lifecycle.registration_deadline()).chain(broker.lifecycle.report_deadline).min()
     }
 }
 
@@ -137,19 +147,22 @@ impl Broker {
         let now = ctx.now.mono;
         // `BrokerLifecycleManager.RegistrationTimeoutEvent`
         if self.lifecycle.registration_deadline().is_some_and(|deadline| now >= deadline) {
-            let timeout_ms = registration_timeout_ms(&self.config);
+            let timeout_ms = timeout_ms(&self.config, REGISTRATION_TIMEOUT);
             ctx.out.note_because(None, || EventKind::RegistrationTimedOut { timeout_ms });
             return self.begin_shutdown(ctx);
         }
         let caught_up =
             self.image.broker(self.config.node_id).is_some_and(|me| me.epoch == self.lifecycle.broker_epoch);
-        if self.lifecycle.is_registered() && caught_up && !self.lifecycle.ready {
+        let is_recovering = self.lifecycle.is_registered() && caught_up && !self.lifecycle.ready;
+        if is_recovering {
             self.begin_publishing(ctx);
-            if !self.replicas.is_behind() {
-                self.lifecycle.ready = true;
-                self.replicas.remove_strays(ctx, &self.image);
-                self.lifecycle.schedule_immediately(now);
-            }
+        }
+        let has_reported = self.report_directories(ctx);
+        // The controller may elect a replica as soon as it unfences the broker, so it must know of offline ones first.
+        if is_recovering && has_reported && !self.replicas.is_behind() {
+            self.lifecycle.ready = true;
+            self.replicas.remove_strays(ctx, &self.image);
+            self.lifecycle.schedule_immediately(now);
         }
         self.replicas.check_disk_space(ctx, self.raft.is_disk_full());
         if self.lifecycle.reports_full_disk != self.replicas.wants_handover() {
@@ -164,11 +177,37 @@ impl Broker {
         self.lifecycle.next_at = now.plus_ms(self.config.broker_heartbeat_interval_ms);
         if self.lifecycle.is_registered() {
             let request = self.heartbeat();
+            self.lifecycle.sent_failed_dirs = self.lifecycle.failed_dirs;
             self.channels.heartbeats.send(ctx, &request, Purpose::Heartbeat, None);
         } else if !self.lifecycle.wants_shutdown {
             let request = self.registration();
             self.channels.heartbeats.send(ctx, &request, Purpose::Register, None);
         }
+    }
+
+    /// Reports the replicas' directories, and schedules a heartbeat if a directory has failed. Returns whether the
+    /// controller has all assignments.
+    fn report_directories(&mut self, ctx: &mut Ctx) -> bool {
+        let now = ctx.now.mono;
+        let failed_dirs = self.replicas.registered_dirs(false).count();
+        if std::mem::replace(&mut self.lifecycle.failed_dirs, failed_dirs) < failed_dirs {
+            self.lifecycle.report_deadline.get_or_insert(now.plus_ms(timeout_ms(&self.config, DIR_FAILURE_TIMEOUT)));
+            self.lifecycle.schedule_immediately(now);
+        }
+        // Only the broker's exit can still move the leaderships (`OfflineDirBrokerFailureEvent`).
+        if self.lifecycle.report_deadline.take_if(|at| now >= *at).is_some() && !bug!(DirectoryFailureNeverTimesOut) {
+            let at = self.replicas.dirs.iter().position(|dir| !dir.is_online()).unwrap_or(0);
+            let why = format!("it could not report a failed log directory within {DIR_FAILURE_TIMEOUT}");
+            ctx.out.note_because(None, || log_dir::event(at, None, DirectoryChange::Halted { why }));
+            self.begin_shutdown(ctx);
+        }
+        if self.replicas.has_unreported_dirs()
+            && self.channels.assignments.is_idle()
+            && let Some(request) = self.replicas.next_assignments(&self.image)
+        {
+            self.channels.assignments.send(ctx, &request, Purpose::AssignDirectories, None);
+        }
+        self.channels.assignments.is_idle()
     }
 
     fn registration(&self) -> BrokerRegistrationRequest {
@@ -197,7 +236,7 @@ impl Broker {
                 })
                 .collect(),
             rack: config.rack.clone(),
-            log_dirs: vec![config.directory_id],
+            log_dirs: self.replicas.registered_dirs(true).chain(self.replicas.registered_dirs(false)).collect(),
             previous_broker_epoch: self.lifecycle.previous_broker_epoch,
             ..Default::default()
         }
@@ -212,30 +251,23 @@ impl Broker {
             // the same effect on the cluster: its partitions get new leaders.
             want_fence: !self.lifecycle.ready || !self.replicas.is_healthy(),
             want_shut_down: self.lifecycle.wants_shutdown,
-            // Report the directory as offline (KIP-858) instead of requesting fencing, which would also take down the
+            // A full disk is reported as the failure of all directories (KIP-858). Fencing would also take down the
             // partitions that have no other in-sync replica.
-            offline_log_dirs: self
-                .lifecycle
-                .reports_full_disk
-                .then_some(self.config.directory_id)
-                .into_iter()
+            offline_log_dirs: (self.replicas.registered_dirs(false).filter(|_| !bug!(FailedDirectoryUnreported)))
+                .chain(self.replicas.registered_dirs(true).filter(|_| self.lifecycle.reports_full_disk))
                 .collect(),
             cordoned_log_dirs: self.cordon_to_report(),
         }
-    }
-
-    /// Whether `cordoned.log.dirs` covers this broker's log directory (KIP-1066). The config may name only `*` or that
-    /// directory.
-    pub(super) fn is_cordoned(&self) -> bool {
-        Layers::of(&self.image, &self.config).value("cordoned.log.dirs").is_some_and(|dirs| !dirs.trim().is_empty())
     }
 
     /// Returns the cordoned directories for a heartbeat. Returns `None`, which means no change, before the broker has
     /// read its dynamic configs, and while neither they nor its registration have a cordon.
     pub(super) fn cordon_to_report(&self) -> Option<Vec<Uuid>> {
         let registration = self.image.broker(self.config.node_id).filter(|_| self.lifecycle.ready)?;
-        let dirs = Vec::from_iter(self.is_cordoned().then_some(self.config.directory_id));
-        (!dirs.is_empty() || registration.is_cordoned()).then_some(dirs)
+        let is_cordoned = |at| self.replicas.is_cordoned(&self.image, at);
+        let cordoned = self.replicas.dirs.iter().enumerate().filter(|(at, dir)| dir.is_online() && is_cordoned(*at));
+        let dirs: Vec<Uuid> = cordoned.map(|(_, dir)| dir.id).collect();
+        (!dirs.is_empty() || !registration.cordoned_dirs().is_empty()).then_some(dirs)
     }
 
     pub(super) fn handle_registration_response(
@@ -275,6 +307,9 @@ impl Broker {
             ErrorCode::None => {
                 self.lifecycle.last_answer = now;
                 self.lifecycle.fenced = response.is_fenced;
+                if self.lifecycle.sent_failed_dirs == self.lifecycle.failed_dirs {
+                    self.lifecycle.report_deadline = None;
+                }
                 if !response.is_fenced && !self.lifecycle.listening && !self.lifecycle.wants_shutdown {
                     self.lifecycle.listening = true;
                     ctx.out.push(Output::Listen);

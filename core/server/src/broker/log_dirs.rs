@@ -1,8 +1,9 @@
-//! DescribeLogDirs and AlterReplicaLogDirs for a broker with a single log directory (KIP-113, KIP-827; Kafka:
+//! DescribeLogDirs and AlterReplicaLogDirs (KIP-113, KIP-827; Kafka:
 //! `ReplicaManager.describeLogDirs`, `alterReplicaLogDirs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::id::TopicPartition;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -32,21 +33,12 @@ const LONGEST_NAME: usize = 215;
 
 impl Api for DescribeLogDirsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let described = match &self.topics {
+        let described: Vec<&Partition> = match &self.topics {
             None => broker.replicas.partitions().filter(|p| p.offline.is_none()).collect(),
             Some(topics) => broker.requested_partitions(topics),
         };
-        let (total, usable) = ctx.disk.volume_bytes().unzip();
-        let size = |bytes: Option<u64>| bytes.map_or(-1, |bytes| i64::try_from(bytes).unwrap_or(i64::MAX));
-        let dir = DescribeLogDirsResult {
-            log_dir: broker.config.log_dir.clone(),
-            topics: by_topic(described),
-            total_bytes: size(total),
-            usable_bytes: size(usable),
-            is_cordoned: broker.is_cordoned(),
-            ..Default::default()
-        };
-        let response = DescribeLogDirsResponse { results: vec![dir], ..Default::default() };
+        let results = (0..broker.replicas.dirs.len()).map(|at| broker.describe_log_dir(ctx, at, &described)).collect();
+        let response = DescribeLogDirsResponse { results, ..Default::default() };
         broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
@@ -74,44 +66,80 @@ impl Api for AlterReplicaLogDirsRequest {
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         // If a replica is listed under two directories, the last one wins.
-        let mut requested: BTreeMap<String, BTreeMap<i32, bool>> = BTreeMap::new();
+        let mut requested: BTreeMap<String, BTreeMap<i32, Option<usize>>> = BTreeMap::new();
         for dir in self.dirs {
-            let here = dir.path == broker.config.log_dir;
+            let to = broker.replicas.dirs.iter().position(|known| known.path == dir.path);
             for topic in dir.topics {
                 for partition in topic.partitions {
-                    requested.entry(topic.name.clone()).or_default().insert(partition, here);
+                    requested.entry(topic.name.clone()).or_default().insert(partition, to);
                 }
             }
         }
-        let result = |topic: &str, partition: i32, here: bool| {
-            let error = if format!("{topic}-{partition}").encode_utf16().count() > LONGEST_NAME {
-                ErrorCode::InvalidTopicException
-            } else if !here {
-                ErrorCode::LogDirNotFound
-            } else if broker.is_cordoned() {
-                ErrorCode::InvalidReplicaAssignment
-            } else if let Some(topic_id) = broker.image.topic_id(topic) {
-                // The replica is already in the requested directory.
-                let found = broker.replicas.find(&broker.image, PartitionKey { topic_id, partition });
-                found.err().unwrap_or(ErrorCode::None)
-            } else {
-                ErrorCode::UnknownTopicOrPartition
+        let mut results = Vec::new();
+        for (topic_name, partitions) in requested {
+            let result = |(partition_index, to)| {
+                let moved = broker.move_replica(ctx, &TopicPartition::new(topic_name.as_str(), partition_index), to);
+                let error_code = moved.err().unwrap_or(ErrorCode::None).code();
+                AlterReplicaLogDirPartitionResult { partition_index, error_code }
             };
-            AlterReplicaLogDirPartitionResult { partition_index: partition, error_code: error.code() }
-        };
-        let results = requested
-            .into_iter()
-            .map(|(topic_name, partitions)| AlterReplicaLogDirTopicResult {
-                partitions: partitions.into_iter().map(|(index, here)| result(&topic_name, index, here)).collect(),
-                topic_name,
-            })
-            .collect();
+            let partitions = partitions.into_iter().map(result).collect();
+            results.push(AlterReplicaLogDirTopicResult { topic_name, partitions });
+        }
         let response = AlterReplicaLogDirsResponse { results, ..Default::default() };
         broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
 impl Broker {
+    /// Checks and starts the move of a replica to the directory at index `to`, which is `None` for an unknown path.
+    fn move_replica(&mut self, ctx: &mut Ctx, name: &TopicPartition, to: Option<usize>) -> Result<(), ErrorCode> {
+        if name.to_string().encode_utf16().count() > LONGEST_NAME {
+            return Err(ErrorCode::InvalidTopicException);
+        }
+        let to = to.ok_or(ErrorCode::LogDirNotFound)?;
+        if !self.replicas.dirs[to].is_online() {
+            return Err(ErrorCode::KafkaStorageError);
+        }
+        if self.replicas.is_cordoned(&self.image, to) {
+            return Err(ErrorCode::InvalidReplicaAssignment);
+        }
+        self.replicas.request_move(ctx, &self.image, name, to)
+    }
+
+    /// Describes the directory at index `at`, with those of the `described` replicas that are in it or moving to it.
+    fn describe_log_dir(&self, ctx: &Ctx, at: usize, described: &[&Partition]) -> DescribeLogDirsResult {
+        let dir = &self.replicas.dirs[at];
+        let result = DescribeLogDirsResult { log_dir: dir.path.clone(), ..Default::default() };
+        if !dir.is_online() {
+            return DescribeLogDirsResult { error_code: ErrorCode::KafkaStorageError.code(), ..result };
+        }
+        let size = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
+        let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
+        for partition in described {
+            let end = partition.log.log_end_offset();
+            let (bytes, offset_lag, is_future_key) = match self.replicas.future_of(partition) {
+                Some(future) if future.directory == at + 1 => (future.size_bytes, end - future.log_end_offset, true),
+                _ if dir.holds(partition) => (partition.log.size(), partition.high_watermark() - end, false),
+                _ => continue,
+            };
+            topics.entry(&partition.name.topic).or_default().push(DescribeLogDirsPartition {
+                partition_index: partition.key.partition,
+                partition_size: size(bytes),
+                offset_lag: offset_lag.max(0),
+                is_future_key,
+            });
+        }
+        let topic = |(name, partitions): (&str, _)| DescribeLogDirsTopic { name: name.to_owned(), partitions };
+        let (total, usable) = ctx.disk.volume_bytes_at(&dir.mount).unzip();
+        DescribeLogDirsResult {
+            topics: topics.into_iter().map(topic).collect(),
+            total_bytes: total.map_or(-1, size),
+            usable_bytes: usable.map_or(-1, size),
+            is_cordoned: self.replicas.is_cordoned(&self.image, at),
+            ..result
+        }
+    }
+
     /// Returns the requested partitions that this broker hosts, without duplicates.
     fn requested_partitions(&self, topics: &[DescribableLogDirTopic]) -> Vec<&Partition> {
         let keys: BTreeSet<PartitionKey> = topics
@@ -121,19 +149,4 @@ impl Broker {
             .collect();
         keys.into_iter().filter_map(|key| self.replicas.find(&self.image, key).ok()).collect()
     }
-}
-
-fn by_topic(described: Vec<&Partition>) -> Vec<DescribeLogDirsTopic> {
-    let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
-    for partition in described {
-        let lag = partition.high_watermark() - partition.log.log_end_offset();
-        topics.entry(&partition.name.topic).or_default().push(DescribeLogDirsPartition {
-            partition_index: partition.key.partition,
-            partition_size: i64::try_from(partition.log.size()).unwrap_or(i64::MAX),
-            offset_lag: lag.max(0),
-            // Only a log that is moving to another directory is a future log.
-            is_future_key: false,
-        });
-    }
-    topics.into_iter().map(|(name, partitions)| DescribeLogDirsTopic { name: name.to_owned(), partitions }).collect()
 }

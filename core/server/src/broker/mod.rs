@@ -172,7 +172,7 @@ impl Broker {
         let config = Arc::new(config);
         let now = ctx.now.mono;
         let mut dirs = LogDir::all(&config, false);
-        dirs.iter_mut().try_for_each(|dir| dir.take_marker(ctx.disk))?;
+        dirs.iter_mut().filter(|dir| dir.mount.is_empty()).try_for_each(|dir| dir.take_marker(ctx.disk))?;
         let raft = Raft::observer(&config, METADATA_DIR, ctx)?;
         let replicas = ReplicaManager::open_in(dirs, Arc::clone(&config), ctx)?;
         let previous_broker_epoch = replicas.previous_broker_epoch();
@@ -234,6 +234,11 @@ impl Broker {
     /// Returns this broker's transaction coordinator, which manages the transactions of some of the transactional IDs.
     pub fn transactions(&self) -> &TransactionCoordinator {
         &self.transactions.coordinator
+    }
+
+    /// The disk failure that stopped this broker, if any.
+    pub fn failure(&self) -> Option<&str> {
+        self.replicas.fatal_error().or_else(|| self.raft.failure())
     }
 
     /// The error from a metadata record that this broker failed to replay, if any.

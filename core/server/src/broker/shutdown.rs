@@ -56,7 +56,7 @@ impl Broker {
         let now = ctx.now.mono;
         // A broker that can no longer follow the metadata would still be elected, and never learn of it. Kafka's halts
         // too, without a controlled shutdown (`KafkaRaftClientDriver.doWork`).
-        if self.raft.failure().is_some() && self.shutdown != Some(Shutdown::Done) && !bug!(BrokerOutlivesMetadataLog) {
+        if self.failure().is_some() && self.shutdown != Some(Shutdown::Done) && !bug!(BrokerOutlivesMetadataLog) {
             self.shutdown = Some(Shutdown::Done);
             return ctx.out.push(Output::Exit);
         }

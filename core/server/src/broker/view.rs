@@ -2,7 +2,7 @@
 
 use lab_runtime::{
     seam::Now,
-    view::{BrokerView, GroupView, ReplicaView, StoredBatch, TransactionRecordView, TransactionView},
+    view::{BrokerView, DirectoryView, GroupView, ReplicaView, StoredBatch, TransactionRecordView, TransactionView},
 };
 use lab_storage::disk::Disk;
 
@@ -21,7 +21,8 @@ impl Broker {
             groups: self.group_views(),
             share_partitions: self.shares.views(&self.image),
             transactions: self.transaction_views(),
-            replicas: self.replicas.partitions().map(|p| replica_view(p, disk, now)).collect(),
+            replicas: self.replica_views(&|p| replica_view(p, disk, now)),
+            directories: self.directory_views(),
             clients: self.client_views(),
             parked: self.delayed_requests(),
             delayed_produces: self.replicas.purgatory().produces().count(),
@@ -37,7 +38,8 @@ impl Broker {
             groups: self.group_views(),
             share_partitions: self.shares.views(&self.image),
             transactions: self.transaction_views(),
-            replicas: self.replicas.partitions().map(|p| p.brief_view(now.mono)).collect(),
+            replicas: self.replica_views(&|p| p.brief_view(now.mono)),
+            directories: self.directory_views(),
             stats: Some(Box::new(self.replicas.stats())),
             ..self.bare_view()
         }
@@ -62,6 +64,48 @@ impl Broker {
         let mut groups = self.groups.views(self.config.node_id);
         groups.extend(self.groups.modern_views(&self.image, self.config.node_id));
         groups
+    }
+
+    /// Returns the view of each replica in an online log directory.
+    fn replica_views(&self, view: &dyn Fn(&Partition) -> ReplicaView) -> Vec<ReplicaView> {
+        let located = |partition: &Partition| {
+            let at = self.replicas.dirs.iter().position(|dir| dir.is_online() && dir.holds(partition))?;
+            let directory = self.replicas.has_several_dirs().then_some(at + 1);
+            Some(ReplicaView { directory, future: self.replicas.future_of(partition), ..view(partition) })
+        };
+        self.replicas.partitions().filter_map(located).collect()
+    }
+
+    fn directory_views(&self) -> Vec<DirectoryView> {
+        let replicas = &self.replicas;
+        if !replicas.has_several_dirs() {
+            return Vec::new();
+        }
+        let mut views = Vec::new();
+        for (at, dir) in replicas.dirs.iter().enumerate() {
+            let held = || replicas.partitions().filter(|partition| dir.holds(partition));
+            let futures =
+                replicas.partitions().filter_map(|p| replicas.future_of(p)).filter(|it| it.directory == at + 1);
+            let mut view = DirectoryView {
+                path: dir.path.clone(),
+                is_offline: !dir.is_online(),
+                is_cordoned: replicas.is_cordoned(&self.image, at),
+                holds_metadata: dir.mount.is_empty(),
+                ..DirectoryView::default()
+            };
+            if dir.is_online() {
+                view.logs = dir.logs;
+                view.size_bytes = held().map(|p| p.log.size()).chain(futures.map(|it| it.size_bytes)).sum();
+            } else {
+                view.offline = held().map(|partition| partition.name.clone()).collect();
+            }
+            views.push(view);
+        }
+        // The broker cannot know which offline directory holds a log that it has not found.
+        if let Some(first) = views.iter_mut().find(|view| view.is_offline) {
+            first.offline.extend(replicas.missing.values().cloned());
+        }
+        views
     }
 
     fn transaction_views(&self) -> Vec<TransactionView> {

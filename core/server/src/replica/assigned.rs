@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{EventId, TopicPartition};
+use lab_common::id::{EventId, TopicPartition, Uuid};
 use lab_runtime::seam::Ctx;
-use lab_storage::{disk::DiskResult, log::Log};
+use lab_storage::log::Log;
 
 use super::{
     PartitionKey, directories,
     manager::ReplicaManager,
     partition::{Partition, Transition},
+    placement::DirError,
     settings::Settings,
     walk::STEP,
 };
@@ -76,18 +77,19 @@ impl ReplicaManager {
         if !registration.replicas.contains(&self.local) {
             return self.remove(ctx, key);
         }
-        if self.broken.contains_key(&key) {
+        let assigned = registration.directory(self.local);
+        self.check_assignment(key, assigned);
+        if self.broken.contains_key(&key) || self.missing.contains_key(&key) {
             return;
         }
         if !self.partitions.contains_key(&key) {
             let name = TopicPartition::new(topic.name.as_str(), key.partition);
-            match self.claim_or_create(ctx, image, key, &name) {
-                Ok(mut partition) => {
-                    partition.last_flush = ctx.now.mono;
-                    self.cleaner.configured(key, partition.settings.log.compacted);
-                    self.partitions.insert(key, partition);
+            match self.host(ctx, image, (key, &name), assigned) {
+                Ok(true) => {}
+                Err((at, error)) if !self.fail_directory(ctx, at, &error) => {
+                    return self.mark_broken(ctx, key, &name, &error);
                 }
-                Err(error) => return self.mark_broken(ctx, key, &name, &error),
+                _ => return drop(self.missing.insert(key, name)),
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
@@ -116,28 +118,39 @@ impl ReplicaManager {
         self.touch(ctx, key);
     }
 
-    fn claim_or_create(
+    /// Adds the replica of a partition, with the log that was found at startup or a new one. `assigned` is its directory
+    /// according to the controller. Returns false if the log may be in an offline directory.
+    fn host(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
-        key: PartitionKey,
-        name: &TopicPartition,
-    ) -> DiskResult<Partition> {
+        (key, name): (PartitionKey, &TopicPartition),
+        assigned: Uuid,
+    ) -> Result<bool, DirError> {
         let settings = Settings::of_topic(&name.topic, image, &self.config);
-        let dir = &mut self.dirs[0];
-        let (log, high_watermark) = match dir.claim(ctx, &self.config, key, name)? {
-            Some(mut log) => {
-                let [high_watermark, .., cleaned] = dir.checkpointed.take(name);
+        let existing = self.existing_log(ctx, (key, name), assigned)?;
+        let is_new = existing.is_none();
+        let (at, log, high_watermark) = match existing {
+            Some((at, mut log)) => {
+                let [high_watermark, .., cleaned] = self.dirs[at].checkpointed.take(name);
                 log.set_config(settings.log.clone());
                 log.set_cleaned_to(cleaned);
-                (log, high_watermark.unwrap_or(0))
+                (at, log, high_watermark.unwrap_or(0))
             }
             None => {
-                dir.make_room(ctx.disk, name, key.topic_id)?;
-                (Log::of_new_partition(&dir.file(name), settings.log.clone(), key.topic_id), 0)
+                let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
+                self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))?;
+                (at, Log::of_new_partition(&self.dirs[at].file(name), settings.log.clone(), key.topic_id), 0)
             }
         };
-        Ok(Partition::new(key, name.clone(), dir.file(name), log, high_watermark, settings))
+        self.dirs.iter_mut().for_each(|dir| dir.checkpointed.discard(name));
+        self.dirs[at].logs += 1;
+        self.cleaner.configured(key, settings.log.compacted);
+        let mut partition = Partition::new(key, name.clone(), self.dirs[at].file(name), log, high_watermark, settings);
+        partition.last_flush = ctx.now.mono;
+        self.partitions.insert(key, partition);
+        self.resume_move(ctx, key, is_new);
+        Ok(true)
     }
 
     /// Stops this broker's replica of partition `key`, and deletes its log directory.
@@ -146,7 +159,9 @@ impl ReplicaManager {
         self.alter_partition.cancel(key);
         self.flushes.cancel(key);
         self.flush_policy.cancel(key);
+        self.cancel_move(ctx, key);
         self.broken.remove(&key);
+        self.missing.remove(&key);
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);
         self.cleaner.configured(key, false);
@@ -156,7 +171,8 @@ impl ReplicaManager {
             let dir = &mut self.dirs[at];
             (dir.checkpointed.are_stale, dir.high_watermarks_changed, dir.logs_changed) = (true, true, true);
             partition.log.close_files(ctx.disk);
-            if partition.log.has_files() {
+            dir.logs -= 1;
+            if partition.log.has_files() && dir.is_online() {
                 directories::delete(ctx.disk, &partition.dir, &partition.name, key.topic_id);
             }
             self.touch(ctx, key);
@@ -173,6 +189,8 @@ impl ReplicaManager {
             dir.deferred.dirs.clear();
             let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
             strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
+            // A failure costs only disk space.
+            dir.futures.extract_if(.., |key, _| is_stray(key)).for_each(|(_, path)| _ = ctx.disk.remove(&path));
         }
     }
 }

@@ -150,7 +150,10 @@ impl ReplicaManager {
     }
 
     fn update_dirtiest(&mut self, ctx: &Ctx, key: PartitionKey) {
-        let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return };
+        let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none() && !self.moves.contains(key))
+        else {
+            return;
+        };
         let Some(found) = partition.log.cleanable_range(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
         else {
             return;
@@ -161,7 +164,10 @@ impl ReplicaManager {
     }
 
     fn begin_cleaning(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey, cleanable: Cleanable) {
-        let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return };
+        let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none() && !self.moves.contains(key))
+        else {
+            return;
+        };
         // Compaction leaves offset gaps, so clean only below the recovery point, where crash recovery does not mistake
         // them for data loss.
         if partition.log.recovery_point() < cleanable.first_uncleanable_offset {

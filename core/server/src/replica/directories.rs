@@ -13,6 +13,7 @@ use super::PartitionKey;
 use crate::metadata::topic_name;
 
 const DELETE_SUFFIX: &str = "-delete";
+const FUTURE_SUFFIX: &str = "-future";
 const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
@@ -48,9 +49,23 @@ pub(super) fn replica_of(disk: &dyn Disk, mount: &str, dir: &str) -> Option<(Top
 /// Whether the directory name `dir` marks a replica that is being deleted: `TOPIC-N.ID-delete`. The id is 32 hex
 /// digits, or base64 if release 0.2.0 or earlier wrote it.
 pub(super) fn is_deleted(dir: &str) -> bool {
-    let Some((name, id)) = dir.strip_suffix(DELETE_SUFFIX).and_then(|rest| rest.rsplit_once('.')) else { return false };
+    without_suffix(dir, DELETE_SUFFIX).is_some()
+}
+
+/// Returns the name of the directory into which a replica of partition `name` is copied.
+pub(super) fn future(name: &TopicPartition, topic_id: Uuid) -> String {
+    with_suffix(name, u128::from_be_bytes(topic_id.0), FUTURE_SUFFIX)
+}
+
+/// Returns the partition of a directory named `TOPIC-N.ID-future`.
+pub(super) fn future_of(dir: &str) -> Option<TopicPartition> {
+    without_suffix(dir, FUTURE_SUFFIX)
+}
+
+fn without_suffix(dir: &str, suffix: &str) -> Option<TopicPartition> {
+    let (name, id) = dir.strip_suffix(suffix)?.rsplit_once('.')?;
     let is_hex = id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
-    partition_of(name).is_some() && (is_hex || Uuid::parse(id).is_some())
+    partition_of(name).filter(|_| is_hex || Uuid::parse(id).is_some())
 }
 
 /// Deletes `dir`, which holds a log of partition `name`. The directory is first renamed to end in `-delete`, so that

@@ -1,7 +1,8 @@
 //! A full disk: the broker stops fetching, asks the controller to move its leaderships, and probes for free space.
 //!
 //! Kafka halts when its only log directory fails (`LogManager.handleLogDirFailure`). This broker stays up, so that it keeps
-//! serving reads of partitions without another in-sync replica and recovers without a restart.
+//! serving reads of partitions without another in-sync replica and recovers without a restart. Of several
+//! directories, that applies to the one with the metadata log and to the last one. Any other goes offline, as in Kafka.
 
 use lab_runtime::{
     seam::{Ctx, Time},
@@ -9,10 +10,10 @@ use lab_runtime::{
 };
 use lab_storage::disk::DiskError;
 
-use super::{manager::ReplicaManager, partition::Partition};
+use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
 /// The file that is written and removed to test for free space.
-const PROBE_FILE: &str = ".probe";
+pub(super) const PROBE_FILE: &str = ".probe";
 const PROBE_INTERVAL_MS: u64 = 1000;
 /// A full disk counts as having space again only after a test write of at least this size succeeds. If less free space
 /// were enough, the disk would refill at once, and leadership would bounce between brokers.
@@ -26,6 +27,8 @@ const DRAIN_MAX_MS: u64 = 2000;
 #[derive(Clone, Debug)]
 pub(super) struct FullDisk {
     since: Time,
+    /// The path of the test write, in the directory that is full.
+    probe: String,
     /// The size of the test write that must succeed before the disk stops counting as full. It is at least as large as
     /// any write that failed.
     needed_bytes: usize,
@@ -36,17 +39,23 @@ pub(super) struct FullDisk {
 }
 
 impl ReplicaManager {
-    /// Marks the disk as full if `error` is `DiskError::Full`, and otherwise does nothing. `bytes` is the size of the
-    /// failed write; at least that much must be free before the mark is cleared.
-    pub(super) fn write_failed(&mut self, ctx: &mut Ctx, error: &DiskError, bytes: usize) {
-        if *error != DiskError::Full {
-            return;
+    /// Handles a write of `bytes` to the log of partition `key` that failed because its disk is full. Does nothing
+    /// after another `error`.
+    pub(super) fn write_failed(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError, bytes: usize) {
+        let at = self.dir_of(key);
+        // While the disk counts as full, appends to every directory are rejected with this error.
+        if *error == DiskError::Full && (self.full_disk.is_some() || !self.fail_directory(ctx, at, error)) {
+            self.mark_full(ctx, self.dirs[at].file(PROBE_FILE), bytes);
         }
+    }
+
+    /// Marks the disk as full, until at least `bytes` can be written to the path `probe`.
+    fn mark_full(&mut self, ctx: &mut Ctx, probe: String, bytes: usize) {
         let now = ctx.now.mono;
         let full = self.full_disk.get_or_insert_with(|| {
             ctx.out.note(|| EventKind::OutOfSpace { full: true });
             let next_probe = now.plus_ms(PROBE_INTERVAL_MS);
-            FullDisk { since: now, needed_bytes: PROBE_MIN_BYTES, next_probe, drained: false }
+            FullDisk { since: now, probe, needed_bytes: PROBE_MIN_BYTES, next_probe, drained: false }
         });
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
@@ -57,7 +66,7 @@ impl ReplicaManager {
     /// `metadata_is_full` reports that the metadata log is out of space, which also marks the disk as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
-            self.write_failed(ctx, &DiskError::Full, 0);
+            self.mark_full(ctx, PROBE_FILE.into(), 0);
         }
         let Some(full) = &mut self.full_disk else { return };
         let now = ctx.now.mono;
@@ -67,9 +76,9 @@ impl ReplicaManager {
             return;
         }
         full.next_probe = now.plus_ms(PROBE_INTERVAL_MS);
-        if !metadata_is_full && ctx.disk.replace(PROBE_FILE, &vec![0; full.needed_bytes], false).is_ok() {
+        if !metadata_is_full && ctx.disk.replace(&full.probe, &vec![0; full.needed_bytes], false).is_ok() {
             // The next probe replaces a file that could not be removed.
-            let _ = ctx.disk.remove(PROBE_FILE);
+            let _ = ctx.disk.remove(&full.probe);
             self.full_disk = None;
             ctx.out.note_because(None, || EventKind::OutOfSpace { full: false });
         }
@@ -84,6 +93,9 @@ impl ReplicaManager {
     /// Returns a message that describes a storage problem on this broker: a full disk, an offline replica, or a log
     /// that could not be opened. Returns `None` if there is no such problem.
     pub(crate) fn storage_error(&self) -> Option<String> {
+        if self.fatal.is_some() {
+            return self.fatal.clone();
+        }
         if self.full_disk.is_some() {
             return Some(DiskError::Full.to_string());
         }

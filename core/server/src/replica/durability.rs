@@ -11,7 +11,7 @@ use lab_common::{
 };
 use lab_runtime::seam::Ctx;
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult},
+    disk::{Disk, DiskError, DiskResult, SyncTarget},
     log::{Flush, checkpoint},
 };
 
@@ -140,6 +140,11 @@ impl ReplicaManager {
     }
 
     pub(super) fn flush(&mut self, ctx: &mut Ctx, key: PartitionKey) {
+        self.flush_with(ctx, key, Vec::new());
+    }
+
+    /// Starts a flush of the log of partition `key` that also syncs `others`, unless one is in progress.
+    pub(super) fn flush_with(&mut self, ctx: &mut Ctx, key: PartitionKey, others: Vec<SyncTarget>) {
         if self.flushes.open.contains_key(&key) {
             return;
         }
@@ -147,10 +152,10 @@ impl ReplicaManager {
         if flush.targets.is_empty() {
             return;
         }
-        for target in &flush.targets {
+        for target in flush.targets.iter().chain(&others) {
             self.flushes.tokens.insert(ctx.out.sync(target.clone()), key);
         }
-        let unconfirmed = flush.targets.len();
+        let unconfirmed = flush.targets.len() + others.len();
         self.flushes.open.insert(key, PendingFlush { flush, unconfirmed, failed: None, is_repeated: false });
     }
 
@@ -161,6 +166,9 @@ impl ReplicaManager {
     /// Handles a completed disk sync of a log flush or of the log cleaner. When all syncs of a flush are done, advances
     /// the log's recovery point, or takes the partition offline if one failed.
     pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
+        if self.move_synced(ctx, token, &result) {
+            return;
+        }
         let Some(key) = self.flushes.tokens.remove(&token) else { return self.cleaner_synced(ctx, token, result) };
         let Some(open) = self.flushes.open.get_mut(&key) else { return };
         open.unconfirmed -= 1;
@@ -179,6 +187,7 @@ impl ReplicaManager {
                 self.dirs[at].logs_changed = true;
                 self.cleaner.flushed(key, ctx.now.mono);
                 self.flush_succeeded(key);
+                self.finish_move(ctx, key);
                 if open.is_repeated {
                     self.flush(ctx, key);
                 }
@@ -198,6 +207,7 @@ impl ReplicaManager {
     /// startup may skip recovery.
     pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
+        self.close_moves(disk);
         let is_healthy = self.is_healthy() || bug!(CleanShutdownAfterFailedSync);
         let mut healthy = is_healthy && !self.dirs.iter().any(|dir| dir.deferred.awaits_recovery());
         for partition in self.partitions.values_mut() {
@@ -215,6 +225,9 @@ impl ReplicaManager {
 
     /// Writes the clean shutdown markers. If a write fails, the next startup runs recovery in that directory.
     pub(crate) fn mark_clean_shutdown(&self, disk: &mut dyn Disk, broker_epoch: i64) {
+        // The controller must not trust the replicas of a failed directory, even if that is removed from `log.dirs`.
+        let is_whole = self.dirs.iter().all(LogDir::is_online) || bug!(OneMarkerSuffices);
+        let broker_epoch = if is_whole { broker_epoch } else { -1 };
         for dir in self.dirs.iter().filter(|dir| dir.is_online()) {
             let _ = checkpoint::write_clean_shutdown_at(disk, &dir.file(checkpoint::CLEAN_SHUTDOWN), broker_epoch);
         }

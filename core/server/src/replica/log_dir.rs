@@ -5,15 +5,19 @@ use std::collections::BTreeMap;
 
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::config::NodeConfig;
-use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_runtime::{
+    seam::Ctx,
+    trace::{DirectoryChange, DirectoryEvent, EventKind},
+};
 use lab_storage::{
-    disk::{Disk, DiskError, DiskResult, mount_of},
+    disk::{Disk, DiskError, DiskResult, SyncTarget, mount_of},
     log::{Log, OpenFrom, checkpoint},
 };
 
 use super::{
     PartitionKey,
     directories::{self, Deferred},
+    disk_space::PROBE_FILE,
     partition::Partition,
     settings::Settings,
 };
@@ -29,6 +33,10 @@ pub(crate) struct LogDir {
     pub id: Uuid,
     /// The error that took the directory offline until the next start.
     pub failure: Option<String>,
+    /// Whether the directory was online when the broker had started, and so is in its registration.
+    pub(super) is_registered: bool,
+    /// The number of hosted replicas and future replicas.
+    pub logs: usize,
     /// The broker epoch in the clean shutdown marker, or `None` if the directory had no marker.
     pub(super) clean_epoch: Option<i64>,
     /// The offsets read from the checkpoint files at startup. A log's offsets wait here until the metadata assigns its
@@ -42,6 +50,8 @@ pub(crate) struct LogDir {
     /// The partition of each log in `unclaimed`, by the log's path.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     pub(super) deferred: Deferred,
+    /// The paths of the future replicas found at startup, until their moves resume.
+    pub(super) futures: BTreeMap<PartitionKey, String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -57,6 +67,11 @@ pub(super) struct Checkpoints {
 /// The partition directories in a log directory, each with the key from its `partition.metadata`.
 pub(super) type Found = BTreeMap<PartitionKey, Vec<TopicPartition>>;
 
+/// Returns the event for a `change` in the directory at index `at`.
+pub(crate) fn event(at: usize, partition: Option<&TopicPartition>, change: DirectoryChange) -> EventKind {
+    DirectoryEvent { directory: at + 1, partition: partition.cloned(), change }.into()
+}
+
 impl LogDir {
     /// Returns the configured directories, as if their last shutdown had been clean or not.
     pub(crate) fn all(config: &NodeConfig, clean_shutdown: bool) -> Vec<Self> {
@@ -65,6 +80,9 @@ impl LogDir {
             mount,
             path: path.into(),
             failure: None,
+            is_registered: false,
+            logs: 0,
+            futures: BTreeMap::new(),
             clean_epoch: clean_shutdown.then_some(-1),
             checkpointed: Checkpoints::default(),
             high_watermarks_changed: true,
@@ -81,6 +99,40 @@ impl LogDir {
         self.clean_epoch = checkpoint::take_clean_shutdown_at(disk, &self.file(checkpoint::CLEAN_SHUTDOWN))?;
         self.deferred.clean_shutdown = self.clean_epoch.is_some();
         Ok(())
+    }
+
+    /// Reads the ID and the marker of a mounted directory, and tests it. The broker has done so for the root.
+    pub(super) fn attach(&mut self, ctx: &mut Ctx) -> DiskResult<()> {
+        if self.mount.is_empty() {
+            return Ok(());
+        }
+        self.id = node::read_identity(ctx.disk, &self.mount)?.directory_id;
+        self.test(ctx.disk)?;
+        self.take_marker(ctx.disk)?;
+        // A power loss must not bring the marker back.
+        ctx.out.sync(SyncTarget::Path(self.file(checkpoint::CLEAN_SHUTDOWN)));
+        Ok(())
+    }
+
+    /// Checks that the directory is still there, and can be written unless it is full.
+    pub(super) fn test(&self, disk: &mut dyn Disk) -> DiskResult<()> {
+        let mut test = || {
+            if node::read_identity(disk, &self.mount)?.directory_id != self.id {
+                return Err(DiskError::Broken("meta.properties has another directory.id".into()));
+            }
+            disk.replace(&self.file(PROBE_FILE), &[], false)?;
+            disk.remove(&self.file(PROBE_FILE))
+        };
+        test().or_else(|error| if error.is_transient() { Ok(()) } else { Err(error) })
+    }
+
+    /// Marks the directory as offline, and drops what was found in it.
+    pub(super) fn fail(&mut self, disk: &mut dyn Disk, error: &DiskError) {
+        self.failure = Some(error.to_string());
+        std::mem::take(&mut self.unclaimed).into_values().for_each(|mut log| log.close_files(disk));
+        self.unclaimed_dirs.clear();
+        self.deferred.dirs.clear();
+        self.futures.clear();
     }
 
     pub(crate) fn is_online(&self) -> bool {
@@ -103,6 +155,14 @@ impl LogDir {
         for entry in disk.list(&self.mount)? {
             if directories::is_deleted(&entry) {
                 disk.remove(&self.file(&entry))?;
+            } else if let Some(name) = directories::future_of(&entry) {
+                let dir = self.file(&entry);
+                let key = checkpoint::read_partition_metadata(disk, &dir)
+                    .map(|topic_id| PartitionKey { topic_id, partition: name.partition });
+                match key.filter(|key| !self.futures.contains_key(key)) {
+                    Some(key) => _ = self.futures.insert(key, dir),
+                    None => disk.remove(&dir)?,
+                }
             } else if let Some((name, topic_id)) = directories::replica_of(disk, &self.mount, &entry) {
                 found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
             }
@@ -191,6 +251,27 @@ impl LogDir {
         Ok(Some(log))
     }
 
+    /// Makes the future replica at the path `future` the log of partition `name`, and recovers it.
+    pub(super) fn promote(
+        &mut self,
+        ctx: &mut Ctx,
+        config: &NodeConfig,
+        future: &str,
+        name: &TopicPartition,
+        topic_id: Uuid,
+    ) -> DiskResult<Log> {
+        // Kafka checkpoints a future replica under its partition's name.
+        let offsets = self.checkpointed.take(name);
+        let is_taken = self.unclaimed_dirs.contains_key(&self.file(name));
+        self.make_room(ctx.disk, name, topic_id)?;
+        self.checkpointed.put(name, if is_taken { [None; 4] } else { offsets });
+        ctx.disk.rename(future, &self.file(name))?;
+        let was_clean = std::mem::replace(&mut self.deferred.clean_shutdown, false);
+        let log = self.open_log(ctx, config, name, topic_id);
+        self.deferred.clean_shutdown = was_clean;
+        log
+    }
+
     /// Frees the name of partition `name` for a new log.
     pub(super) fn make_room(&mut self, disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
         // An existing directory of this name belongs to a topic that was deleted while this broker was down.
@@ -238,6 +319,13 @@ impl Checkpoints {
     /// cleaner offset. A replica that the broker hosts tracks these itself.
     pub(super) fn take(&mut self, name: &TopicPartition) -> [Option<i64>; 4] {
         self.files().map(|offsets| offsets.remove(name))
+    }
+
+    /// Adds `offsets` in the order of [`Self::take`].
+    pub(super) fn put(&mut self, name: &TopicPartition, offsets: [Option<i64>; 4]) {
+        for (file, offset) in self.files().into_iter().zip(offsets) {
+            file.extend(offset.map(|offset| (name.clone(), offset)));
+        }
     }
 
     /// Removes the offsets of a log that no longer exists.

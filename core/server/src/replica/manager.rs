@@ -28,11 +28,13 @@ use super::{
     alter_partition::AlterPartitionManager,
     assigned::PendingChanges,
     cleaner::LogCleaner,
+    dir_failure::CHECK_INTERVAL_MS,
     disk_space::FullDisk,
     durability::Flushes,
     fetcher::Fetcher,
     flush_policy::FlushPolicy,
     log_dir::LogDir,
+    moves::Moves,
     partition::Partition,
     partitions::Partitions,
     purgatory::{Expired, Purgatory},
@@ -56,9 +58,18 @@ pub struct ReplicaManager {
     pub(super) pending_changes: PendingChanges,
     /// The log directories, in the order of `log.dirs`.
     pub(crate) dirs: Vec<LogDir>,
+    /// When the directories are tested next. `None` if there is only one.
+    pub(super) next_dir_check: Option<Time>,
+    /// Why the broker must stop.
+    pub(super) fatal: Option<String>,
+    pub(super) moves: Moves,
+    /// The replicas whose directory may differ from the controller's.
+    pub(super) unreported: BTreeSet<PartitionKey>,
+    /// The replicas that have no log, because it may be in an offline directory, each with its partition's name.
+    pub(crate) missing: BTreeMap<PartitionKey, TopicPartition>,
     /// Replicas whose log could not be opened, with the reason. Requests for them get KAFKA_STORAGE_ERROR.
     pub(super) broken: BTreeMap<PartitionKey, String>,
-    /// Replicas taken offline by a disk failure after they were opened.
+    /// Replicas taken offline by a disk failure after they were opened, unless their directory is offline too.
     pub(super) offline: BTreeSet<PartitionKey>,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
@@ -120,6 +131,11 @@ impl ReplicaManager {
             partitions: Partitions::default(),
             pending_changes: PendingChanges::new(),
             dirs,
+            next_dir_check: (!config.log_dirs.is_empty()).then(|| now.plus_ms(CHECK_INTERVAL_MS)),
+            fatal: None,
+            moves: Moves::default(),
+            unreported: BTreeSet::new(),
+            missing: BTreeMap::new(),
             broken: BTreeMap::new(),
             offline: BTreeSet::new(),
             flushes: Flushes::default(),
@@ -144,12 +160,7 @@ impl ReplicaManager {
             stats: Default::default(),
             config,
         };
-        for at in 0..manager.dirs.len() {
-            let found = manager.dirs[at].scan(ctx.disk)?;
-            for (key, name, error) in manager.dirs[at].open_logs(ctx, &manager.config, found) {
-                manager.mark_broken(ctx, key, &name, &error);
-            }
-        }
+        manager.load_dirs(ctx)?;
         Ok(manager)
     }
 
@@ -177,6 +188,7 @@ impl ReplicaManager {
     /// Reloads the settings of this broker's replicas of `topic` from the metadata `image`, after a config change. If
     /// `topic` is `None`, reloads the settings of all replicas.
     pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
+        self.moves.next_step = self.moves.next_step.min(ctx.now.mono.plus_ms(CHECK_INTERVAL_MS));
         self.leader_quota.configure("leader", image, &self.config, topic);
         self.follower_quota.configure("follower", image, &self.config, topic);
         let keys: Vec<PartitionKey> = match topic {
@@ -207,7 +219,9 @@ impl ReplicaManager {
         match self.partitions.get(&key) {
             Some(partition) if partition.offline.is_some() => Err(ErrorCode::KafkaStorageError),
             Some(partition) => Ok(partition),
-            None if self.broken.contains_key(&key) => Err(ErrorCode::KafkaStorageError),
+            None if self.broken.contains_key(&key) || self.missing.contains_key(&key) => {
+                Err(ErrorCode::KafkaStorageError)
+            }
             None if image.partition_by_id(key.topic_id, key.partition).is_some() => Err(ErrorCode::NotLeaderOrFollower),
             None => Err(ErrorCode::UnknownTopicOrPartition),
         }
@@ -229,17 +243,27 @@ impl ReplicaManager {
         }
     }
 
-    /// Takes a partition offline after a disk failure. It stays offline until the broker restarts, because its reads
-    /// and acknowledgements can no longer be trusted (`ReplicaManager.handleLogDirFailure`, but for a single
-    /// partition).
+    /// Takes a partition offline after a disk failure, with its whole log directory if the broker has several. It stays
+    /// offline until the broker restarts, because its reads and acknowledgements can no longer be trusted
+    /// (`ReplicaManager.handleLogDirFailure`).
     pub(super) fn take_offline(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
+        if self.partitions.contains_key(&key) && self.fail_directory(ctx, self.dir_of(key), error) {
+            return;
+        }
+        if let Some(partition) = self.partitions.get(&key) {
+            ctx.out.note(|| disk_error_event(&partition.name, error));
+            self.offline.insert(key);
+        }
+        self.stop_serving(ctx, key, error);
+    }
+
+    pub(super) fn stop_serving(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
+        self.end_move(ctx, key);
         self.unfollow(key);
         self.alter_partition.cancel(key);
         self.stop_cleaning(ctx.disk, key);
         if let Some(partition) = self.partitions.get_mut(&key) {
-            ctx.out.note(|| disk_error_event(&partition.name, error));
             partition.offline = Some(error.to_string());
-            self.offline.insert(key);
         }
         self.touch(ctx, key);
     }
@@ -340,6 +364,8 @@ impl ReplicaManager {
             let interval_ms = self.config.log_retention_check_interval_ms.max(1);
             self.retention.stepped(keys.last().copied(), keys.len(), now, interval_ms);
         }
+        self.check_dirs(ctx);
+        self.tick_moves(ctx, image);
         self.flush_dirty_logs(ctx);
         self.tick_cleaner(ctx, image);
     }
@@ -359,7 +385,13 @@ impl ReplicaManager {
         let mut deadline = self.isr_check.next.min(checkpoints).min(self.retention.next).min(self.cleaner.deadline());
         let probe = self.full_disk.as_ref().map(|full| full.next_probe);
         let others = [self.purgatory.deadline(), self.fetchers_deadline(), self.alter_partition.deadline(), probe];
-        for at in others.into_iter().flatten().chain(self.flush_policy.deadline()) {
+        for at in others
+            .into_iter()
+            .flatten()
+            .chain(self.flush_policy.deadline())
+            .chain(self.next_dir_check)
+            .chain(self.moves.deadline())
+        {
             deadline = deadline.min(at);
         }
         deadline
@@ -386,7 +418,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether every replica's log is usable: none failed to open, and none was taken offline by a disk error.
+    /// Whether every log in an online directory is usable: none failed to open, and none was taken offline by a disk
+    /// error.
     pub fn is_healthy(&self) -> bool {
         self.broken.is_empty() && self.offline.is_empty()
     }

@@ -9,6 +9,7 @@
 //! | Completing a delayed Fetch; how far a consumer may read | `fetch.rs` |
 //! | Truncating a follower's diverging log | `fetcher/response.rs` |
 //! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
+//! | The log directory of a replica; its failure; moves | `placement.rs`, `dir_failure.rs`, `moves.rs` |
 //! | Replication throttles | `throttle.rs` |
 //! | Directing a consumer to a follower in its rack | `selector.rs` |
 
@@ -29,12 +30,15 @@ pub mod alter_partition;
 mod assigned;
 mod cleaner;
 pub mod delete_records;
+mod dir_failure;
 mod directories;
 mod disk_space;
 mod durability;
 pub mod fetch;
 mod fetcher;
 mod flush_policy;
+mod moves;
+mod placement;
 pub mod produce;
 pub mod selector;
 mod stats;

@@ -261,7 +261,7 @@ impl ReplicaManager {
             Err(error) => {
                 let rejection = report_rejection(ctx, name, &error);
                 if let AppendError::Disk(error) = &error {
-                    self.write_failed(ctx, error, batch.header().total_len());
+                    self.write_failed(ctx, key, error, batch.header().total_len());
                     self.handle_disk_error(ctx, key, error);
                 }
                 Err(rejection)

@@ -124,7 +124,7 @@ impl ReplicaManager {
                     if let Some(partition) = self.partitions.get(&key).filter(|_| error.is_transient()) {
                         ctx.out.note(|| disk_error_event(&partition.name, &error));
                     }
-                    self.write_failed(ctx, &error, data.records.bytes().len());
+                    self.write_failed(ctx, key, &error, data.records.bytes().len());
                     self.handle_disk_error(ctx, key, &error);
                 }
                 // The records are invalid. Retry later, since they may have been corrupted in transit.

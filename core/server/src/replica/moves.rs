@@ -1,0 +1,354 @@
+//! Moves of replicas between a broker's log directories (KIP-113, KIP-858; Kafka: `ReplicaAlterLogDirsThread`,
+//! `LogManager.replaceCurrentWithFutureLog`).
+//!
+//! | Phase | On disk | After a crash |
+//! |---|---|---|
+//! | Copying, Syncing | `TOPIC-N` in the source, `TOPIC-N.ID-future` in the destination | The copy starts again |
+//! | Announced | The same, and the controller has the destination | Likewise. If the source is gone, the copy is used |
+//! | Retiring | `TOPIC-N` in both | The more up-to-date log is used (`placement.rs`) |
+//!
+//! Two volumes order their writes independently, so the source is deleted only once the destination has been flushed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_common::{
+    bug,
+    id::{Token, TopicPartition},
+};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    seam::{Ctx, Time},
+    trace::DirectoryChange,
+    view::FutureView,
+};
+use lab_storage::{
+    disk::{Disk, DiskError, FileId, SyncTarget},
+    log::{CopyError, LogCopy, checkpoint},
+};
+
+use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager, partition::Partition};
+use crate::metadata::{configs::Layers, image::MetadataImage};
+
+const THROTTLE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
+/// The most that one step copies, so that requests and heartbeats are served in between.
+const STEP_BYTES: u64 = 1 << 20;
+/// The number of steps into which a throttle divides the bytes of one second.
+const STEPS_PER_SECOND: u64 = 10;
+/// The pause after a step that found nothing to copy.
+const IDLE_MS: u64 = 50;
+/// The most destinations that are remembered for replicas that the broker does not host yet.
+const MAX_PREFERRED: usize = 100_000;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Moves {
+    active: BTreeMap<PartitionKey, Move>,
+    /// The directories requested for replicas that could not move yet (`LogManager.preferredLogDirs`).
+    preferred: BTreeMap<TopicPartition, i64>,
+    pub(super) next_step: Time,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Move {
+    from: usize,
+    to: usize,
+    copy: LogCopy,
+    phase: Phase,
+}
+
+#[derive(Clone, Debug)]
+enum Phase {
+    Copying,
+    /// The copy has caught up, and these syncs of it are pending.
+    Syncing(BTreeSet<Token>),
+    /// The copy is on disk, and waits until the metadata has its directory.
+    Announced,
+    /// The replica uses the copy. These files of the source stay open for the responses that refer to them.
+    Retiring(Vec<FileId>),
+}
+
+impl Moves {
+    pub(super) fn contains(&self, key: PartitionKey) -> bool {
+        self.active.contains_key(&key)
+    }
+
+    /// Returns the destination of replica `key`, if the controller should have that as its directory already.
+    pub(super) fn announced(&self, key: PartitionKey) -> Option<usize> {
+        self.active.get(&key).filter(|it| matches!(it.phase, Phase::Announced)).map(|it| it.to)
+    }
+
+    pub(super) fn take_preferred(&mut self, name: &TopicPartition) -> Option<usize> {
+        self.preferred.remove(name).map(|at| at as usize)
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        (!self.active.is_empty()).then_some(self.next_step)
+    }
+}
+
+impl ReplicaManager {
+    /// Starts to move the replica of partition `name` to directory `to`, in place of any other move. If it is there
+    /// already, only cancels such a move (`ReplicaManager.alterReplicaLogDirs`).
+    pub(crate) fn request_move(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        name: &TopicPartition,
+        to: usize,
+    ) -> Result<(), ErrorCode> {
+        let key = image.topic_id(&name.topic).map(|topic_id| PartitionKey { topic_id, partition: name.partition });
+        let found = key.ok_or(ErrorCode::UnknownTopicOrPartition).and_then(|key| Ok(self.find(image, key)?.key));
+        let phase = key.and_then(|key| self.moves.active.get(&key)).map(|it| (it.to, &it.phase));
+        let is_retiring = matches!(phase, Some((_, Phase::Retiring(_))));
+        let is_repeated = phase.is_some_and(|(destination, _)| destination == to);
+        if (found.is_err() || is_retiring) && self.dirs.len() > 1 && self.moves.preferred.len() < MAX_PREFERRED {
+            self.moves.preferred.insert(name.clone(), to as i64);
+        }
+        let key = found.map_err(|error| match error {
+            ErrorCode::NotLeaderOrFollower => ErrorCode::ReplicaNotAvailable,
+            error => error,
+        })?;
+        if is_retiring || is_repeated {
+            return Ok(());
+        }
+        self.cancel_move(ctx, key);
+        if self.dir_of(key) == to {
+            return Ok(());
+        }
+        // As in Kafka, no future log is created while a directory is offline, which may hold one already.
+        let has_started = self.dirs.iter().all(|dir| dir.is_online()) && self.start_move(ctx, key, to, None);
+        if has_started { Ok(()) } else { Err(ErrorCode::KafkaStorageError) }
+    }
+
+    /// Returns the progress of the move of `partition`, if it has a future replica.
+    pub(crate) fn future_of(&self, partition: &Partition) -> Option<FutureView> {
+        let it = self.moves.active.get(&partition.key).filter(|it| !matches!(it.phase, Phase::Retiring(_)))?;
+        let log_end_offset = it.copy.log_end_offset().unwrap_or(partition.log.log_start_offset());
+        Some(FutureView { directory: it.to + 1, log_end_offset, size_bytes: it.copy.size() })
+    }
+
+    /// Resumes the move that was in progress at the last shutdown, if the newly hosted replica `key` had one. `is_new`
+    /// says that its log is gone, so that a future log holds the only records that are left.
+    pub(super) fn resume_move(&mut self, ctx: &mut Ctx, key: PartitionKey, is_new: bool) {
+        for at in 0..self.dirs.len() {
+            let Some(dir) = self.dirs[at].futures.remove(&key) else { continue };
+            let name = self.partitions[&key].name.clone();
+            if is_new {
+                self.set_aside(ctx, at, &dir, (key, &name));
+            } else if at == self.dir_of(key) || self.moves.contains(key) {
+                directories::delete(ctx.disk, &dir, &name, key.topic_id);
+            } else {
+                self.start_move(ctx, key, at, Some(dir));
+            }
+        }
+    }
+
+    /// Creates the future replica in directory `to`, or reuses its `existing` path. Returns whether that succeeded.
+    fn start_move(&mut self, ctx: &mut Ctx, key: PartitionKey, to: usize, existing: Option<String>) -> bool {
+        // Compaction would replace the segments that have been copied.
+        self.stop_cleaning(ctx.disk, key);
+        let from = self.dir_of(key);
+        let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return false };
+        let name = partition.name.clone();
+        let dir = existing.unwrap_or_else(|| self.dirs[to].file(directories::future(&name, key.topic_id)));
+        match LogCopy::start(&mut partition.log, ctx.disk, dir.clone()) {
+            Ok(copy) => {
+                ctx.out.note(|| event(to, Some(&name), DirectoryChange::MoveStarted { from: from + 1 }));
+                if self.moves.active.is_empty() {
+                    self.moves.next_step = ctx.now.mono;
+                }
+                self.moves.active.insert(key, Move { from, to, copy, phase: Phase::Copying });
+                self.dirs[to].logs += 1;
+                true
+            }
+            Err(error) => {
+                directories::delete(ctx.disk, &dir, &name, key.topic_id);
+                self.move_failed(ctx, key, to, &error);
+                false
+            }
+        }
+    }
+
+    /// Copies the next records of the moving replicas, and advances those that have caught up.
+    pub(super) fn tick_moves(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        if self.moves.deadline().is_none_or(|at| ctx.now.mono < at) || self.is_behind() {
+            return;
+        }
+        // Kafka reads the limit only from dynamic configs (`BrokerConfigHandler`).
+        let layers = Layers::of(image, &self.config);
+        let limit = layers.broker.get(THROTTLE).or_else(|| layers.cluster.get(THROTTLE));
+        let limit: u64 = limit.and_then(|limit| limit.trim().parse().ok()).unwrap_or(u64::MAX);
+        let (mut budget, mut copied) = (limit.div_ceil(STEPS_PER_SECOND).min(STEP_BYTES), 0);
+        for key in self.moves.active.keys().copied().collect::<Vec<_>>() {
+            let (Some(it), Some(partition)) = (self.moves.active.get_mut(&key), self.partitions.get(&key)) else {
+                continue;
+            };
+            let (to, size) = (it.to, it.copy.size());
+            let is_complete = match it.phase {
+                Phase::Retiring(_) => continue,
+                Phase::Announced if bug!(MoveSkipsLatestRecords) => Ok(true),
+                _ => it.copy.advance(&partition.log, ctx.disk, &mut budget),
+            };
+            copied += it.copy.size().saturating_sub(size);
+            ctx.out.because(None);
+            if let Err(error) = is_complete.and_then(|is_complete| self.advance_phase(ctx, image, key, is_complete)) {
+                self.move_failed(ctx, key, to, &error);
+            }
+        }
+        let pause_ms = if copied == 0 { IDLE_MS } else { (copied * 1000).div_ceil(limit.max(1)) };
+        self.moves.next_step = ctx.now.mono.plus_ms(pause_ms);
+    }
+
+    fn advance_phase(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        key: PartitionKey,
+        is_complete: bool,
+    ) -> Result<(), CopyError> {
+        let it = self.moves.active.get_mut(&key).expect("its caller found it");
+        if it.copy.synced_to().is_none() && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
+        {
+            self.unreported.insert(key);
+        }
+        let assigned = image.partition_by_id(key.topic_id, key.partition).map(|p| p.directory(self.local));
+        match it.phase {
+            Phase::Copying if is_complete => {
+                let targets = it.copy.sync(&self.partitions[&key].log, ctx.disk)?;
+                it.phase = Phase::Syncing(targets.into_iter().map(|target| ctx.out.sync(target)).collect());
+            }
+            Phase::Announced if is_complete && assigned == Some(self.dirs[it.to].id) => self.switch(ctx, key)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Handles a completed sync, and returns whether it belonged to a move.
+    pub(super) fn move_synced(&mut self, ctx: &mut Ctx, token: Token, result: &Result<(), DiskError>) -> bool {
+        for (&key, it) in &mut self.moves.active {
+            let Phase::Syncing(tokens) = &mut it.phase else { continue };
+            if !tokens.remove(&token) {
+                continue;
+            }
+            match result {
+                // A segment that retention has deleted meanwhile needs no sync.
+                Ok(()) | Err(DiskError::NotFound(_)) if tokens.is_empty() => {
+                    it.phase = Phase::Announced;
+                    self.unreported.insert(key);
+                }
+                Ok(()) | Err(DiskError::NotFound(_)) => {}
+                Err(error) => {
+                    let to = it.to;
+                    self.move_failed(ctx, key, to, &CopyError::Target(error.clone()));
+                }
+            }
+            return true;
+        }
+        false
+    }
+
+    /// Makes the replica continue in its complete copy.
+    fn switch(&mut self, ctx: &mut Ctx, key: PartitionKey) -> Result<(), CopyError> {
+        let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
+        let (name, log, from, to) = (partition.name.clone(), &partition.log, it.from, it.to);
+        let [high_watermark, flushed, start] =
+            [partition.high_watermark(), log.recovery_point(), log.log_start_offset()].map(Some);
+        let (cleaned, synced) = (log.cleaned_to(), flushed.min(it.copy.synced_to()));
+        // The destination's checkpoints must list the log before it has its final name.
+        self.dirs[to].make_room(ctx.disk, &name, key.topic_id).map_err(CopyError::Target)?;
+        self.dirs[to].checkpointed.put(&name, [high_watermark, synced, start, cleaned]);
+        let written = self.rewrite_checkpoints(ctx.disk, to);
+        self.dirs[to].checkpointed.discard(&name);
+        written.map_err(CopyError::Target)?;
+
+        let partition = self.partitions.get_mut(&key).expect("it was just found");
+        let it = self.moves.active.get_mut(&key).expect("it was just found");
+        let dir = self.dirs[to].file(&name);
+        it.phase = Phase::Retiring(it.copy.take_over(&mut partition.log, ctx.disk, &dir)?);
+        partition.dir.clone_from(&dir);
+        let is_flush_due = partition.is_flush_due();
+        self.dirs[from].checkpointed.put(&name, [high_watermark, flushed, start, cleaned]);
+        self.dirs[from].logs -= 1;
+        ctx.out.note(|| event(to, Some(&name), DirectoryChange::Moved { from: from + 1 }));
+        self.changed(key);
+        self.flushes.cancel(key);
+        let files = [checkpoint::RECOVERY_POINT, checkpoint::LOG_START_OFFSET].map(|file| self.dirs[to].file(file));
+        self.flush_with(ctx, key, files.into_iter().chain([dir]).map(SyncTarget::Path).collect());
+        if is_flush_due {
+            self.await_flush(ctx, key);
+        }
+        if bug!(MoveDeletesBeforeSync) {
+            self.finish_move(ctx, key);
+        }
+        Ok(())
+    }
+
+    /// Deletes the source of replica `key`, if that has moved. Call it when the replica's log has been flushed.
+    pub(super) fn finish_move(&mut self, ctx: &mut Ctx, key: PartitionKey) {
+        if !self.moves.active.get(&key).is_some_and(|it| matches!(it.phase, Phase::Retiring(_))) {
+            return;
+        }
+        self.cancel_move(ctx, key);
+        let preferred = self.moves.take_preferred(&self.partitions[&key].name);
+        if let Some(to) = preferred.filter(|to| *to != self.dir_of(key) && self.dirs[*to].is_online()) {
+            self.start_move(ctx, key, to, None);
+        }
+    }
+
+    /// Ends the move of replica `key`, and deletes the log that the replica does not use.
+    pub(super) fn cancel_move(&mut self, ctx: &mut Ctx, key: PartitionKey) {
+        let Some(it) = self.end_move(ctx, key) else { return };
+        let (name, is_retiring) = (self.partitions[&key].name.clone(), matches!(it.phase, Phase::Retiring(_)));
+        let at = if is_retiring { it.from } else { it.to };
+        if !self.dirs[at].is_online() {
+            return;
+        }
+        let dir = if is_retiring { self.dirs[at].file(&name) } else { it.copy.dir().into() };
+        directories::delete(ctx.disk, &dir, &name, key.topic_id);
+        if is_retiring {
+            self.dirs[at].checkpointed.discard(&name);
+            self.dirs[at].checkpointed.are_stale = self.rewrite_checkpoints(ctx.disk, at).is_err();
+        }
+        // If a power loss undoes the deletion, the next start resumes the move or sets the log aside.
+        ctx.out.sync(SyncTarget::Path(dir));
+    }
+
+    /// Ends the moves out of and into the failed directory `at`. Their files stay, for the next start.
+    pub(super) fn abandon_moves_in(&mut self, ctx: &mut Ctx, at: usize) {
+        let is_affected = |it: &Move| it.to == at || (it.from == at && !matches!(it.phase, Phase::Retiring(_)));
+        let keys: Vec<_> = self.moves.active.iter().filter(|(_, it)| is_affected(it)).map(|(key, _)| *key).collect();
+        keys.into_iter().for_each(|key| _ = self.end_move(ctx, key));
+    }
+
+    /// Closes the files of all moves at shutdown. Each copy is emptied, because it is not synced.
+    pub(super) fn close_moves(&mut self, disk: &mut dyn Disk) {
+        for (_, mut it) in std::mem::take(&mut self.moves.active) {
+            match it.phase {
+                Phase::Retiring(files) => files.into_iter().for_each(|file| disk.close(file)),
+                _ => _ = it.copy.clear(disk),
+            }
+        }
+    }
+
+    pub(super) fn end_move(&mut self, ctx: &mut Ctx, key: PartitionKey) -> Option<Move> {
+        let mut it = self.moves.active.remove(&key)?;
+        it.copy.close_files(ctx.disk);
+        if let Phase::Retiring(files) = &it.phase {
+            files.iter().for_each(|file| ctx.disk.close(*file));
+        } else {
+            self.dirs[it.to].logs -= 1;
+            self.unreported.insert(key);
+            ctx.out.note(|| event(it.to, Some(&self.partitions[&key].name), DirectoryChange::MoveCancelled));
+        }
+        Some(it)
+    }
+
+    /// Handles a disk error in a move to directory `to`. A transient one, such as a full destination, only cancels the
+    /// move. Kafka takes that directory offline.
+    fn move_failed(&mut self, ctx: &mut Ctx, key: PartitionKey, to: usize, error: &CopyError) {
+        match error {
+            CopyError::Source(error) | CopyError::Target(error) if error.is_transient() => self.cancel_move(ctx, key),
+            CopyError::Source(error) => self.take_offline(ctx, key, error),
+            CopyError::Target(error) => _ = self.fail_directory(ctx, to, error),
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! The choice of a replica's log directory, and its report to the controller (KIP-858, KIP-1066; Kafka:
+//! `LogManager.getOrCreateLog`, `AssignmentsManager`).
+
+use std::collections::BTreeMap;
+
+use lab_common::{
+    bug,
+    id::{TopicPartition, Uuid},
+};
+use lab_protocol::{
+    config::value::items,
+    wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData},
+};
+use lab_runtime::{seam::Ctx, trace::DirectoryChange};
+use lab_storage::{disk::DiskError, log::Log};
+
+use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
+use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
+
+/// `AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST`.
+const MAX_ASSIGNMENTS: usize = 2250;
+
+/// A disk error, with the index of the log directory in which it occurred.
+pub(super) type DirError = (usize, DiskError);
+
+impl ReplicaManager {
+    /// Returns the log of partition `key` that was found at startup, and the index of its directory. `assigned` is the
+    /// directory's ID according to the controller.
+    pub(super) fn existing_log(
+        &mut self,
+        ctx: &mut Ctx,
+        (key, name): (PartitionKey, &TopicPartition),
+        assigned: Uuid,
+    ) -> Result<Option<(usize, Log)>, DirError> {
+        let mut best = self.newest_log(ctx, (key, name), assigned)?;
+        // The controller learns of a move's destination only once the copy is on disk
+        // (`LogManager.recoverAbandonedFutureLogs`). Unlike in Kafka, the original wins as long as it exists.
+        if best.is_none()
+            && let Some(at) = self.online_dirs().into_iter().find(|at| self.dirs[*at].id == assigned)
+            && let Some(future) = self.dirs[at].futures.remove(&key)
+        {
+            let log = self.dirs[at].promote(ctx, &self.config, &future, name, key.topic_id);
+            best = Some((at, log.map_err(|error| (at, error))?));
+        }
+        Ok(best)
+    }
+
+    /// Claims the logs of partition `key` in all directories, and keeps the most up-to-date one. There are two after a
+    /// crash at the end of a move, or when a directory returns. Kafka then refuses to start.
+    fn newest_log(
+        &mut self,
+        ctx: &mut Ctx,
+        (key, name): (PartitionKey, &TopicPartition),
+        assigned: Uuid,
+    ) -> Result<Option<(usize, Log)>, DirError> {
+        let mut logs = Vec::new();
+        for at in self.online_dirs() {
+            match self.dirs[at].claim(ctx, &self.config, key, name) {
+                Ok(log) => logs.extend(log.map(|log| (at, log))),
+                Err(error) => {
+                    logs.iter_mut().for_each(|(_, log)| log.close_files(ctx.disk));
+                    return Err((at, error));
+                }
+            }
+        }
+        let rank = |(at, log): &(usize, Log)| (log.last_epoch(), log.log_end_offset(), self.dirs[*at].id == assigned);
+        let best = (0..logs.len()).max_by_key(|i| rank(&logs[*i])).map(|i| logs.swap_remove(i));
+        for (at, mut log) in logs {
+            log.close_files(ctx.disk);
+            self.set_aside(ctx, at, log.dir(), (key, name));
+        }
+        Ok(best)
+    }
+
+    pub(super) fn set_aside(
+        &mut self,
+        ctx: &mut Ctx,
+        at: usize,
+        dir: &str,
+        (key, name): (PartitionKey, &TopicPartition),
+    ) {
+        match directories::move_aside(ctx.disk, dir, name, key.topic_id) {
+            Ok(()) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::SetAside)),
+            Err(error) => _ = self.fail_directory(ctx, at, &error),
+        }
+    }
+
+    /// Chooses the directory of a new log. Returns `None` if the replica's log may be in an offline directory
+    /// (`Partition.createLogInAssignedDirectoryId`).
+    pub(super) fn place(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        name: &TopicPartition,
+        assigned: Uuid,
+    ) -> Option<usize> {
+        if !self.has_several_dirs() {
+            return Some(0);
+        }
+        let online = self.online_dirs();
+        let hint = online.iter().copied().find(|at| self.dirs[*at].id == assigned);
+        let is_elsewhere = hint.is_none() && !assigned.is_zero();
+        if is_elsewhere && online.len() < self.dirs.len() && !bug!(OfflineReplicaRecreated) {
+            return None;
+        }
+        let preferred = self.moves.take_preferred(name).filter(|at| online.contains(at));
+        // `LogManager.nextLogDirs`: free space plays no part.
+        let open = || online.iter().copied().filter(|at| !self.is_cordoned(image, *at));
+        let emptiest = || open().min_by_key(|at| self.dirs[*at].logs + self.dirs[*at].unclaimed.len());
+        let at = preferred.or(hint).or_else(emptiest).or(online.first().copied())?;
+        if is_elsewhere {
+            ctx.out.note(|| event(at, Some(name), DirectoryChange::Recreated));
+        } else {
+            ctx.out.trace(|| event(at, Some(name), DirectoryChange::Placed));
+        }
+        Some(at)
+    }
+
+    /// Whether `cordoned.log.dirs` covers directory `at`. It holds `*`, or entries of `log.dirs` as they were written.
+    pub(crate) fn is_cordoned(&self, image: &MetadataImage, at: usize) -> bool {
+        let layers = Layers::of(image, &self.config);
+        let cordoned = layers.value("cordoned.log.dirs").unwrap_or_default();
+        if cordoned.trim().is_empty() || self.dirs.len() == 1 {
+            return !cordoned.trim().is_empty();
+        }
+        let written = layers.value("log.dirs").or_else(|| layers.value("log.dir")).unwrap_or_default();
+        let names = ["*", &self.dirs[at].path, items(&written).get(at).copied().unwrap_or("*")];
+        items(&cordoned).iter().any(|item| names.contains(item))
+    }
+
+    /// Notes that the controller may not know the directory of replica `key`, which it has as `assigned`. A broker
+    /// with one directory reports it only to bring an offline replica back.
+    pub(super) fn check_assignment(&mut self, key: PartitionKey, assigned: Uuid) {
+        if self.has_several_dirs() || assigned == LOST_DIRECTORY {
+            self.unreported.insert(key);
+        }
+    }
+
+    pub(crate) fn has_unreported_dirs(&self) -> bool {
+        !self.unreported.is_empty()
+    }
+
+    /// Returns a request with the directories that differ from the controller's. Each change of a partition in the
+    /// metadata compares them again, so a lost or late request is corrected.
+    pub(crate) fn next_assignments(&mut self, image: &MetadataImage) -> Option<AssignReplicasToDirsRequest> {
+        let (mut directories, mut count) = (BTreeMap::<Uuid, Vec<TopicData>>::new(), 0);
+        while count < MAX_ASSIGNMENTS
+            && let Some(key) = self.unreported.pop_first()
+        {
+            let Some(partition) = image.partition_by_id(key.topic_id, key.partition) else { continue };
+            let assigned = partition.directory(self.local);
+            let Some(actual) = self.directory_to_report(key, assigned).filter(|id| *id != assigned) else { continue };
+            let topics = directories.entry(actual).or_default();
+            if topics.last().is_none_or(|topic| topic.topic_id != key.topic_id) {
+                topics.push(TopicData { topic_id: key.topic_id, partitions: Vec::new() });
+            }
+            topics.last_mut()?.partitions.push(PartitionData { partition_index: key.partition });
+            count += 1;
+        }
+        let directories = directories.into_iter().map(|(id, topics)| DirectoryData { id, topics }).collect();
+        let (broker_id, broker_epoch) = (self.local.0, self.broker_epoch);
+        (count > 0).then_some(AssignReplicasToDirsRequest { broker_id, broker_epoch, directories })
+    }
+
+    fn directory_to_report(&self, key: PartitionKey, assigned: Uuid) -> Option<Uuid> {
+        if !self.partitions.contains_key(&key) {
+            return self.missing.contains_key(&key).then_some(LOST_DIRECTORY);
+        }
+        let dir = &self.dirs[self.moves.announced(key).unwrap_or_else(|| self.dir_of(key))];
+        match dir.is_online() {
+            true => Some(dir.id).filter(|_| !(assigned.is_zero() && bug!(PlacementUnreported))),
+            // The heartbeats report the directory itself.
+            false if assigned == dir.id => None,
+            false => Some(LOST_DIRECTORY),
+        }
+    }
+}
