@@ -11,6 +11,7 @@ pub mod group;
 pub mod metadata;
 pub mod node;
 pub mod raft;
+pub mod remote;
 pub mod replica;
 pub mod security;
 pub mod share;

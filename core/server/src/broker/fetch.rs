@@ -87,6 +87,7 @@ impl Api for FetchRequest {
                     session,
                     behind: Vec::new(),
                     client,
+                    remote_reads: None,
                 };
                 broker.replicas.fetch(ctx, &broker.image, plan, reply, max_wait_ms);
             }

@@ -11,11 +11,11 @@ use lab_protocol::{
         },
     },
 };
-use lab_runtime::{reply::Reply, seam::Ctx};
-use lab_storage::{
-    disk::Disk,
-    log::{LookupError, TimestampOffset},
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
 };
+use lab_storage::log::{LookupError, TimestampOffset};
 
 use super::{Broker, api::Api, dedup::Deduplicator};
 use crate::replica::PartitionKey;
@@ -25,11 +25,31 @@ const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
-/// The special ListOffsets timestamp that requests the earliest offset on local disk. It gives the same result as
-/// `EARLIEST`, because Kafka Lab has no tiered storage.
+/// The first offset on the broker's disk (KIP-405).
 const EARLIEST_LOCAL: i64 = -4;
+/// The last offset in remote storage (KIP-1005).
 const LATEST_TIERED: i64 = -5;
+/// The first offset that has not been copied to remote storage (KIP-1023).
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
+
+/// A request whose lookups by time wait for remote storage (`DelayedRemoteListOffsets`, KIP-1075).
+#[derive(Clone, Debug)]
+pub(super) struct DelayedListOffsets {
+    pub reply: Reply,
+    pub deadline: Time,
+    /// The replica ID, and whether the isolation level is `read_committed`.
+    asker: (i32, bool),
+    response: ListOffsetsResponse,
+    /// The lookups without a result, each with the indexes of its topic and partition in the response.
+    waiting: Vec<(usize, usize, ListOffsetsPartition)>,
+}
+
+/// The result of a lookup.
+enum Lookup {
+    Done(Option<TimestampOffset>),
+    /// Remote storage is being read.
+    Pending,
+}
 
 /// Returns the first ListOffsets version that accepts `timestamp`, or `i16::MAX` if none does. Negative timestamps are
 /// sentinels that were added in different versions, such as -3 for the record with the largest timestamp
@@ -53,37 +73,22 @@ impl Api for ListOffsetsRequest {
             // only if it has an authorized topic to look up.
             return broker.conns.respond::<Self>(ctx, &reply, &error_response(self.topics));
         }
-        let (replica, read_committed) = (self.replica_id, self.isolation_level == 1);
-        let mut topics = Vec::with_capacity(self.topics.len());
+        let (mut topics, mut waiting) = (Vec::with_capacity(self.topics.len()), Vec::new());
         let (allowed, denied): (Vec<_>, Vec<_>) =
             self.topics.into_iter().partition(|topic| broker.may(&reply, Resource::Topic(&topic.name)));
         for (name, partitions) in by_partition(allowed) {
             let mut responses = Vec::with_capacity(partitions.len());
             for (requested, twice) in partitions {
-                let found = if twice {
-                    Err(ErrorCode::InvalidRequest)
-                } else {
-                    broker.fetch_offset_for_timestamp(
-                        ctx.disk,
-                        &name,
-                        &requested,
-                        (replica, read_committed),
-                        reply.version,
-                    )
-                };
-                let mut result =
-                    ListOffsetsPartitionResponse { partition_index: requested.partition_index, ..Default::default() };
-                match found {
-                    Ok(Some(found)) => {
-                        (result.timestamp, result.offset) = (found.timestamp, found.offset);
-                        if reply.version >= 4 {
-                            result.leader_epoch = found.leader_epoch;
-                        }
-                    }
-                    Ok(None) => {}
-                    Err(error) => result.error_code = error.code(),
-                }
-                responses.push(result);
+                let (partition_index, error) = (
+                    requested.partition_index,
+                    if twice { ErrorCode::InvalidRequest } else { ErrorCode::RequestTimedOut },
+                );
+                waiting.extend((!twice).then_some((topics.len(), responses.len(), requested)));
+                responses.push(ListOffsetsPartitionResponse {
+                    partition_index,
+                    error_code: error.code(),
+                    ..Default::default()
+                });
             }
             topics.push(ListOffsetsTopicResponse { name, partitions: responses });
         }
@@ -99,25 +104,67 @@ impl Api for ListOffsetsRequest {
             name: topic.name,
         }));
         let response = ListOffsetsResponse { topics, ..Default::default() };
-        broker.conns.respond::<Self>(ctx, &reply, &response);
+        let default_ms = broker.replicas.remote.as_ref().map_or(0, |remote| remote.settings.list_offsets_timeout_ms);
+        let deadline =
+            ctx.now.mono.plus_ms(u64::try_from(self.timeout_ms).ok().filter(|ms| *ms > 0).unwrap_or(default_ms));
+        let asker = (self.replica_id, self.isolation_level == 1);
+        broker.continue_list_offsets(ctx, DelayedListOffsets { reply, deadline, asker, response, waiting });
     }
 }
 
 impl Broker {
+    /// Repeats the delayed lookups if remote storage has responded, and responds to the requests that have timed out.
+    pub(super) fn complete_remote_list_offsets(&mut self, ctx: &mut Ctx) {
+        let Some(remote) = &mut self.remote else { return };
+        if std::mem::take(&mut remote.has_news) || remote.list_offsets.iter().any(|it| it.deadline <= ctx.now.mono) {
+            for delayed in std::mem::take(&mut remote.list_offsets) {
+                self.continue_list_offsets(ctx, delayed);
+            }
+        }
+    }
+
+    /// Performs the lookups of `request` that have no result yet, and responds unless some must wait. Those that are
+    /// still waiting at the deadline get REQUEST_TIMED_OUT.
+    fn continue_list_offsets(&mut self, ctx: &mut Ctx, mut request: DelayedListOffsets) {
+        let version = request.reply.version;
+        request.waiting.retain(|(topic, partition, requested)| {
+            let topic = &mut request.response.topics[*topic];
+            let result = &mut topic.partitions[*partition];
+            match self.fetch_offset_for_timestamp(ctx, &topic.name, requested, request.asker, version) {
+                Ok(Lookup::Pending) => return true,
+                Ok(Lookup::Done(Some(found))) => {
+                    (result.error_code, result.timestamp, result.offset) = (0, found.timestamp, found.offset);
+                    if version >= 4 {
+                        result.leader_epoch = found.leader_epoch;
+                    }
+                }
+                Ok(Lookup::Done(None)) => result.error_code = 0,
+                Err(error) => result.error_code = error.code(),
+            }
+            false
+        });
+        match &mut self.remote {
+            Some(remote) if !request.waiting.is_empty() && ctx.now.mono < request.deadline => {
+                remote.list_offsets.push(request)
+            }
+            _ => self.conns.respond::<ListOffsetsRequest>(ctx, &request.reply, &request.response),
+        }
+    }
+
     /// Looks up the offset for one partition entry (`requested`) of a ListOffsets request
-    /// (`Partition.fetchOffsetForTimestamp`). Returns the offset with its timestamp and leader epoch, or `Ok(None)` if
-    /// no offset matches.
+    /// (`Partition.fetchOffsetForTimestamp`). Returns the offset with its timestamp and leader epoch, if one
+    /// matches.
     ///
     /// A consumer (`replica_id` is -1) sees the log only up to the high watermark, or up to the last stable offset if
     /// `read_committed` is set.
     fn fetch_offset_for_timestamp(
-        &self,
-        disk: &dyn Disk,
+        &mut self,
+        ctx: &mut Ctx,
         topic: &str,
         requested: &ListOffsetsPartition,
         (replica_id, read_committed): (i32, bool),
         version: i16,
-    ) -> Result<Option<TimestampOffset>, ErrorCode> {
+    ) -> Result<Lookup, ErrorCode> {
         if version < min_version_for(requested.timestamp) {
             return Err(ErrorCode::UnsupportedVersion);
         }
@@ -142,23 +189,34 @@ impl Broker {
         // (KIP-207).
         let unsettled = from_client && epoch_start > partition.high_watermark();
         let not_yet = if version >= 5 { ErrorCode::OffsetNotAvailable } else { ErrorCode::LeaderNotAvailable };
-        let at = |offset: i64, leader_epoch: i32| Some(TimestampOffset { timestamp: -1, offset, leader_epoch });
+        let at = |offset: i64, leader_epoch: i32| {
+            Ok(Lookup::Done(Some(TimestampOffset { timestamp: -1, offset, leader_epoch })))
+        };
+        let with_epoch = |offset: i64| at(offset, log.epochs().epoch_at(offset).unwrap_or(-1));
         let broken = |error: LookupError| ErrorCode::from_code(error.code());
+        let (start, local_start, highest_remote) =
+            (log.log_start_offset(), log.local_log_start_offset(), log.highest_remote_offset());
         let found = match requested.timestamp {
             LATEST if unsettled => return Err(not_yet),
-            LATEST => return Ok(at(readable, partition.leader_epoch())),
-            EARLIEST | EARLIEST_LOCAL => {
-                let start = log.log_start_offset();
-                return Ok(at(start, log.epochs().epoch_at(start).unwrap_or(-1)));
-            }
-            LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(None),
-            MAX_TIMESTAMP => log.offset_of_max_timestamp(disk).map_err(broken)?,
+            LATEST => return at(readable, partition.leader_epoch()),
+            EARLIEST => return with_epoch(start),
+            EARLIEST_LOCAL => return with_epoch(local_start),
+            LATEST_TIERED | EARLIEST_PENDING_UPLOAD if log.config().tiering.is_none() => return Ok(Lookup::Done(None)),
+            LATEST_TIERED => return with_epoch(highest_remote),
+            // The broker has not loaded the list of remote segments yet.
+            EARLIEST_PENDING_UPLOAD if highest_remote < 0 && start < local_start => return Ok(Lookup::Done(None)),
+            EARLIEST_PENDING_UPLOAD => return with_epoch(start.max(highest_remote + 1)),
+            // As in Kafka, only the local segments are searched.
+            MAX_TIMESTAMP => log.offset_of_max_timestamp(ctx.disk).map_err(broken)?,
             ..0 => unreachable!("the version check rejects other negative timestamps"),
-            timestamp => log.offset_for_timestamp(disk, timestamp).map_err(broken)?,
+            timestamp => match self.replicas.offset_for_timestamp(ctx, partition.key, timestamp)? {
+                Some(found) => found,
+                None => return Ok(Lookup::Pending),
+            },
         };
         match found.filter(|f| f.offset < readable) {
             None if unsettled => Err(not_yet),
-            found => Ok(found),
+            found => Ok(Lookup::Done(found)),
         }
     }
 }

@@ -22,6 +22,7 @@ mod shutdown;
 // The local replicas, and the coordinators that store their state in them.
 mod coordinators;
 mod groups;
+mod remote;
 mod replicas;
 mod share;
 mod transactions;
@@ -111,6 +112,7 @@ pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
+    &remote::RemoteComponent,
     &init_producer_id::ProducerIdsComponent,
     &groups::GroupsComponent,
     &transactions::TransactionsComponent,
@@ -134,6 +136,8 @@ pub struct Broker {
     authorizer: Authorizer,
 
     replicas: ReplicaManager,
+    /// Set with `remote.log.storage.system.enable`.
+    remote: Option<Box<remote::Remote>>,
     /// The Produce requests whose records a background job is validating, keyed by the ID (token) of that job.
     validating: BTreeMap<Token, PendingValidation>,
     /// The config changes whose TLS stores a background job is checking, keyed by the token of that job.
@@ -182,6 +186,7 @@ impl Broker {
             image: MetadataImage::default(),
             authorizer: Authorizer::new(&config),
             replicas,
+            remote: remote::Remote::new(&config),
             validating: BTreeMap::new(),
             checking_stores: BTreeMap::new(),
             producer_ids: ProducerIds::default(),
@@ -278,7 +283,7 @@ impl Machine for Broker {
                     self.replicas.job_done(ctx, token, result);
                 }
             }
-            Input::RemoteDone { .. } => {}
+            Input::RemoteDone { token, result } => self.remote_done(ctx, token, result),
             Input::Shutdown => self.begin_shutdown(ctx),
             Input::Writable { .. } | Input::Command(_) => {}
         }

@@ -243,7 +243,7 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
             if let Some(why) = topic_name::invalid(name) {
                 return error(ErrorCode::InvalidTopicException, format!("Topic name is invalid: {why}"));
             }
-            check_topic_values(&all, state)?;
+            check_topic_values(&all, state.image.config(resource, "remote.storage.enable"), state)?;
             if state.image.topic(name).is_none() {
                 return error(ErrorCode::UnknownTopicOrPartition, format!("The topic '{name}' does not exist."));
             }
@@ -328,7 +328,11 @@ pub(super) fn values_of(
 }
 
 /// Validates a topic's complete configuration (Kafka: `LogConfig.validate`).
-fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Result<(), ApiError> {
+fn check_topic_values(
+    all: &BTreeMap<String, String>,
+    was_tiered: Option<&str>,
+    state: &State<'_>,
+) -> Result<(), ApiError> {
     if let Some(unknown) = all.keys().find(|key| table::key(Scope::Topic, key).is_none()) {
         return error(ErrorCode::InvalidConfig, format!("Unknown topic config name: {unknown}"));
     }
@@ -341,12 +345,9 @@ fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
             format!("conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})");
         return error(ErrorCode::InvalidConfig, message);
     }
-    if values.get("remote.storage.enable").is_some_and(|value| value == "true") {
-        let message = "Tiered Storage functionality is disabled in the broker. \
-                       Topic cannot be configured with remote log storage.";
-        return error(ErrorCode::InvalidConfig, message);
-    }
-    Ok(())
+    let was_tiered = was_tiered.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+    super::tiered_configs::check(&values, was_tiered, state.config.has_remote_storage())
+        .or_else(|message| error(ErrorCode::InvalidConfig, message))
 }
 
 fn push(batch: &mut Batch, resource: &ConfigResource, key: &str, value: Option<String>, state: &State<'_>) {
@@ -379,7 +380,7 @@ pub(super) fn of_new_topic(topic: &CreatableTopic, state: &State<'_>) -> Result<
         return error(ErrorCode::InvalidConfig, message);
     }
     let all = changes.iter().filter_map(|(key, value)| Some((key.clone(), value.clone()?))).collect();
-    check_topic_values(&all, state)?;
+    check_topic_values(&all, None, state)?;
     let mut batch = Batch::default();
     for (key, value) in changes {
         push(&mut batch, &resource, &key, value, state);

@@ -36,6 +36,7 @@ mod delete_topics;
 mod elect_leaders;
 mod list_partition_reassignments;
 mod producer_ids;
+mod tiered_configs;
 mod unregister_broker;
 mod unregister_controller;
 mod update_features;

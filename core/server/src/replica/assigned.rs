@@ -94,7 +94,7 @@ impl ReplicaManager {
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
         let previous_isr = partition.registration.isr.clone();
-        let is_flush_due = partition.is_flush_due();
+        let (is_flush_due, is_tiered) = (partition.is_flush_due(), partition.log.config().tiering.is_some());
         match partition.apply(ctx, self.local, registration) {
             Ok(Transition::None) => return,
             Ok(Transition::BecameLeader) => {
@@ -110,6 +110,9 @@ impl ReplicaManager {
             }
             Ok(Transition::BecameFollower) => self.follow(key),
             Err(error) => self.take_offline(ctx, key, &error),
+        }
+        if is_tiered {
+            self.check_remote_storage(ctx, key);
         }
         if is_flush_due {
             self.await_flush(ctx, key);

@@ -3,6 +3,7 @@
 //! A delayed fetch is stored in `purgatory.rs` and completed here, in `fetch_is_ready` and `complete_parked_fetch`.
 
 mod plan;
+mod remote;
 
 use std::cmp::Ordering;
 
@@ -66,6 +67,8 @@ struct PartitionRead {
     /// normally the high watermark. `Less` means that records are available. Always `Equal` after an error or a
     /// diverging epoch.
     position: Ordering,
+    /// Set if the fetch offset is only in remote storage.
+    remote: Option<Box<remote::RemoteRead>>,
 }
 
 impl ReplicaManager {
@@ -128,6 +131,10 @@ impl ReplicaManager {
                 }
             }
         }
+        if let Some(remote) = self.remote.as_ref().filter(|_| slices.iter().any(|slice| slice.remote.is_some())) {
+            let deadline = ctx.now.mono.plus_ms(remote.settings.fetch_max_wait_ms);
+            return self.continue_remote_fetch(ctx, image, ParkedFetch { reply, deadline, plan }, slices);
+        }
         let bytes: usize = slices.iter().map(|s| s.bytes).sum();
         let urgent = slices.iter().any(|s| s.urgent);
         // An incremental session always has partitions, even if all are idle.
@@ -151,6 +158,9 @@ impl ReplicaManager {
         parked.plan.partitions.sort_by_key(|planned| planned.order);
         self.leader_quota.measure(ctx.now.mono);
         let slices = self.read(ctx.disk, image, &parked.plan);
+        if slices.iter().any(|slice| slice.remote.is_some()) {
+            return self.continue_remote_fetch(ctx, image, parked, slices);
+        }
         self.finish_fetch(ctx, image, parked.plan, parked.reply, slices);
     }
 
@@ -162,6 +172,9 @@ impl ReplicaManager {
         let Ok(partition) = self.readable(image, plan, planned) else { return true };
         if partition.offline.is_some() || diverging(partition, planned).is_some() {
             return true;
+        }
+        if plan.remote_reads.is_some() {
+            return self.ends_remote_wait(plan, partition, planned.fetch_offset);
         }
         planned.fetch_offset < end_for(partition, plan)
             && !self.should_leader_throttle(partition, plan)
@@ -219,6 +232,7 @@ impl ReplicaManager {
                 urgent: true,
                 is_level: false,
                 position: Ordering::Equal,
+                remote: None,
             });
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
@@ -232,7 +246,7 @@ impl ReplicaManager {
         let (client, partition) = (plan.client.as_ref()?, self.readable(image, plan, planned).ok()?);
         let preferred_read_replica = client.preferred_read_replica(partition, planned.fetch_offset, image)?.0;
         let data = PartitionData { preferred_read_replica, aborted_transactions: None, ..offsets(partition, plan) };
-        Some(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal })
+        Some(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal, remote: None })
     }
 
     fn read_partition(
@@ -261,19 +275,29 @@ impl ReplicaManager {
         if let Some((epoch, end_offset)) = diverging(partition, planned).transpose()? {
             data.diverging_epoch = EpochEndOffset { epoch, end_offset };
             data.aborted_transactions = None;
-            return Ok(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal });
+            return Ok(PartitionRead {
+                data,
+                bytes: 0,
+                urgent: true,
+                is_level: false,
+                position: Ordering::Equal,
+                remote: None,
+            });
         }
         // A consumer between the high watermark and the log end gets an empty response; beyond the end it is out of
         // range.
         if planned.fetch_offset > partition.log.log_end_offset() {
             return Err(ErrorCode::OffsetOutOfRange);
         }
+        if planned.fetch_offset < partition.log.local_log_start_offset() {
+            return self.read_remote(disk, plan, partition, planned, (left, min_one));
+        }
         let limit = planned.max_bytes.min(left);
         let end = end_for(partition, plan);
         let position = planned.fetch_offset.cmp(&end);
         if planned.fetch_offset >= end || (limit == 0 && !min_one) || self.should_leader_throttle(partition, plan) {
             let is_level = planned.fetch_offset >= end && self.may_become_idle(partition, plan.replica);
-            return Ok(PartitionRead { data, bytes: 0, urgent: false, is_level, position });
+            return Ok(PartitionRead { data, bytes: 0, urgent: false, is_level, position, remote: None });
         }
         // Kafka's `LogSegment.read` throws on a negative limit.
         let limit = usize::try_from(limit).map_err(|_| ErrorCode::UnknownServerError)?;
@@ -290,7 +314,7 @@ impl ReplicaManager {
             data.aborted_transactions = Some(aborted.map(to_wire).collect());
         }
         data.records = Records::Parts(read.parts);
-        Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
+        Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position, remote: None })
     }
 
     /// Whether a fetch session may skip this fully read partition until it changes. Always true for a consumer

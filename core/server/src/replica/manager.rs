@@ -100,6 +100,8 @@ pub struct ReplicaManager {
     next_log_checkpoint: Time,
     retention: Walk,
     pub(super) cleaner: LogCleaner,
+    /// Set with `remote.log.storage.system.enable`.
+    pub(crate) remote: Option<Box<crate::remote::RemoteLogManager>>,
     pub(super) stats: super::stats::Stats,
 }
 
@@ -157,6 +159,7 @@ impl ReplicaManager {
             next_log_checkpoint: now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS),
             retention: Walk::new(now.plus_ms(config.log_retention_check_interval_ms)),
             cleaner: LogCleaner::new(&config, now),
+            remote: config.has_remote_storage().then(|| Box::new(crate::remote::RemoteLogManager::new(&config))),
             stats: Default::default(),
             config,
         };
@@ -406,6 +409,7 @@ impl ReplicaManager {
     pub(super) fn delete_old_segments(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
         let (start, high_watermark) = (partition.log.log_start_offset(), partition.high_watermark());
+        let is_tiered = partition.log.config().tiering.is_some();
         let deleted = partition.log.delete_old_segments(ctx.disk, high_watermark, ctx.now.wall_ms);
         let deleted = deleted.and_then(|n| partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| n));
         // A disk error may follow the deletion of some segments.
@@ -413,8 +417,10 @@ impl ReplicaManager {
             partition.log_start_moved();
             self.changed(key);
         }
-        if let Err(error) = deleted {
-            self.handle_disk_error(ctx, key, &error);
+        match deleted {
+            Ok(segments) if is_tiered => self.report_local_deletion(ctx, key, segments),
+            Ok(_) => {}
+            Err(error) => self.handle_disk_error(ctx, key, &error),
         }
     }
 

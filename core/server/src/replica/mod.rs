@@ -10,6 +10,7 @@
 //! | Truncating a follower's diverging log | `fetcher/response.rs` |
 //! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
 //! | The log directory of a replica; its failure; moves | `placement.rs`, `dir_failure.rs`, `moves.rs` |
+//! | Copying segments to remote storage, and reading them | `tiered.rs`, `fetch/remote.rs`, `fetcher/rebuild.rs` |
 //! | Replication throttles | `throttle.rs` |
 //! | Directing a consumer to a follower in its rack | `selector.rs` |
 
@@ -42,7 +43,8 @@ mod placement;
 pub mod produce;
 pub mod selector;
 mod stats;
-mod throttle;
+pub(crate) mod throttle;
+mod tiered;
 mod walk;
 
 use lab_common::id::{NodeId, Uuid};

@@ -9,10 +9,13 @@ use lab_common::{
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::{Ctx, Time},
-    trace::EventKind,
-    view::{FollowerView, RecordView, ReplicaView},
+    trace::{EventKind, TieredChange},
+    view::{FollowerView, RecordView, ReplicaView, TieredView},
 };
-use lab_storage::{disk::DiskError, log::Log};
+use lab_storage::{
+    disk::DiskError,
+    log::{Log, RemoteState},
+};
 
 use super::{
     PartitionKey,
@@ -46,6 +49,10 @@ pub struct Partition {
     /// When the log was last flushed, or else when this broker began to host it.
     pub(super) last_flush: Time,
     cut: VecDeque<RecordView>,
+    /// The counters and the remote segments of a tiered partition, for display.
+    pub(super) tiered: Option<Box<TieredView>>,
+    /// The operations on remote storage whose last attempt failed, such as `copy`.
+    pub(super) failing_remote_operations: Vec<&'static str>,
 }
 
 #[derive(Clone, Debug)]
@@ -80,7 +87,7 @@ impl Partition {
         settings: Settings,
     ) -> Self {
         bug!(RestartCommitsAll => high_watermark = i64::MAX);
-        let high_watermark = high_watermark.clamp(log.log_start_offset(), log.log_end_offset());
+        let high_watermark = high_watermark.clamp(log.local_log_start_offset(), log.log_end_offset());
         // With epoch -1, any registration from the controller is newer.
         let registration = PartitionRegistration {
             replicas: Vec::new(),
@@ -108,6 +115,8 @@ impl Partition {
             leader_high_watermark: -1,
             last_flush: Time::ZERO,
             cut: VecDeque::new(),
+            tiered: None,
+            failing_remote_operations: Vec::new(),
         }
     }
 
@@ -227,6 +236,9 @@ impl Partition {
     pub fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
         let (leader_end, min_isr) = (self.log.log_end_offset(), self.effective_min_isr());
         let Role::Leader(leadership) = &self.role else { return false };
+        if bug!(UploadBlocksProduce) && self.failing_remote_operations.contains(&"copy") {
+            return false;
+        }
         match leadership.replicated_to(leader_end, min_isr, ctx.now.mono, lag_max_ms, active) {
             Some(offset) => self.raise_high_watermark(ctx, offset.min(self.acknowledgeable_offset()), true),
             None => false,
@@ -280,7 +292,9 @@ impl Partition {
             return self.log.truncate_to(ctx.disk, to);
         }
         let lost = self.records(ctx.disk, to, from, RecordView::CUT);
+        let is_remote = (self.log.log_start_offset()..self.log.local_log_start_offset()).contains(&to);
         self.log.truncate_to(ctx.disk, to)?;
+        let to = if is_remote { self.log.log_end_offset() } else { to };
         self.high_watermark = self.high_watermark.min(to);
         self.cut.extend(lost);
         while self.cut.len() > RecordView::CUT {
@@ -304,6 +318,21 @@ impl Partition {
         self.high_watermark = offset;
         let partition = &self.name;
         ctx.out.note(|| EventKind::Truncated { partition: partition.clone(), from, to: offset, why: why() });
+        Ok(())
+    }
+
+    /// Empties the log, and continues it from the end of a remote segment, whose `state` is given.
+    pub(super) fn restart_from_remote(
+        &mut self,
+        ctx: &mut Ctx,
+        state: RemoteState,
+        log_start: i64,
+    ) -> Result<(), DiskError> {
+        self.log.restart_from_remote(ctx.disk, state, log_start)?;
+        let (log_start_offset, local_log_start_offset) = (self.log.log_start_offset(), self.log.log_end_offset());
+        self.high_watermark = local_log_start_offset;
+        ctx.out.note(|| TieredChange::Rebuilt { log_start_offset, local_log_start_offset }.of(&self.name));
+        self.remote_succeeded("rebuild");
         Ok(())
     }
 
@@ -381,6 +410,7 @@ impl Partition {
             retention_bytes: u64::try_from(self.log.config().retention_bytes).ok(),
             epochs: self.log.epochs().entries().to_vec(),
             followers: followers.collect(),
+            tiered: self.tiered_view(),
             ..ReplicaView::default()
         }
     }

@@ -220,6 +220,11 @@ impl Purgatory {
         self.fetches.get(&id)
     }
 
+    /// Returns the ids of the delayed fetches that `is_it` selects, oldest first.
+    pub(super) fn fetches_where(&self, is_it: &dyn Fn(&FetchPlan) -> bool) -> Vec<u64> {
+        self.fetches.iter().filter(|(_, parked)| is_it(&parked.plan)).map(|(id, _)| *id).collect()
+    }
+
     pub fn take_fetch(&mut self, id: u64) -> Option<ParkedFetch> {
         let parked = self.fetches.remove(&id)?;
         self.deadlines.remove(&(parked.deadline, id));

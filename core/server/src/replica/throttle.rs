@@ -46,9 +46,10 @@ struct Sample {
     bytes: u64,
 }
 
-/// The limit, the throttled replicas and the measured rate of one direction of replication.
+/// The limit, the throttled replicas and the measured rate of one direction of replication. Tiered storage
+/// measures its copies and reads in the same way (`RLMQuotaManager`).
 #[derive(Clone, Debug, Default)]
-pub(super) struct ReplicationQuota {
+pub(crate) struct ReplicationQuota {
     /// The limit in bytes per second, if one is set.
     limit: Option<u64>,
     topics: BTreeMap<Uuid, Throttled>,
@@ -61,11 +62,16 @@ pub(super) struct ReplicationQuota {
 
 impl ReplicationQuota {
     pub(super) fn new(config: &NodeConfig) -> Self {
+        Self::with_window(config, "replication")
+    }
+
+    /// Creates a quota without a limit, whose window is set by the keys that start with `prefix`.
+    pub(crate) fn with_window(config: &NodeConfig, prefix: &str) -> Self {
         let setting = |key: &str| config.properties.get(key)?.trim().parse::<u32>().ok().map(|n| u64::from(n.max(1)));
         let default = Window::default();
         let window = Window {
-            samples: setting("replication.quota.window.num").unwrap_or(default.samples),
-            sample_ms: setting("replication.quota.window.size.seconds").map_or(default.sample_ms, |s| s * 1000),
+            samples: setting(&format!("{prefix}.quota.window.num")).unwrap_or(default.samples),
+            sample_ms: setting(&format!("{prefix}.quota.window.size.seconds")).map_or(default.sample_ms, |s| s * 1000),
         };
         Self { window, ..Self::default() }
     }
@@ -99,7 +105,15 @@ impl ReplicationQuota {
         })
     }
 
-    pub(super) fn record(&mut self, bytes: usize, now: Time) {
+    pub(crate) fn set_limit(&mut self, bytes_per_second: u64) {
+        self.limit = Some(bytes_per_second);
+    }
+
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.is_exceeded
+    }
+
+    pub(crate) fn record(&mut self, bytes: usize, now: Time) {
         let bytes = bytes as u64;
         match self.samples.back_mut().filter(|sample| now.ms_since(sample.start) < self.window.sample_ms) {
             Some(sample) => (sample.bytes, sample.last) = (sample.bytes + bytes, now),
@@ -112,7 +126,7 @@ impl ReplicationQuota {
 
     /// Returns whether the rate is above the limit. The rate is that since the start of the oldest sample, but over at
     /// least one sample's duration (`SimpleRate`).
-    pub(super) fn measure(&mut self, now: Time) -> bool {
+    pub(crate) fn measure(&mut self, now: Time) -> bool {
         self.is_exceeded = self.limit.is_some_and(|limit| {
             self.expire(now);
             let elapsed_ms = self.samples.front().map_or(0, |oldest| now.ms_since(oldest.start));

@@ -15,7 +15,7 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
 };
-use lab_storage::log::{Backlog, Log};
+use lab_storage::log::{AbortedTxn, Backlog, Log};
 
 use super::pending::{PendingShare, no_records};
 use crate::{
@@ -29,15 +29,15 @@ use crate::{
 };
 
 /// How often one attempt reads a partition again after it found only records to archive.
-const READS_MAX: usize = 16;
+pub(super) const READS_MAX: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) struct FetchPlan {
     /// The partitions to read, in this request's order.
     pub partitions: Vec<PartitionKey>,
-    demand: Demand,
+    pub demand: Demand,
     min_bytes: u64,
-    max_bytes: usize,
+    pub max_bytes: usize,
     pub since: Time,
     pub deadline: Time,
 }
@@ -216,6 +216,9 @@ impl Broker {
         share.archive_below(log.log_start_offset());
         for _ in 0..READS_MAX {
             let Some(offset) = share.fetch_offset(settings.max_locks).filter(|offset| *offset < end) else { break };
+            if offset < log.local_log_start_offset() {
+                return self.acquire_remote(ctx, request, key, plan, settings);
+            }
             let located =
                 log.locate_batches(ctx.disk, offset..end, share.reach(plan.demand.max_records), plan.max_bytes);
             let batches = located.map_err(|_| ErrorCode::KafkaStorageError)?;
@@ -237,20 +240,26 @@ impl Broker {
     }
 }
 
-fn readable_end(partition: &Partition, settings: &ShareSettings) -> i64 {
+pub(super) fn readable_end(partition: &Partition, settings: &ShareSettings) -> i64 {
     if settings.reads_committed { partition.last_stable_offset() } else { partition.high_watermark() }
 }
 
 /// Returns the offsets of `batches`, marking those that no member should receive. Unlike in a consumer group, the
 /// broker filters out aborted transactions.
 fn spans(log: &Log, batches: &[(BatchHeader, FileSlice)], settings: &ShareSettings) -> Vec<Span> {
-    let headers = || batches.iter().map(|(header, _)| header);
-    let aborted = match (headers().next(), headers().next_back()) {
+    let headers: Vec<BatchHeader> = batches.iter().map(|(header, _)| *header).collect();
+    let aborted = match (headers.first(), headers.last()) {
         (Some(first), Some(last)) if settings.reads_committed => {
             log.aborted_between(first.base_offset, last.next_offset())
         }
         _ => Vec::new(),
     };
+    spans_without(&headers, &aborted)
+}
+
+/// Like [`spans`], for batches whose `aborted` transactions are known.
+pub(super) fn spans_without(headers: &[BatchHeader], aborted: &[AbortedTxn]) -> Vec<Span> {
+    let headers = || headers.iter();
     // Transaction markers alone would end the fetch without a record for the application.
     let are_markers = headers().all(BatchHeader::is_control);
     let is_aborted = |header: &BatchHeader| {

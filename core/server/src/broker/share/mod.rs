@@ -8,6 +8,7 @@ mod offsets;
 mod partitions;
 mod pending;
 mod persister;
+mod remote;
 
 use std::{collections::BTreeMap, sync::Arc};
 

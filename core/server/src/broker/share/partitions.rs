@@ -98,7 +98,7 @@ impl Broker {
 
     /// Builds a share-partition from its stored state, choosing the start offset if there is none.
     fn restore(
-        &self,
+        &mut self,
         ctx: &mut Ctx,
         group: &str,
         key: PartitionKey,
@@ -116,13 +116,14 @@ impl Broker {
                 OffsetReset::Latest => latest?,
                 OffsetReset::Earliest => partition.log.log_start_offset(),
                 OffsetReset::ByDuration { ms } => {
-                    let found = partition.log.offset_for_timestamp(ctx.disk, ctx.now.wall_ms.saturating_sub(ms).max(0));
-                    found
-                        .map_err(|error| ErrorCode::from_code(error.code()))?
-                        .map_or(latest, |found| Ok(found.offset))?
+                    // While remote storage is searched, the client retries.
+                    let found =
+                        self.replicas.offset_for_timestamp(ctx, key, ctx.now.wall_ms.saturating_sub(ms).max(0))?;
+                    found.ok_or(ErrorCode::OffsetNotAvailable)?.map_or(latest, |found| Ok(found.offset))?
                 }
             };
         }
+        let partition = self.replicas.find(&self.image, key)?;
         let loaded = SharePartition::new(group, partition.name.clone(), leader_epoch, &stored);
         let start_offset = loaded.start_offset();
         ctx.out.trace(|| {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::id::{NodeId, Token, Uuid};
 use lab_protocol::wire::error::ErrorCode;
 
 use crate::replica::{PartitionKey, selector::ClientLocation, session::SessionContext};
@@ -29,6 +29,8 @@ pub struct FetchPlan {
     pub behind: Vec<usize>,
     /// Set if a consumer with a rack sent the request, and this broker has a `replica.selector.class`.
     pub client: Option<Box<ClientLocation>>,
+    /// Set once the fetch has reached into remote storage: the reads of the object store that it waits for.
+    pub remote_reads: Option<Vec<Token>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,7 @@
 //! Replica fetchers: one connection and one fetch session per leader broker, covering all partitions followed from it
 //! (Kafka: `ReplicaFetcherThread`, `AbstractFetcherThread`, `RemoteLeaderEndPoint`).
 
+mod rebuild;
 mod request;
 mod response;
 mod stall;
@@ -10,7 +11,7 @@ use std::{
     ops::Bound,
 };
 
-use lab_common::id::{ConnId, NodeId};
+use lab_common::id::{ConnId, NodeId, Uuid};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
@@ -57,6 +58,8 @@ struct Followed {
     /// When this partition's fetches began to fail with errors that may be transient, or `None` if they are not
     /// failing.
     failing_since: Option<Time>,
+    /// The log start offset that came with the last OFFSET_MOVED_TO_TIERED_STORAGE.
+    leader_log_start: i64,
 }
 
 /// The step that a follower has reached in resetting an out-of-range fetch offset. It first queries the leader's latest
@@ -65,14 +68,26 @@ struct Followed {
 pub(crate) enum OffsetResetStep {
     AsksLatest,
     AsksEarliest,
+    /// The first step after OFFSET_MOVED_TO_TIERED_STORAGE. See `rebuild.rs`.
+    AsksEarliestLocal,
+    /// That first step with `follower.fetch.last.tiered.offset.enable` (KIP-1023).
+    AsksPendingUpload,
+    /// The follower needs a remote segment that reaches `offset`.
+    AsksEpochEnds {
+        offset: i64,
+    },
+    ReadsState {
+        segment: Uuid,
+    },
 }
 
-/// The request that a replica fetcher has in flight to its leader: a Fetch, or a ListOffsets to reset one partition's
+/// The request that a replica fetcher has in flight to its leader: a Fetch, or a lookup to reset one partition's
 /// fetch offset. There is at most one at a time.
 #[derive(Clone, Debug)]
 pub(crate) enum FetcherRequest {
     Fetch,
     Offset { key: PartitionKey, leader_epoch: i32, step: OffsetResetStep },
+    EpochEnds { key: PartitionKey, leader_epoch: i32, offset: i64 },
 }
 
 /// The follower's state of its fetch session with one leader. The session lets each Fetch request list only the

@@ -18,6 +18,8 @@ use crate::replica::{PartitionKey, manager::ReplicaManager};
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
+const EARLIEST_LOCAL: i64 = -4;
+const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
 impl ReplicaManager {
     pub(super) fn send_next(&mut self, ctx: &mut Ctx, leader: NodeId) {
@@ -28,7 +30,17 @@ impl ReplicaManager {
         match lost {
             Some((key, Followed { lost: Some(step), .. })) => {
                 let Some(partition) = self.partitions.get(&key) else { return };
-                let timestamp = if step == OffsetResetStep::AsksLatest { LATEST } else { EARLIEST };
+                let timestamp = match step {
+                    OffsetResetStep::AsksLatest => LATEST,
+                    OffsetResetStep::AsksEarliest => EARLIEST,
+                    OffsetResetStep::AsksEarliestLocal => EARLIEST_LOCAL,
+                    OffsetResetStep::AsksPendingUpload => EARLIEST_PENDING_UPLOAD,
+                    OffsetResetStep::AsksEpochEnds { offset } => {
+                        return self.send_epoch_request(ctx, leader, key, offset);
+                    }
+                    // The wait for the store has timed out.
+                    OffsetResetStep::ReadsState { .. } => return self.end_rebuild(ctx, leader, key, true),
+                };
                 let (name, leader_epoch) = (&partition.name, partition.leader_epoch());
                 let requested = ListOffsetsPartition {
                     partition_index: name.partition,

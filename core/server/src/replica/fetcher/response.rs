@@ -7,6 +7,7 @@ use lab_protocol::wire::{
     fetch::{FetchRequest, FetchResponse, PartitionData},
     frame::parse_response,
     list_offsets::ListOffsetsRequest,
+    offset_for_leader_epoch::OffsetForLeaderEpochRequest,
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
 use lab_storage::log::AppendError;
@@ -41,6 +42,11 @@ impl ReplicaManager {
                         None => self.fetch_failed(ctx, leader, key, "the ListOffsets response is empty".into()),
                     }
                 }),
+            FetcherRequest::EpochEnds { key, leader_epoch, offset } => {
+                parse_response::<OffsetForLeaderEpochRequest>(version, bytes).map(|(_, response)| {
+                    self.handle_epoch_response(ctx, leader, (key, leader_epoch, offset), &response)
+                })
+            }
         };
         if let Err(error) = understood
             && let Some(fetcher) = self.fetchers.get_mut(&leader)
@@ -135,6 +141,7 @@ impl ReplicaManager {
                     fetcher.set_reset_step(key, Some(OffsetResetStep::AsksLatest));
                 }
             }
+            ErrorCode::OffsetMovedToTieredStorage => self.begin_rebuild(ctx, leader, key, data.log_start_offset),
             error => self.handle_partition_error(ctx, leader, key, error),
         }
     }
@@ -224,6 +231,16 @@ impl ReplicaManager {
         }
         let end = partition.log.log_end_offset();
         let done = match step {
+            OffsetResetStep::AsksPendingUpload if offset < 0 => {
+                return fetcher.set_reset_step(key, Some(OffsetResetStep::AsksEarliestLocal));
+            }
+            OffsetResetStep::AsksEarliestLocal | OffsetResetStep::AsksPendingUpload if offset > end => {
+                return fetcher.set_reset_step(key, Some(OffsetResetStep::AsksEpochEnds { offset }));
+            }
+            OffsetResetStep::AsksEarliestLocal
+            | OffsetResetStep::AsksPendingUpload
+            | OffsetResetStep::AsksEpochEnds { .. }
+            | OffsetResetStep::ReadsState { .. } => return self.end_rebuild(ctx, leader, key, true),
             // The local log is longer than the leader's, which was elected uncleanly.
             OffsetResetStep::AsksLatest if offset < end => {
                 fetcher.set_reset_step(key, None);
