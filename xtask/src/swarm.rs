@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The families of scenarios, each with its number of seeds in `cargo xtask test --full`.
-const FAMILIES: [(&str, u64); 11] = [
+const FAMILIES: [(&str, u64); 12] = [
     ("all", 100),
     ("any", 400),
     ("built", 1000),
@@ -26,6 +26,7 @@ const FAMILIES: [(&str, u64); 11] = [
     ("any-operations", 100),
     ("any-quorum", 50),
     ("any-storage", 100),
+    ("any-tiered", 48),
     ("any-security", 100),
 ];
 

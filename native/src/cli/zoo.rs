@@ -52,6 +52,7 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
         _ if lab_core::zoo::has(lab_core::zoo::Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
         Some("failed syncs") => &[fuzz::ANY_STORAGE],
+        Some("tiered storage") => &[fuzz::ANY_TIERED],
         Some("security") => &[fuzz::ANY_SECURITY],
         Some("applications") => &[fuzz::PIPELINES],
         Some("consumer groups") => &[fuzz::ANY_CONSUMER_GROUPS],

@@ -16,6 +16,7 @@ mod security;
 mod shrink;
 mod storage;
 mod streams;
+mod tiered;
 
 use lab_common::id::NodeId;
 use lab_runtime::{
@@ -99,6 +100,9 @@ pub const ANY_OPERATIONS: &str = "any-operations";
 /// Like [`ANY`], with failed syncs, failed and replaced disks, added brokers and lost racks.
 pub const ANY_STORAGE: &str = "any-storage";
 
+/// Like [`ANY`], with tiered storage whose object store fails (KIP-405).
+pub const ANY_TIERED: &str = "any-tiered";
+
 /// Like [`ANY`], with SASL sessions that expire, and with ACLs and client quotas that change.
 pub const ANY_SECURITY: &str = "any-security";
 
@@ -153,6 +157,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_STREAMS_GROUPS => Some(any::generate(seed, any::Generator::streams_groups)),
         ANY_OPERATIONS => Some(any::generate(seed, any::Generator::operations)),
         ANY_STORAGE => Some(any::generate(seed, any::Generator::storage)),
+        ANY_TIERED => Some(any::generate(seed, any::Generator::tiered)),
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
         _ => None,
     };
@@ -253,6 +258,7 @@ impl Fuzz {
             .contains(&resolve_name(seed, name));
         let family_fault: Option<Inject> = match name {
             ANY_STORAGE => Some(Self::inject_storage_fault),
+            ANY_TIERED => Some(Self::inject_tiered_fault),
             ANY_SECURITY => Some(Self::inject_security_fault),
             _ => None,
         };
@@ -286,6 +292,7 @@ impl Fuzz {
     /// `enough` callback returns true, stops early and returns `Ok`. Fails with a description of the remaining problem
     /// if the cluster does not recover in time.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
+        let enough = |world: &World| enough(world) || tiered::has_lost_metadata(world);
         self.heal();
         self.cleanup = self.cleanup_commands();
         self.converge(&enough)?;
@@ -306,6 +313,7 @@ impl Fuzz {
         self.converge(&enough)?;
         if !enough(&self.world) {
             self.world.check_converged();
+            self.survive_store_outage(enough)?;
         }
         Ok(())
     }

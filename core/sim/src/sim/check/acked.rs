@@ -14,7 +14,7 @@ use lab_server::{
 };
 use lab_storage::disk::{DiskResult, MemDisk};
 
-use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
+use super::{Findings, ledger::Ledger, producers::Producers, remote_tier::RemoteTier, shared_map::SharedMap};
 use crate::sim::tally::partition_id;
 
 /// The number of a producer's records per partition whose order is remembered. Only neighbours are compared.
@@ -87,14 +87,14 @@ impl Acked {
         &mut self,
         id: NodeId,
         changed: &[&Partition],
-        disk: &MemDisk,
+        tiers: (&MemDisk, &RemoteTier),
         ledger: &Ledger,
         found: &mut Findings,
     ) {
         for partition in changed.iter().filter(|p| leads(p, ledger)) {
             let epoch = partition.leader_epoch();
             if self.looked.insert((id, partition.key), epoch) != Some(epoch) {
-                self.check_log(id, partition, disk, found);
+                self.check_log(id, partition, tiers, found);
             }
         }
     }
@@ -103,29 +103,35 @@ impl Acked {
         &mut self,
         id: NodeId,
         broker: &Broker,
-        disk: &MemDisk,
+        tiers: (&MemDisk, &RemoteTier),
         ledger: &Ledger,
         found: &mut Findings,
     ) {
         for partition in broker.replicas().partitions().filter(|p| leads(p, ledger)) {
-            self.check_log(id, partition, disk, found);
+            self.check_log(id, partition, tiers, found);
         }
     }
 
-    fn check_log(&mut self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
+    fn check_log(
+        &mut self,
+        id: NodeId,
+        partition: &Partition,
+        (disk, remote): (&MemDisk, &RemoteTier),
+        found: &mut Findings,
+    ) {
         let (name, epoch, log) = (&partition.name, partition.leader_epoch(), &partition.log);
         // Compacted logs are covered by the compaction checker.
         if !self.partitions.contains_key(name) || log.cleaned_to().is_some() || partition.settings.log.compacted {
             return;
         }
-        let records = match read(partition, disk) {
+        let records = match read(partition, disk, remote) {
             Ok(records) => records,
             Err(_) if disk.has_broken_file(&name.to_string()) => return,
             Err(error) => {
                 return found.add("a leader's log can be read", format!("{name} on {id}, epoch {epoch}: {error}"));
             }
         };
-        let (start, end) = (log.log_start_offset(), log.log_end_offset());
+        let (start, end) = (remote.start(partition), log.log_end_offset());
         let log = Log { partition: partition_id(partition.key), start, end, records: Some(&records), ..Log::default() };
         if let Some(lost) = self.history.apply(Operation::ObserveLog(log)).first() {
             let (record, offset) = (describe(lost.record), lost.at.offset);
@@ -185,10 +191,10 @@ fn describe(RecordId { source, sequence }: RecordId) -> String {
     }
 }
 
-fn read(partition: &Partition, disk: &MemDisk) -> DiskResult<Vec<Records>> {
+fn read(partition: &Partition, disk: &MemDisk, remote: &RemoteTier) -> DiskResult<Vec<Records>> {
     let (mut records, mut next) = (Vec::new(), partition.log.log_start_offset());
     while next < partition.log.log_end_offset() {
-        let batches = partition.log.read_batches(disk, next, 1 << 20)?;
+        let batches = remote.read(partition, disk, next, 1 << 20)?;
         let Some(last) = batches.last() else { break };
         next = last.header.next_offset();
         records.extend(batches.iter().map(|batch| {

@@ -26,6 +26,7 @@ use super::{
     once::{Restarts, StoredOnce},
     producer_state::ProducerStateHistory,
     producers::Producers,
+    remote_tier::RemoteTier,
     shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
 };
@@ -87,6 +88,7 @@ pub(super) struct CheckContext<'a> {
     pub(super) producers: &'a Producers,
     pub(super) restarts: &'a Restarts,
     pub(super) ledger: &'a Ledger,
+    pub(super) remote: &'a RemoteTier,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +161,7 @@ impl Committed {
                 continue;
             }
             // Records below the log start offset were deleted, or never replicated to a follower that started there.
-            let from = (*compared).max(partition.log.log_start_offset());
+            let from = (*compared).max(known.remote.start(partition));
             *compared = high_watermark;
             let log = self.logs.get_mut(&partition.key).expect("the partition is registered");
             log.is_compacted |= partition.settings.log.compacted;
@@ -218,11 +220,18 @@ impl Committed {
 
     /// Checks that every online replica on broker `id` holds the partition's committed history, and adds any violation
     /// to `found`. Call only once writes have stopped.
-    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+    pub(super) fn check_quiescent(
+        &self,
+        id: NodeId,
+        broker: &Broker,
+        disk: &MemDisk,
+        remote: &RemoteTier,
+        found: &mut Findings,
+    ) {
         for partition in broker.replicas().partitions().filter(|p| p.offline.is_none()) {
             let Some(log) = self.logs.get(&partition.key) else { continue };
-            let (name, mut next) = (&partition.name, partition.log.log_start_offset());
-            while let Ok(batches) = partition.log.read_batches(disk, next, 1 << 20) {
+            let (name, mut next) = (&partition.name, remote.start(partition));
+            while let Ok(batches) = remote.read(partition, disk, next, 1 << 20) {
                 let Some(last) = batches.last() else { break };
                 next = last.header.next_offset();
                 let wrong = batches
@@ -248,12 +257,14 @@ impl Committed {
         self.logs.get(&key).map_or(0, |log| log.end)
     }
 
-    /// Returns the oldest timestamp of the committed batches that start within `offsets`. Returns `None` if there are
-    /// none.
-    pub(super) fn oldest_timestamp(&self, key: PartitionKey, offsets: Range<i64>) -> Option<i64> {
-        let log = self.logs.get(&key)?;
-        let batches = log.batches.since(offsets.start).take_while(|(at, _)| *at < offsets.end);
-        batches.map(|(_, batch)| batch.timestamp).min()
+    /// Returns the first timestamp of each committed batch that starts within `offsets`.
+    pub(super) fn timestamps(&self, key: PartitionKey, offsets: Range<i64>) -> impl Iterator<Item = i64> {
+        let batches = self.logs.get(&key).into_iter().flat_map(move |log| log.batches.since(offsets.start));
+        batches.take_while(move |(at, _)| *at < offsets.end).map(|(_, batch)| batch.timestamp)
+    }
+
+    pub(super) fn contains(&self, key: PartitionKey, header: &BatchHeader) -> bool {
+        self.logs.get(&key).and_then(|log| log.batches.get(header.base_offset)) == Some(&BatchIdentity::of(header))
     }
 
     /// Whether an unclean election may have left the replicas of partition `key` with different records at `offset`.
@@ -365,10 +376,16 @@ impl Committed {
     /// After an unclean election, replaces this checker's copy of the committed log with the new leader's log,
     /// `partition`. Returns the range of committed offsets that were lost as (start, exclusive end), or `None` if none
     /// were.
-    pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk, found: &mut Findings) -> Option<(i64, i64)> {
+    pub(super) fn lose(
+        &mut self,
+        partition: &Partition,
+        disk: &MemDisk,
+        remote: &RemoteTier,
+        found: &mut Findings,
+    ) -> Option<(i64, i64)> {
         let log = self.logs.get_mut(&partition.key)?;
-        let mut at = partition.log.log_start_offset();
-        'log: while let Ok(batches) = partition.log.read_batches(disk, at, 1 << 20) {
+        let mut at = remote.start(partition);
+        'log: while let Ok(batches) = remote.read(partition, disk, at, 1 << 20) {
             if batches.is_empty() {
                 break;
             }
@@ -389,7 +406,7 @@ impl Committed {
         }
         log.lose(at, partition.log.log_start_offset());
         // The leader's remaining records, which may exist on no other replica, now become part of the history.
-        let rest = partition.log.read_batches(disk, at, usize::MAX).unwrap_or_default();
+        let rest = remote.read(partition, disk, at, usize::MAX).unwrap_or_default();
         let older = rest.iter().take_while(|batch| batch.header.partition_leader_epoch < partition.leader_epoch());
         older.for_each(|batch| log.adopt(batch));
         (at < end).then_some((at, end))
@@ -431,7 +448,7 @@ impl CommittedLog {
         let name = &partition.name;
         let mut next = from;
         while next < to {
-            let batches = match partition.log.read_batches(disk, next, 1 << 20) {
+            let batches = match known.remote.read(partition, disk, next, 1 << 20) {
                 Ok(batches) if !batches.is_empty() => batches,
                 // Compaction removed the records in favour of newer values, which an unclean election then lost.
                 Ok(_) if found.waive(Exemption::CompactedBeforeLoss, self.is_compacted && to <= self.loss_end) => {

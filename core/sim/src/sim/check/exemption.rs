@@ -22,6 +22,7 @@ pub(in crate::sim) enum Exemption {
     LostShareState,
     Reprocessing,
     CompactedBeforeLoss,
+    LostRemoteMetadata,
     // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
     Seek,
     OverwrittenOffset,
@@ -50,6 +51,7 @@ impl Exemption {
             Self::LostShareState => "lost share state",
             Self::Reprocessing => "reprocessing",
             Self::CompactedBeforeLoss => "compacted before a loss",
+            Self::LostRemoteMetadata => "lost remote metadata",
             Self::Seek => "seek",
             Self::OverwrittenOffset => "overwritten offset",
             Self::DeletedOffsets => "deleted offsets",

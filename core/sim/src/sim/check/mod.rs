@@ -26,8 +26,10 @@ mod producer_state;
 mod producers;
 mod reads;
 mod reassignment;
+mod remote_tier;
 mod retention;
 mod storage;
+mod tiered;
 mod transactions;
 
 // Groups.
@@ -91,6 +93,8 @@ pub struct Checks {
     compaction: compaction::Compaction,
     retention: retention::Retention,
     storage: storage::Storage,
+    remote: remote_tier::RemoteTier,
+    tiered: tiered::Tiered,
     acked: acked::Acked,
     reads: reads::Reads,
     pub(in crate::sim) losses: losses::Losses,
@@ -274,6 +278,7 @@ impl Checks {
         if let Some(shares) = &mut self.shares {
             shares.read_state(&changed, disk, &self.losses, &mut self.retention, found);
         }
+        self.tiered_replicas((id, disk), &changed, now, found);
         self.storage.check((id, disk), &changed, now, &self.retention, found);
         self.retention.cleaner(id, broker, now);
         self.retention.check(id, &changed, now, &self.committed, found);
@@ -313,14 +318,15 @@ impl Checks {
             self.reads.deleted(&partition.name, partition.log.log_start_offset());
         }
         let (losses, producers) = (&self.losses, &self.producers);
-        let known = CheckContext { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
+        let known =
+            CheckContext { losses, producers, restarts: &self.restarts, ledger: &self.ledger, remote: &self.remote };
         self.committed.check(id, changed, disk, known, found);
         for (partition, output, counts) in self.committed.take_outputs() {
             self.exactly_once.ended(&partition, output, counts, &self.losses, &self.rewinds, found);
         }
         self.compaction.check(id, changed, disk, now, &self.committed, found);
         self.high_watermark.check(id, broker, changed, &self.losses, &self.ledger, found);
-        self.acked.check(id, changed, disk, &self.ledger, found);
+        self.acked.check(id, changed, (disk, &self.remote), &self.ledger, found);
     }
 
     /// Returns the replicas on broker `id` whose role, leader epoch, offsets or retention settings have changed since
@@ -361,7 +367,8 @@ impl Checks {
             if !self.losses.is_first_after_unclean(p.key, leader_epoch) {
                 continue;
             }
-            let lost = self.committed.lose(p, disk, found);
+            let lost = self.committed.lose(p, disk, &self.remote, found);
+            found.waive(Exemption::LostRemoteMetadata, lost.is_some() && p.name.topic == remote_tier::METADATA_TOPIC);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
             self.losses.cut(&p.name, p.key, leader_epoch, from);
             self.acked.lose(&p.name, from);
@@ -386,6 +393,7 @@ impl Checks {
         self.committed.ended(id);
         self.compaction.ended(id);
         self.storage.ended(id);
+        self.tiered.closed(id, None);
         self.acked.ended(id);
         self.producers.ended(id);
         self.groups.ended(id);
@@ -495,6 +503,7 @@ impl Checks {
             self.losses.request(controller, frame);
         } else if let Process::Broker(broker) = process {
             self.retention.request(broker, frame);
+            self.tiered.request((id, broker), conn, frame);
             self.rewinds.request(broker, frame);
             self.consumer_groups.streams.request(id, broker, conn, frame);
             self.deletions.request(id, broker, conn, frame, &self.losses);
@@ -514,6 +523,7 @@ impl Checks {
         let server = Server { id, process, disk };
         self.responses.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
         self.deletions.response(id, conn, frame, found);
+        self.tiered.response((id, process), conn, frame, &self.remote, found);
         if let Process::Broker(broker) = process {
             self.consumer_groups.streams.response((id, broker), conn, frame, found);
         }
@@ -525,6 +535,7 @@ impl Checks {
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.security.closed(id, conn);
         self.responses.closed(id, conn);
+        self.tiered.closed(id, Some(conn));
         self.deletions.closed(id, conn);
         self.shares.iter_mut().for_each(|shares| shares.closed(id, conn));
     }
@@ -532,13 +543,13 @@ impl Checks {
     /// Checks that each partition that broker `id` leads still contains every batch acknowledged with acks=all. Adds
     /// any violation to `found`.
     pub fn check_acknowledged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
-        self.acked.check_leader_logs(id, broker, disk, &self.ledger, found);
+        self.acked.check_leader_logs(id, broker, (disk, &self.remote), &self.ledger, found);
     }
 
     /// Runs the final checks on broker `id`: its logs, retention, storage, group state and exactly-once results. Adds
     /// any violations to `found`. Call only once producers have stopped and all replicas have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
-        self.committed.check_quiescent(id, broker, disk, found);
+        self.committed.check_quiescent(id, broker, disk, &self.remote, found);
         self.retention.check_quiescent(id, broker, disk, found);
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             storage::audit(id, partition, disk, found);

@@ -110,7 +110,8 @@ impl World {
 
     /// Returns the records of `topic` that a `read_committed` consumer would get, read from the leaders' disks.
     fn committed_records(&self, topic: &str) -> Vec<FetchedRecord> {
-        let mut records = Vec::new();
+        let (mut records, none) = (Vec::new(), Default::default());
+        let remote = self.checks.as_ref().map_or(&none, |checks| &checks.remote);
         for node in &self.nodes {
             let Some(Process::Broker(broker)) = &node.process else { continue };
             for replica in
@@ -118,7 +119,7 @@ impl World {
             {
                 let mut open: BTreeMap<i64, Vec<FetchedRecord>> = BTreeMap::new();
                 let mut next = replica.log.log_start_offset();
-                while let Ok(batches @ [.., last]) = replica.log.read_batches(&node.disk, next, 1 << 20).as_deref() {
+                while let Ok(batches @ [.., last]) = remote.read(replica, &node.disk, next, 1 << 20).as_deref() {
                     next = last.header.next_offset();
                     for batch in batches {
                         let header = &batch.header;

@@ -45,7 +45,9 @@ impl ProducerStateHistory {
             self.copied_compacted.insert(id, end.min(self.cleaned_to));
         }
         self.cleaned_to = self.cleaned_to.max(partition.log.cleaned_to().unwrap_or(0));
-        if end < before {
+        // A follower that skips the remote tier takes its state from a snapshot too.
+        let has_skipped = end > before.max(start) && partition.log.local_log_start_offset() == end;
+        if end < before || has_skipped {
             self.reloads.insert(id, end);
             self.begins.insert(id, start);
         }

@@ -130,9 +130,10 @@ impl Retention {
                 continue;
             }
             *known = start;
-            let Some(before) = before.filter(|_| start > allowed) else { continue };
+            // `tiered.rs` checks the start of a tiered log, whose segments need not be local.
+            let Some(before) = before.filter(|_| start > allowed && log.config().tiering.is_none()) else { continue };
             // No deleted segment can be older than the oldest record that it ever held.
-            let Some(oldest) = committed.oldest_timestamp(key, before.first_segment..start) else { continue };
+            let Some(oldest) = committed.timestamps(key, before.first_segment..start).min() else { continue };
             if oldest < 0 {
                 found.cover("retention of records without timestamps");
             }

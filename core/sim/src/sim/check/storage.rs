@@ -19,7 +19,7 @@ pub(super) struct Storage {
     replicas: BTreeMap<(NodeId, PartitionKey), Replica>,
 }
 
-/// The segments, offsets and retention settings of a replica's log, as recorded when it last changed.
+/// The segments, offsets and local retention settings of a replica's log, as recorded when it last changed.
 #[derive(Clone, Debug)]
 struct Replica {
     segments: Vec<SegmentSummary>,
@@ -33,15 +33,16 @@ struct Replica {
 
 impl Replica {
     fn of(partition: &Partition) -> Self {
-        let (log, config) = (&partition.log, &partition.settings.log);
+        let log = &partition.log;
+        let (retention_ms, retention_bytes) = log.config().local_retention();
         Self {
             segments: log.segment_summaries().collect(),
             start: log.log_start_offset(),
             end: log.log_end_offset(),
             truncations: log.truncations(),
             cleaned_to: log.cleaned_to(),
-            retention_ms: config.retention_ms,
-            retention_bytes: config.retention_bytes,
+            retention_ms,
+            retention_bytes,
         }
     }
 
@@ -81,7 +82,9 @@ impl Storage {
                 }
                 Some(before) if before.cleaned_to != after.cleaned_to => audit(id, partition, disk, found),
                 Some(before) => {
-                    let allowed = retention.allowed_start(partition).max(before.start);
+                    // `tiered.rs` checks the start of a tiered log, which follows the remote segments.
+                    let start = if partition.log.config().tiering.is_some() { after.start } else { before.start };
+                    let allowed = retention.allowed_start(partition).max(start);
                     check_deletions(id, partition, (before, &after), allowed, now, found);
                 }
             }
@@ -111,10 +114,11 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
 /// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty, have no producer state, and not start
 /// beyond the highest log start offset of any replica.
 ///
-/// `before` is the follower's earlier state. Does nothing after an ordinary truncation.
+/// `before` is the follower's earlier state. Does nothing after an ordinary truncation, or if the follower continues
+/// after a remote segment, which `tiered.rs` checks.
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
-    if start <= before.end {
+    if start <= before.end || log.highest_remote_offset() + 1 == log.log_end_offset() {
         return;
     }
     found.cover("a follower behind its leader's log start");

@@ -20,6 +20,7 @@ pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions:
         .or_else(|| super::streams::task_problem(view, scenario))
         .or_else(|| client_problem(view, exemptions))
         .or_else(|| share_problem(view, exemptions))
+        .or_else(|| super::tiered::copy_problem(view))
 }
 
 /// Describes the first replication problem in the cluster, or returns `None` if every partition is fully replicated. A

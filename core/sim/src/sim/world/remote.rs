@@ -13,10 +13,13 @@ use lab_runtime::{
 use lab_storage::disk::{Disk, MemDisk};
 
 use super::{World, queue::ScheduledTask};
-use crate::sim::network::NodeIndex;
+use crate::{
+    program::Process,
+    sim::{check::Findings, network::NodeIndex},
+};
 
 /// The time after which a broker stops waiting for an operation.
-pub(in crate::sim) const REMOTE_TIMEOUT_MS: u64 = 10_000;
+const REMOTE_TIMEOUT_MS: u64 = 10_000;
 /// The interval at which a request is retransmitted while the store is cut off.
 const RETRANSMIT_MS: u64 = 200;
 
@@ -96,6 +99,11 @@ impl RemoteStore {
 
 impl World {
     pub(super) fn start_remote(&mut self, ix: NodeIndex, token: Token, request: RemoteRequest) {
+        if let (Some(checks), Some(Process::Broker(broker))) = (&mut self.checks, &self.nodes[ix].process) {
+            let mut found = Findings::default();
+            checks.remote_started(self.nodes[ix].id, broker, &request, &mut found);
+            self.report_findings(ix, None, found);
+        }
         let latency_us = self.scenario.remote_latency_us();
         let took_us = latency_us + self.rng.u64(0..=latency_us / 4) + self.remote.fault().delay_ms() * 1000;
         self.remote.started += 1;
@@ -144,7 +152,16 @@ impl World {
     }
 
     fn apply_remote(&mut self, operation: &Operation) -> RemoteResult {
-        self.remote.apply(operation)
+        let (result, mut found) = (self.remote.apply(operation), Findings::default());
+        match (&mut self.checks, &operation.request, &operation.content) {
+            (Some(checks), RemoteRequest::Put { key, .. }, Ok(content)) => checks.remote_stored(key, content),
+            (Some(checks), RemoteRequest::Delete { key }, _) => {
+                checks.remote_deleted(self.nodes[operation.node].id, key, &mut found);
+            }
+            _ => {}
+        }
+        self.report_findings(operation.node, None, found);
+        result
     }
 
     fn complete_remote(&mut self, operation: &mut Operation, result: RemoteResult) {
