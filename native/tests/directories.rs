@@ -438,25 +438,13 @@ fn a_directory_keeps_its_formatted_feature_levels_until_they_are_upgraded() {
 }
 
 #[test]
-fn kafkas_default_features_are_served_but_a_streams_group_is_not() {
+fn kafkas_default_features_are_served() {
     let node = Node::formatted("");
     let kafkas = [("metadata.version", 30), ("group.version", 1), ("share.version", 1), ("streams.version", 1)];
     write(
         &node.data().join("bootstrap.checkpoint"),
         snapshot::encode(0, 0, &kafkas.map(|(name, level)| feature(name, level))),
     );
-    let segment = |offset: i64, records: &[(u8, Option<&[u8]>)]| {
-        let mut batch = BatchBuilder::new().at(offset, 0);
-        for (key_type, value) in records {
-            batch.push(0, Some(&[0, *key_type, 0, 3, b'a', b'p', b'p']), *value, &[]);
-        }
-        write(&node.data().join(format!("__consumer_offsets-7/{offset:020}.log")), batch.build());
-    };
-    // The group's metadata and topology, and then a tombstone for each.
-    segment(0, &[(17, Some(b"..")), (23, Some(b"..")), (17, None)]);
-    let output = node.rejects("holds streams groups (KIP-1071), which Kafka Lab does not support: app.");
-    assert!(output.contains("--delete --group app\n"), "{output}");
-    segment(3, &[(23, None)]);
     let _running = node.start();
     produce(node.port, "t", "one");
     assert_eq!(group_features(node.port), "1 1 1");

@@ -442,7 +442,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Missing,
-        "Streams groups (KIP-1071): their APIs are not advertised and close the connection. Kafka Streams works with its default, a classic group.",
+        "Plug-ins for streams groups (KIP-1071): `sticky` is the only task assignor, and topology descriptions are not stored. Where Kafka's hash maps decide the assignor's ties or the order of a list, the lab uses the sorted order.",
     ),
     not_built(Area::Missing, "Tiered storage."),
     not_built(Area::Missing, "Multiple log directories: a broker has exactly one."),

@@ -16,7 +16,6 @@ mod preflight;
 mod redact;
 mod requests;
 mod security;
-mod stored_groups;
 mod stored_metadata;
 mod tape;
 mod watch;

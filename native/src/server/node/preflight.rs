@@ -8,10 +8,9 @@ use lab_core::{
     disk::{Disk, MemDisk},
     metadata::{configs, features},
     node::{self, BOOTSTRAP_CHECKPOINT, META_PROPERTIES, MetaProperties},
-    printable::printable,
 };
 
-use super::{stored_groups, stored_metadata::StoredMetadata};
+use super::stored_metadata::StoredMetadata;
 use crate::base::{
     failure::{Failure, Outcome, While},
     properties::{self, LISTENERS, PROTOCOL_MAP, ServerConfig},
@@ -27,7 +26,7 @@ struct Target<'a> {
 }
 
 /// Checks, without writing anything, that the node can start on its data directory. Fails if the directory belongs to
-/// another node or holds metadata or groups that Kafka Lab does not support. `config_file` is used in error messages.
+/// another node or holds metadata that Kafka Lab does not support. `config_file` is used in error messages.
 pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     let data_dir = &config.data_dir;
     let bootstrap = match &config.controller_endpoint {
@@ -42,7 +41,6 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     node::check_formatted(&identity(data_dir)?, &mut config.node.clone()).doing(|| data_dir.display().to_string())?;
     target.check_records(&stored)?;
     target.check_dynamic_listeners(config, &stored)?;
-    target.check_groups(&stored)?;
     if config.controller && !stored.has_log {
         check_metadata_is_here(config)?;
     }
@@ -137,30 +135,6 @@ impl Target<'_> {
              follows,\n  delete any tokens, wait a few seconds for a metadata snapshot, and stop Kafka again:\n    \
              kafka-server-start.sh {} --override metadata.log.max.snapshot.interval.ms=1000",
             quoted_path(self.config_file)
-        )))
-    }
-
-    /// Fails if the directory holds a streams group (KIP-1071). The lab's coordinator would ignore the group, and let
-    /// another one take its ID and offsets.
-    fn check_groups(&self, stored: &StoredMetadata) -> Outcome {
-        // Reading `__consumer_offsets` can take long, so skip it where streams groups are disabled.
-        if stored.features.get(configs::STREAMS_VERSION).is_none_or(|level| *level == 0) {
-            return Ok(());
-        }
-        let groups = stored_groups::streams_groups(self.data_dir);
-        if groups.is_empty() {
-            return Ok(());
-        }
-        let names: Vec<String> = groups.iter().map(|group| quoted(&printable(group))).collect();
-        let problem =
-            format!("holds streams groups (KIP-1071), which Kafka Lab does not support: {}", names.join(", "));
-        Err(self.failure(&problem).next(format!(
-            "Start Apache Kafka on this directory, stop the Streams applications, run the following, and stop Kafka \
-             again.\n  This also deletes the groups' committed offsets:\n    \
-             kafka-streams-groups.sh {} --delete --group {}\n  \
-             The applications run on Kafka Lab with group.protocol=classic.",
-            self.bootstrap,
-            names.join(" --group ")
         )))
     }
 

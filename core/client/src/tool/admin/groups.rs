@@ -19,7 +19,7 @@ use lab_protocol::{
         offset_fetch::OffsetFetchRequest,
     },
 };
-use lab_runtime::view::GroupType;
+use lab_runtime::view::{GroupType, MemberTasks};
 
 use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, single};
 
@@ -49,6 +49,8 @@ pub struct Member {
     pub partitions: Vec<TopicPartition>,
     /// The member's progress toward its target assignment. `None` in a classic group.
     pub progress: Option<MemberProgress>,
+    /// The member's tasks in a streams group. `partitions` then lists the input of its active tasks.
+    pub tasks: Option<MemberTasks>,
 }
 
 /// The epoch and target assignment of a member of a consumer group (KIP-848) or share group (KIP-932).
@@ -135,6 +137,7 @@ impl From<consumer_group_describe::DescribedGroup> for GroupDescription {
                 target_epoch: group.assignment_epoch,
                 is_upgraded: (member.member_type >= 0).then_some(member.member_type == 1),
             }),
+            tasks: None,
         };
         Self {
             state: group.group_state,
@@ -273,5 +276,6 @@ fn member(member: DescribedGroupMember) -> Member {
         client_id: member.client_id,
         partitions: assign::flat(&assignment.assigned_partitions),
         progress: None,
+        tasks: None,
     }
 }

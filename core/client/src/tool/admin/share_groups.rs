@@ -55,6 +55,7 @@ impl From<DescribedGroup> for GroupDescription {
                 client_id: member.client_id,
                 partitions,
                 progress: Some(progress),
+                tasks: None,
             }
         };
         let mut members: Vec<Member> = group.members.into_iter().map(member).collect();
