@@ -31,7 +31,6 @@ pub(super) fn table(group: &Group, charted: Option<&Partition>, on_choose: &Call
         group.members.iter().enumerate().partition(|(index, _)| owned_by(Some(*index)).any(|it| is_problem(it.status)));
     let unowned = match kind {
         Kind::Share => "Shared by all members",
-        Kind::Streams => "The members of a streams group are not shown",
         Kind::OffsetsOnly => "Offsets that were committed without joining the group",
         _ => "Not assigned to a member",
     };
@@ -68,6 +67,7 @@ fn member_heading(member: &Member, kind: Kind) -> Html {
         Kind::Connect | Kind::Other => String::new(),
         // The rows cannot show an assignment in which members share partitions.
         Kind::Share if count > 0 => excerpt(&member.assignment.iter().map(topic).collect::<String>(), MAX_NAME),
+        Kind::Streams => format!(" · {}", excerpt(&member.tasks.to_string(), MAX_NAME)),
         _ => format!(" · {}", counted(count as i64, "partition")),
     };
     let role = if member.instance_id.is_some() { "Static member" } else { "Member" };
