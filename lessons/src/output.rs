@@ -128,6 +128,7 @@ fn end_offset(view: &ClusterView, partition: &TopicPartition) -> Option<i64> {
 /// (`group.instance.id`) are left out, so that the table has no column for them.
 fn members(group: &GroupView) -> Vec<Member> {
     let member = |member: &MemberView| Member {
+        tasks: None,
         id: member.id.clone(),
         instance_id: None,
         host: member.host.clone(),
