@@ -42,10 +42,14 @@ pub enum Scene {
     Mirror,
     /// Shows a capacity calculator beside each broker's measured disk and network use.
     Sizing,
+    /// Shows a partition's segments in the remote tier and on its brokers' disks.
+    Tiered,
+    /// Shows each broker's log directories, with the replicas that they hold.
+    Directories,
 }
 
 impl Scene {
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 19] = [
         Self::Flow,
         Self::Replication,
         Self::Group,
@@ -63,6 +67,8 @@ impl Scene {
         Self::Join,
         Self::Mirror,
         Self::Sizing,
+        Self::Tiered,
+        Self::Directories,
     ];
 
     /// Returns the name by which `lesson.toml` selects this kind of diagram, such as `replication`.
@@ -85,6 +91,8 @@ impl Scene {
             Self::Join => "join",
             Self::Mirror => "mirror",
             Self::Sizing => "sizing",
+            Self::Tiered => "tiered",
+            Self::Directories => "directories",
         }
     }
 
@@ -248,6 +256,19 @@ impl Scene {
                 "key",
             ],
             Self::Sizing => &["calculator", "estimate", "broker", "zone", "disk", "network", "total", "lag"],
+            Self::Tiered => &[
+                "remote-tier",
+                "broker",
+                "segment",
+                "active-segment",
+                "log-start",
+                "local-start",
+                "backlog",
+                "policy",
+                "producer",
+                "consumer",
+            ],
+            Self::Directories => &["broker", "directory", "metadata-log", "replica", "future"],
         }
     }
 }

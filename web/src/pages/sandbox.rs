@@ -77,6 +77,8 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
 fn opening_scene(view: &ClusterView) -> Scene {
     match () {
         () if view.security.is_some() => Scene::Gate,
+        () if view.remote_storage.is_some() => Scene::Tiered,
+        () if model::directories::exist(view) => Scene::Directories,
         () if view.applications().next().is_some() => Scene::Pipeline,
         () if view.consumers().filter(|consumer| consumer.group_id.is_some()).count() > 2 => Scene::Group,
         () => Scene::Replication,

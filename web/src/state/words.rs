@@ -15,6 +15,8 @@ pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, k
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
 disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
+disk-fail|disk-repair|disk-replace|disk-full|disk-free ID DIRECTORY · move-replica ID TOPIC-N DIRECTORY: in a scenario with disks
+remote-storage cut|fail|lose-responses|heal · remote-storage slow MS: in a scenario with remote-storage
 cut A B [--one-way] · slow A B MS · reset A B · heal
 add-broker [RACK] · add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
 new-controller · add-controller ID · remove-controller ID · format-controller ID: in a scenario with kraft.version=1
@@ -29,9 +31,9 @@ produce also takes a table, a queue or an application that serves requests in pl
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
-pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-replace cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
+pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
                          new-controller add-controller remove-controller format-controller \
-                         produce producer hold-markers release-markers configure load topics admin play wait until help";
+                         remote-storage produce producer hold-markers release-markers configure load topics admin play wait until help";
 
 pub fn help(view: &ClusterView) -> String {
     let clients = model::client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");

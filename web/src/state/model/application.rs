@@ -101,6 +101,10 @@ pub(crate) fn counters(topology: &TopologyView) -> String {
     text
 }
 
+pub(crate) fn standby_tasks(application: Option<&ApplicationView>) -> usize {
+    application.iter().flat_map(|it| &it.streams).flat_map(|it| &it.tasks).filter(|task| task.is_standby).count()
+}
+
 pub(crate) fn failed_attempts(topology: &TopologyView) -> usize {
     topology.attempts.iter().map(|it| it.failed as usize).sum()
 }

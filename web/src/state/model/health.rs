@@ -9,7 +9,10 @@ use lab_core::{
 };
 
 pub(crate) use super::client_health::{ClientHistory, has_caught_up};
-use super::{application, brokers, client_health, controllers, headlines, is_internal, reconciliation, share};
+use super::{
+    application, brokers, client_health, controllers, directories, headlines, is_internal, reconciliation, share,
+    tiered,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Level {
@@ -60,11 +63,14 @@ impl Health {
             Cluster::stalled_group,
             Cluster::application_outage,
             Cluster::network_fault,
+            Cluster::failed_directory,
+            Cluster::remote_storage,
             Cluster::under_replicated,
             Cluster::reassignment,
             Cluster::node_down,
             Cluster::unknown_broker,
             Cluster::application_problem,
+            Cluster::directory_move,
         ];
         // An outage of the partition on screen comes before a worse one elsewhere.
         let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
@@ -347,6 +353,18 @@ impl Cluster<'_> {
         })
     }
 
+    fn failed_directory(&self) -> Option<Health> {
+        directories::problem(self.view)
+    }
+
+    fn directory_move(&self) -> Option<Health> {
+        directories::moving(self.view)
+    }
+
+    fn remote_storage(&self) -> Option<Health> {
+        tiered::problem(self.view)
+    }
+
     fn under_replicated(&self) -> Option<Health> {
         let (first, others) = self.affected(PartitionView::is_under_replicated)?;
         let broker = first.replicas.iter().copied().find(|id| !first.isr.contains(id) && !first.adding.contains(id))?;
@@ -434,6 +452,8 @@ mod tests {
             ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
             ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
             ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
+            ("tiered", &["remote-storage cut"], 0, Level::Degraded, "Remote storage is unavailable: old offsets"),
+            ("disks", &["disk-fail 1 2"], 12_000, Level::Degraded, "offline log directory: /disk2 has failed"),
             ("groups", &["kill A"], 0, Level::Outage, "consumer A is down"),
             ("brokers=3, broker 3 cluster.id=other", &[], 5000, Level::Degraded, "Broker 3 is not serving"),
         ] {

@@ -4,6 +4,7 @@
 mod api;
 pub(crate) mod application;
 mod client_health;
+pub(crate) mod directories;
 pub mod group;
 pub(crate) mod health;
 pub(crate) mod key;
@@ -20,6 +21,7 @@ mod seen;
 pub(crate) mod share;
 mod strip;
 pub(crate) mod subject;
+pub(crate) mod tiered;
 mod transaction;
 
 use lab_core::{
@@ -27,7 +29,7 @@ use lab_core::{
     trace::Names,
     view::{
         ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
-        NodeState, NodeView, PartitionView, ProcessState, TransactionPhase,
+        NodeState, NodeView, PartitionView, ProcessState, RemoteStorageFault, TransactionPhase,
     },
 };
 
@@ -48,12 +50,13 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
 }
 
 /// Whether the cluster has no active fault: every node is alive and unfenced, every external system (such as a
-/// database) is running, and no network link is cut or slowed.
+/// database) is running, and neither a network link nor remote storage is cut or slowed.
 pub fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| view.state_of(node) == NodeState::Alive;
     view.nodes.iter().all(runs)
         && view.externals.iter().all(|it| it.process == ProcessState::Alive)
         && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
+        && view.remote_storage.as_ref().is_none_or(|store| store.fault == RemoteStorageFault::None)
 }
 
 /// Whether the cluster has no pending work that would finish on its own.
@@ -88,6 +91,7 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
         && !view.applications().any(is_busy)
         && nobody_waits
         && all_joined
+        && directories::moving(view).is_none()
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
@@ -126,7 +130,11 @@ pub fn headlines(view: &ClusterView) -> Vec<Headline> {
 
 /// Whether the partition belongs to an internal topic, such as `__consumer_offsets`.
 pub fn is_internal(partition: &PartitionView) -> bool {
-    partition.name.topic.starts_with("__")
+    is_internal_topic(&partition.name.topic)
+}
+
+pub(crate) fn is_internal_topic(topic: &str) -> bool {
+    topic.starts_with("__")
 }
 
 fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
@@ -232,6 +240,8 @@ pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Head
             () => format!("holds {name} (out of sync)"),
         });
     }
+    let disks = node.broker.iter().flat_map(|broker| &broker.directories);
+    words.extend(disks.map(|directory| format!("{} ({})", directory.path, directories::state(directory))));
     words.extend(group::coordinated_by(view, node.id).into_iter().map(|id| format!("coordinates group {id}")));
     words.join(", ")
 }

@@ -151,7 +151,8 @@ impl Delivery {
             DeliveryState::Available => Some("replay"),
             DeliveryState::Acquired => None,
             DeliveryState::Acknowledged => Some("check"),
-            DeliveryState::Archived | DeliveryState::Archiving => Some("x"),
+            DeliveryState::Archiving => Some("down"),
+            DeliveryState::Archived => Some("x"),
         }
     }
 

@@ -5,7 +5,7 @@ use lab_core::{
     view::{ClusterView, Headline, InTransaction, ProcessState, RecordView, ReplicaView},
 };
 
-use super::{Record, brokers, isr_label, key::KeyStyle, reassign};
+use super::{Record, brokers, directories, isr_label, key::KeyStyle, reassign};
 
 /// The maximum number of records drawn for one replica's log.
 const MAX_DRAWN: usize = 32;
@@ -60,6 +60,8 @@ pub struct Strip {
     /// The offsets in this partition that consumers are currently processing. Only consumers with a simulated
     /// processing delay report one.
     pub at_work: Vec<i64>,
+    /// The log directory, if the broker has several, and the local log start offset, if the topic is tiered.
+    pub place: Option<String>,
     pub isr: String,
     /// `adding` or `removing` if a reassignment is adding or removing this replica.
     pub reassignment: Option<&'static str>,
@@ -108,6 +110,8 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
         Role::Out if p.isr.contains(&broker) => "still in the ISR".into(),
         Role::Out => "out of ISR".into(),
     };
+    let place = directories::place(node.broker.as_ref()?, r);
+    let local = r.tiered.as_ref().map(|tier| format!("local from {}", tier.local_log_start_offset));
     Some(Strip {
         broker,
         role,
@@ -127,6 +131,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
         transactions: in_transaction.map(|record| (record.offset, record.transaction)).collect(),
         gaps: gaps(r),
         at_work: working.filter(|(of, _)| *of == partition).map(|(_, offset)| *offset).collect(),
+        place: place.into_iter().chain(local).reduce(|place, local| format!("{place}, {local}")),
         isr,
         reassignment: reassign::state(p, broker),
         is_movable: p.replicas.contains(&broker) && !reassign::targets(view, p).is_empty(),

@@ -43,20 +43,25 @@ impl Subject {
             Scene::Pipeline => &[&[Hop::Produce, Hop::Commit, Hop::External], &[Hop::Consume]],
             Scene::Batch => &[&[Hop::Produce]],
             Scene::Transaction => &[&[Hop::Produce, Hop::Commit], &[Hop::Marker]],
-            Scene::Services => &[],
+            Scene::Tiered => &[&[Hop::Produce, Hop::Replicate, Hop::Consume]],
+            Scene::Services | Scene::Directories => &[],
             Scene::Dashboard | Scene::Windows | Scene::Join | Scene::Mirror | Scene::Sizing => &[],
         }
     }
 
     pub(crate) fn shows(&self, partition: &TopicPartition) -> bool {
         match self.scene {
-            Scene::Replication | Scene::Log | Scene::Machine | Scene::Storage | Scene::Batch | Scene::Mirror => {
-                *partition == self.partition
-            }
+            Scene::Replication
+            | Scene::Log
+            | Scene::Machine
+            | Scene::Storage
+            | Scene::Batch
+            | Scene::Mirror
+            | Scene::Tiered => *partition == self.partition,
             Scene::Flow | Scene::Group | Scene::Gate | Scene::Windows => partition.topic == self.partition.topic,
             Scene::Quorum => partition.topic == METADATA_TOPIC,
             Scene::Pipeline | Scene::Services | Scene::Join | Scene::Transaction => !partition.topic.starts_with("__"),
-            Scene::Dashboard | Scene::Sizing => false,
+            Scene::Dashboard | Scene::Sizing | Scene::Directories => false,
         }
     }
 
@@ -70,7 +75,7 @@ impl Subject {
     }
 
     pub(crate) fn is_slowed(&self, hop: Hop) -> bool {
-        !matches!((self.scene, hop), (Scene::Gate, _) | (Scene::Group, Hop::Consume | Hop::Acknowledge))
+        !matches!((self.scene, hop), (Scene::Gate | Scene::Tiered, _) | (Scene::Group, Hop::Consume | Hop::Acknowledge))
     }
 
     /// Whether playback of the simulation must slow down while the message `frame` is in flight, so that this diagram

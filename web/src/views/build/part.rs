@@ -29,6 +29,7 @@ pub struct PartProps {
 /// Whether the form shows a field for `key` even if the scenario's `line` does not set it.
 fn is_always_shown(line: &Line, key: &str) -> bool {
     let keys: &[&str] = match line.kind {
+        "" => &["disks", "remote-storage"],
         "broker" => &["broker.rack"],
         "topic" => &["min.insync.replicas"],
         "producer" => &["acks"],

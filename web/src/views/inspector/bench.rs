@@ -16,6 +16,7 @@ use lab_core::{
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
+use super::storage;
 use crate::state::{context::use_lab, model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
@@ -26,10 +27,13 @@ pub struct BenchProps {
 
 #[component]
 pub fn Bench(props: &BenchProps) -> Html {
+    let lab = use_lab();
     match &props.selection {
-        Selection::Partition(partition) => html! { <Topic topic={partition.topic.to_string()} /> },
+        Selection::Partition(partition) => {
+            html! { <>{ storage::partition_buttons(&lab, &props.view, partition) }<Topic topic={partition.topic.to_string()} /></> }
+        }
         Selection::Node(node) if props.view.node(*node).is_some() => {
-            html! { <Links view={props.view.clone()} node={*node} /> }
+            html! { <>{ storage::disk_buttons(&lab, &props.view, *node) }<Links view={props.view.clone()} node={*node} /></> }
         }
         _ => Html::default(),
     }

@@ -6,6 +6,7 @@ mod record;
 mod security;
 mod setter;
 mod state;
+mod storage;
 mod why;
 mod wire;
 

@@ -9,6 +9,7 @@ use lab_core::{
 };
 use yew::prelude::*;
 
+use super::storage;
 use crate::state::{model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
@@ -39,7 +40,13 @@ fn of_partition(view: &ClusterView, h: &Headline) -> Html {
     let row = |id: &NodeId| {
         let process = view.node(*id).map_or(ProcessState::Down, |n| n.process);
         let Some(r) = held(id) else {
-            return html! { <tr key={id.0}><td>{ id.0 }</td><td colspan="5">{ "nothing yet" }</td></tr> };
+            let mut directories = view.node(*id).into_iter().flat_map(|it| &it.broker).flat_map(|it| &it.directories);
+            let why = if directories.any(|it| it.offline.contains(name)) {
+                "offline: its disk failed"
+            } else {
+                "nothing yet"
+            };
+            return html! { <tr key={id.0}><td>{ id.0 }</td><td colspan="5">{ why }</td></tr> };
         };
         let leads = p.leader == id.0;
         let state = match (process, p.isr.contains(id)) {
@@ -97,6 +104,7 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
                     }) }</tbody></table>
             </section>
             if r.segments.len() > 1 || r.log_start_offset > 0 && !r.segments.is_empty() { { segments(r, h) } }
+            { storage::remote_tier(r) }
             if let Some(pending) = &r.pending_isr {
                 <section class="block"><h3>{ "Pending AlterPartition request" }</h3><p class="small mid">{ format!("ISR {{{}}}, no response yet", model::list(pending, ", ")) }</p></section>
             }
@@ -204,6 +212,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
                                 <td class="n">{ r.leader_epoch }</td><td class="n">{ r.high_watermark }</td><td class="n">{ r.log_end_offset }</td></tr>
                         }) }</tbody></table>
                 </section>
+                { storage::log_directories(broker) }
                 if !broker.transactions.is_empty() { { transactions(broker) } }
                 <section class="block">
                     <h3>{ "Delayed requests (purgatory)" }</h3>

@@ -4,7 +4,8 @@ use std::rc::Rc;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    trace::{Event, EventKind, Names},
+    trace::{DirectoryChange, Event, EventKind, Names, TieredChange},
+    view::ClusterView,
 };
 use yew::prelude::*;
 
@@ -14,7 +15,7 @@ use crate::{
     state::{
         context::{use_choose, use_lab},
         lab::{Lab, Snapshot},
-        model,
+        model::{self, directories},
         ui::{Selection, UiAction},
     },
 };
@@ -135,7 +136,9 @@ fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
     };
     match &props.selection {
         Selection::Event(id) => lab.event(*id).map(|event| ("Why did this happen?".into(), event)),
-        Selection::Partition(partition) => of_partition(partition, &newest),
+        Selection::Partition(partition) => {
+            of_storage(&props.snapshot.view, partition, &newest).or_else(|| of_partition(partition, &newest))
+        }
         Selection::Record(id) => {
             let stations = lab.history(|history| model::lifecycle(id, history.until(now), |event| lab.event(event)));
             let appended =
@@ -153,6 +156,24 @@ fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
 }
 
 type Newest<'a> = &'a dyn Fn(&dyn Fn(&Event) -> bool) -> Option<Event>;
+
+/// Explains a current problem of the partition's storage: a replica in a failed log directory, or a failing remote tier.
+fn of_storage(view: &ClusterView, partition: &TopicPartition, newest: Newest<'_>) -> Option<(String, Event)> {
+    model::brokers(view).find_map(|(node, broker)| {
+        if let Some((number, _)) = directories::numbered(broker).find(|(_, it)| it.offline.contains(partition)) {
+            let failed = newest(&|event| {
+                matches!(&event.kind, EventKind::Directory(it)
+                    if event.node == node.id && it.directory == number && matches!(it.change, DirectoryChange::Failed { .. }))
+            });
+            return Some((format!("Why is the replica on broker {} offline?", node.id), failed?));
+        }
+        broker.replica(partition).filter(|it| it.is_leader)?.tiered.as_ref()?.error.as_ref()?;
+        let failed = newest(&|event| {
+            matches!(&event.kind, EventKind::Tiered(it) if it.partition == *partition && matches!(it.change, TieredChange::Failed { .. }))
+        });
+        Some(("Why did a remote request fail?".into(), failed?))
+    })
+}
 
 fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(String, Event)> {
     let decided = newest(&|event| {

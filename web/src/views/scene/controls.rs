@@ -57,6 +57,12 @@ pub(super) fn add_consumer(cx: &Cx<'_>, action: Option<Action>, label: String) -
     html! { if let Some(action) = action { <div class="sc-add">{ button(cx, action, label, "plus", Some(cx.pick("Add consumer", "Add"))) }</div> } }
 }
 
+/// Renders a button that only the Sandbox has. It shows `verb`, and its accessible name adds `object`.
+pub(super) fn sandbox(cx: &Cx<'_>, action: Action, (verb, object): (&'static str, &str), glyph: &'static str) -> Html {
+    let is_sandbox = !cx.verbs.is_empty() && cx.lab.lesson().is_none();
+    html! { if is_sandbox { <div class="sc-extra">{ button(cx, action, format!("{verb} {object}"), glyph, Some(verb)) }</div> } }
+}
+
 fn button(cx: &Cx<'_>, action: Action, label: String, glyph: &'static str, text: Option<&'static str>) -> Html {
     let lab = cx.lab.clone();
     let onclick = Callback::from(move |_: MouseEvent| lab.act_on_scene(&action));

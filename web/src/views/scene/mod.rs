@@ -14,6 +14,7 @@ mod widgets;
 
 mod batch;
 mod dashboard;
+mod directories;
 mod flow;
 mod gate;
 mod group;
@@ -30,6 +31,7 @@ mod schema_editor;
 mod services;
 mod sizing;
 mod storage;
+mod tiered;
 mod transaction;
 mod windows;
 
@@ -166,7 +168,8 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     if cx.subject.scene == Scene::Pipeline && pipeline::topology::applies(cx.view) {
         return pipeline::topology::draw(cx, canvas);
     }
-    let needs_partition = !matches!(cx.subject.scene, Scene::Quorum | Scene::Dashboard | Scene::Services);
+    let needs_partition =
+        !matches!(cx.subject.scene, Scene::Quorum | Scene::Dashboard | Scene::Services | Scene::Directories);
     if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {
         return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");
     }
@@ -190,6 +193,8 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         Scene::Join => join::draw(cx, canvas),
         Scene::Mirror => mirroring::draw(cx, canvas),
         Scene::Sizing => sizing::draw(cx, canvas),
+        Scene::Tiered => tiered::draw(cx, canvas),
+        Scene::Directories => directories::draw(cx, canvas),
     }
 }
 

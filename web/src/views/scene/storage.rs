@@ -3,8 +3,8 @@
 
 use lab_core::{
     id::NodeId,
-    trace::EventKind,
-    view::{NodeView, PartitionView, ProcessState, RecordView, ReplicaView},
+    trace::{DirectoryChange, EventKind},
+    view::{DirectoryFault, NodeView, PartitionView, ProcessState, RecordView, ReplicaView},
 };
 use yew::prelude::*;
 
@@ -184,6 +184,21 @@ fn fault(cx: &Cx<'_>, node: NodeId) -> Option<Fault> {
         EventKind::PowerLost => Some(Fault::PowerLost),
         EventKind::DiskFailed => Some(Fault::DiskFailed),
         EventKind::DiskReplaced => Some(Fault::DiskReplaced),
+        _ => None,
+    })
+}
+
+/// Returns the last failure, repair or replacement of a disk since `node` started: of all its disks, or of `directory`.
+pub(super) fn disk_fault(cx: &Cx<'_>, node: NodeId, directory: Option<usize>) -> Option<DirectoryFault> {
+    let own = cx.events.iter().rev().filter(|event| event.node == node);
+    own.take_while(|event| event.kind != EventKind::Started).find_map(|event| match &event.kind {
+        EventKind::DiskFailed => Some(DirectoryFault::Fail),
+        EventKind::DiskReplaced => Some(DirectoryFault::Replace),
+        EventKind::Directory(event) if Some(event.directory) == directory => match event.change {
+            DirectoryChange::Injected { fault: DirectoryFault::Fill | DirectoryFault::Free } => None,
+            DirectoryChange::Injected { fault } => Some(fault),
+            _ => None,
+        },
         _ => None,
     })
 }

@@ -122,8 +122,8 @@ impl Shown {
 /// broker hosts more, that button instead switches the diagram to the Fleet layout, a matrix of brokers and partitions.
 pub const MAX_PARTITIONS: usize = 12;
 
-/// Returns the bottom line of a healthy broker's card: its delayed Produce requests, or else how many partitions it
-/// leads, as in "leads 2 of 3". Empty if the broker hosts no partition.
+/// Returns the bottom line of a healthy broker's card: its delayed Produce requests, a failed log directory, or else
+/// how many partitions it leads, as in "leads 2 of 3". Empty if the broker hosts no partition.
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
@@ -131,6 +131,9 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
         return if more > 0 { format!("{parked}, and {more} more waiting").into() } else { parked.clone().into() };
+    }
+    if let Some(failed) = broker.directories.iter().find(|directory| directory.is_offline) {
+        return format!("{} {}", failed.path, model::directories::state(failed)).into();
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();
@@ -347,6 +350,7 @@ fn Replica(props: &ReplicaProps) -> Html {
                 if strip.role == Role::Leader { <Crown /> }
                 if strip.was_leader { <Crown was=true /> }
                 <span class="nm">{ name.to_string() }</span>
+                if let Some(place) = strip.place.as_ref().filter(|_| !props.flat || props.big) { <span class="sb-place dim" title={place.clone()}>{ place }</span> }
                 <span class="end">
                     if let Some(state) = strip.reassignment {
                         <span class="badge lead">{ state }</span>

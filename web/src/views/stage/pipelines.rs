@@ -3,14 +3,19 @@
 use lab_core::{
     id::NodeId,
     trace::{EventKind, PipelineEvent},
-    view::{ClusterView, ExternalView, ProcessState},
+    view::{Action, ClusterView, ExternalView, ProcessState, RemoteStorageFault},
 };
 use yew::prelude::*;
 
 use super::ProcessButtons;
 use crate::state::{
+    context::use_lab,
     lab::Lab,
-    model::application::{self, contents, topologies},
+    model::{
+        application::{self, contents, topologies},
+        health::count,
+        tiered,
+    },
 };
 
 /// The fixed part of the height, in pixels, of the card that shows an application or a system outside Kafka. It
@@ -22,7 +27,8 @@ pub(super) const APPLICATION_HEIGHT: f64 = FRAME_HEIGHT + 3.0 * LINE_HEIGHT;
 
 /// Returns the total height in pixels of the cards that [`external_cards`] renders.
 pub(super) fn externals_height(view: &ClusterView) -> f64 {
-    view.externals.iter().map(|external| FRAME_HEIGHT + contents(external).len() as f64 * LINE_HEIGHT).sum()
+    let store = view.remote_storage.iter().map(|store| tiered::summary(view, store));
+    view.externals.iter().map(contents).chain(store).map(|lines| FRAME_HEIGHT + lines.len() as f64 * LINE_HEIGHT).sum()
 }
 
 /// Renders a status card for each simulated application that is defined as a chain of processing steps. The card shows
@@ -39,10 +45,12 @@ pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
             None if has_failed => "Its last error is no longer in the event history".into(),
             None => "No processing errors since its start".into(),
         };
+        let standby = Some(application::standby_tasks(Some(it))).filter(|tasks| *tasks > 0);
+        let standby = standby.map(|tasks| format!(", {}", count(tasks, "standby task"))).unwrap_or_default();
         html! {
             <Card key={consumer.id.0} node={consumer.id} kind="application" process={consumer.process} state={application::state(it)}
                 title={format!("Application {}", consumer.name)} tag={it.exactly_once.then_some("transactional")}
-                lines={vec![application::flow(topology), application::counters(topology), error]} />
+                lines={vec![application::flow(topology), application::counters(topology) + &standby, error]} />
         }
     });
     cards.collect()
@@ -60,14 +68,43 @@ fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String>
 }
 
 /// Renders a status card for each simulated system outside Kafka that runs beside the cluster: a database, a message
-/// queue broker or a schema registry.
+/// queue broker, a schema registry or remote storage.
 pub(crate) fn external_cards(view: &ClusterView) -> Html {
     let card = |external: &ExternalView| {
         let (kind, process) = (external.kind.name(), external.process);
         let title = kind[..1].to_uppercase() + &kind[1..];
         html! { <Card key={kind} node={external.id} {kind} {process} state={application::process_state(process)} {title} lines={contents(external)} /> }
     };
-    view.externals.iter().map(card).collect()
+    let store = view.remote_storage.iter().map(|store| {
+        html! { <RemoteStorage key="remote" fault={store.fault} lines={tiered::summary(view, store)} /> }
+    });
+    view.externals.iter().map(card).chain(store).collect()
+}
+
+#[derive(Properties, PartialEq)]
+struct RemoteStorageProps {
+    fault: RemoteStorageFault,
+    lines: Vec<String>,
+}
+
+#[component]
+fn RemoteStorage(props: &RemoteStorageProps) -> Html {
+    let lab = use_lab();
+    let (fault, verb) = match props.fault {
+        RemoteStorageFault::None => (RemoteStorageFault::Cut, "Cut off"),
+        _ => (RemoteStorageFault::None, "Restore"),
+    };
+    let can_act = lab.no_faults().is_none();
+    let onclick = move |_| lab.act_or_notify(&Action::RemoteStorage { fault });
+    html! {
+        <section class="card sb-process" role="group" aria-label="Remote storage">
+            <header>
+                <h2>{ "Remote storage" }</h2>
+                if can_act { <button class="btn low" aria-label={format!("{verb} remote storage")} {onclick}>{ verb }</button> }
+            </header>
+            { for props.lines.iter().map(|line| html! { <p title={line.clone()}>{ line }</p> }) }
+        </section>
+    }
 }
 
 #[derive(Properties, PartialEq)]

@@ -7,6 +7,8 @@ use lab_lessons::Scene;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
+use crate::state::model::directories;
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct SceneChoiceProps {
     pub view: Rc<ClusterView>,
@@ -39,6 +41,8 @@ pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
         Scene::Services => props.view.applications().any(|it| it.service().is_some()),
         Scene::Mirror => props.view.mirror.is_some(),
         Scene::Sizing => !props.view.network.is_empty(),
+        Scene::Tiered => props.view.remote_storage.is_some(),
+        Scene::Directories => directories::exist(&props.view),
         _ => true,
     };
     html! {

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use lab_core::{
     id::{NodeId, TopicPartition},
     seam::Time,
-    trace::{Event, EventKind, GroupEvent, PipelineEvent, SecurityEvent, leaders},
-    view::{GroupType, PartitionView},
+    trace::{DirectoryChange, Event, EventKind, GroupEvent, PipelineEvent, SecurityEvent, leaders},
+    view::{DirectoryFault, GroupType, PartitionView, RemoteStorageFault},
 };
 use yew::prelude::*;
 
@@ -163,6 +163,18 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
             EventKind::DiskFull { full: false } => ("disk free", node()),
             EventKind::DiskFailed => ("disk failed", node()),
             EventKind::DiskReplaced => ("new disk", node()),
+            EventKind::Directory(it) if let DirectoryChange::Injected { fault } = it.change => {
+                let verb = match fault {
+                    DirectoryFault::Fail => "disk failed",
+                    DirectoryFault::Fill => "disk full",
+                    DirectoryFault::Free | DirectoryFault::Repair => "healed",
+                    DirectoryFault::Replace => "new disk",
+                };
+                (verb, format!("{}/disk{}", node(), it.directory))
+            }
+            EventKind::RemoteStorageFault { fault } => {
+                (if *fault == RemoteStorageFault::None { "healed" } else { fault.name() }, "remote storage".into())
+            }
             _ => continue,
         };
         match acts.last_mut().filter(|last| (last.at, last.verb) == (event.at, verb)) {

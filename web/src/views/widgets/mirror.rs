@@ -13,7 +13,7 @@ use crate::{
     state::{
         context::use_choose,
         lab::Snapshot,
-        model,
+        model::{self, tiered},
         ui::{Selection, UiAction},
     },
     views::widgets::group::{description, labelled, member_description, use_groups},
@@ -26,7 +26,17 @@ pub struct MirrorProps {
 
 #[component]
 pub fn Mirror(props: &MirrorProps) -> Html {
-    html! { <div class="hide">{ partitions(&model::headlines(&props.view), true) }</div> }
+    html! { <div class="hide">{ partitions(&model::headlines(&props.view), true) }{ remote_tiers(&props.view) }</div> }
+}
+
+/// Describes the two tiers of each tiered partition, as its leader sees them.
+fn remote_tiers(view: &ClusterView) -> Html {
+    let leaders = model::brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
+    let tiers = leaders.filter_map(|log| {
+        let text = format!("{}, {}", tiered::description(log)?, tiered::local_description(log));
+        Some(html! { <section role="group" aria-label={format!("Tiers of {}", log.name)}><p>{ text }</p></section> })
+    });
+    tiers.collect()
 }
 
 /// Describes each partition. With `can_inspect`, each has a button that selects it.
@@ -74,7 +84,7 @@ pub fn WholeMirror(props: &WholeProps) -> Html {
             </section>
         })
     });
-    html! { <div class="hide">{ brokers(view, &headlines, &[]) }<>{ for groups }</>{ partitions(&headlines, true) }</div> }
+    html! { <div class="hide">{ brokers(view, &headlines, &[]) }<>{ for groups }</>{ partitions(&headlines, true) }{ remote_tiers(view) }</div> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -22,7 +22,7 @@ const SCENES: [(&str, &str); 10] = [
     ("pipeline", "paid-twice"),
     ("windows", "streams-windows"),
     ("machine", "why-kafka-is-fast&step=read"),
-    ("storage", "disk-failure"),
+    ("storage", "power-cut"),
     ("gate", "quotas&step=limit"),
 ];
 const QUESTIONS: [&str; 4] =

@@ -2,6 +2,7 @@
 //! above them. `epochs` adds what consumer groups (KIP-848) have, and `share` draws the partitions of a share group.
 
 mod column;
+mod dead_letters;
 mod epochs;
 mod heartbeat;
 mod members;
@@ -116,12 +117,13 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     partitions.truncate(MAX_PARTITIONS);
     let mut boxes: Vec<GroupBox<'_>> = summaries.iter().map(|summary| GroupBox::new(cx, summary, &views)).collect();
     let is_share = boxes[column::focus(cx, &boxes)].summary.group_type == GroupType::Share;
-    let (top, legend, gap) = if is_share {
-        cx.pick((44.0, 0.0, 6.0), (52.0, 0.0, 4.0))
-    } else {
-        cx.pick((62.0, 30.0, 6.0), (32.0, 0.0, 4.0))
+    let dead_letters = dead_letters::topic(cx, &boxes[column::focus(cx, &boxes)].summary.id);
+    let (top, footer, gap) = match (is_share, &dead_letters) {
+        (true, Some(_)) => cx.pick((44.0, 144.0, 6.0), (52.0, 104.0, 4.0)),
+        (true, None) => cx.pick((44.0, 0.0, 6.0), (52.0, 0.0, 4.0)),
+        (false, _) => cx.pick((62.0, 30.0, 6.0), (32.0, 0.0, 4.0)),
     };
-    let (number, space) = (partitions.len(), cx.height - top - legend);
+    let (number, space) = (partitions.len(), cx.height - top - footer);
     let (least, usual, most) =
         if is_share { (share::ROW + 8.0, 180.0, 180.0) } else { (cx.pick(60.0, 54.0), 110.0, 150.0) };
     // The members of a share group need height however few partitions they share.
@@ -152,16 +154,22 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
     boxes.iter().for_each(|group| members::draw(cx, canvas, group, boxes.len() > 1));
     column::coordinator(cx, canvas, focus, area);
-    let line = rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0));
-    if is_share {
-        share::legend(cx, canvas, line);
+    draw_header(cx, canvas, focus, unowned, rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0)));
+    if let Some(topic) = &dead_letters {
+        dead_letters::draw(cx, canvas, topic, rows.bottom(), rect(0.0, area.bottom(), cx.width, footer));
+    } else if footer > 0.0 {
+        draw_legend(cx, canvas, focus, boxes.len() > 1, area.bottom() + 8.0);
+    }
+    area.bottom() + footer
+}
+
+/// Draws a share group's record states, or another group's phases. `unowned` partitions have no reader.
+fn draw_header(cx: &Cx<'_>, canvas: &mut Canvas, focus: &GroupBox<'_>, unowned: usize, line: Rect) {
+    if focus.summary.group_type == GroupType::Share {
+        share::legend(cx, canvas, line, dead_letters::topic(cx, &focus.summary.id).is_some());
     } else if let Some(group) = focus.view.filter(|group| !group.members.is_empty()) {
         phase_line(cx, canvas, group, unowned, line);
     }
-    if legend > 0.0 {
-        draw_legend(cx, canvas, focus, boxes.len() > 1, area.bottom() + 8.0);
-    }
-    area.bottom() + legend
 }
 
 fn draw_legend(cx: &Cx<'_>, canvas: &mut Canvas, focus: &GroupBox<'_>, has_others: bool, y: f64) {

@@ -195,12 +195,13 @@ fn acknowledgement(cx: &Cx<'_>, flight: &Flight) -> Html {
 }
 
 /// Draws the legend of the record states, where other groups show the phases of a rebalance.
-pub(super) fn legend(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect) {
+pub(super) fn legend(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect, has_dead_letters: bool) {
     let content = html! {
         <ul aria-label="Record states">
             <li>{ badge(DeliveryState::Acquired, None, Some('A')) }{ "Acquired by A" }</li>
             <li>{ badge(DeliveryState::Available, Some("replay"), None) }{ "Available again" }</li>
             <li>{ badge(DeliveryState::Acknowledged, Some("check"), None) }{ "Acknowledged" }</li>
+            if has_dead_letters { <li>{ badge(DeliveryState::Archiving, Some("down"), None) }{ "Archiving" }</li> }
             <li>{ badge(DeliveryState::Archived, Some("x"), None) }{ "Archived" }</li>
             <li><b>{ "×2" }</b>{ "Delivery count" }</li>
         </ul>

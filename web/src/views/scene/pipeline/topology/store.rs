@@ -9,7 +9,7 @@ use super::{
     resource::{Panel, Room, chip},
 };
 use crate::{
-    state::model::key::split_window,
+    state::model::{application, key::split_window},
     views::{scene::context::Cx, widgets::log::record::Shape},
 };
 
@@ -17,6 +17,34 @@ use crate::{
 const MIN_COLUMN: f64 = 76.0;
 /// The width, in pixels, that a state store entry needs to show its key in full.
 const FULL_COLUMN: f64 = 128.0;
+
+/// One task's store. Only a streams group (KIP-1071) has standby tasks, so only there is a task's `role` shown.
+struct Column<'a> {
+    id: String,
+    /// The label, and the part by which a lesson highlights it.
+    role: Option<(&'static str, &'static str)>,
+    store: &'a StoreView,
+}
+
+fn columns<'a>(client: &'a Client<'_>, stores: &'a [StoreView]) -> Vec<Column<'a>> {
+    let Some(streams) = client.application.and_then(|it| it.streams.as_ref()).filter(|_| client.phase().is_some())
+    else {
+        return stores.iter().map(|store| Column { id: store.task.to_string(), role: None, store }).collect();
+    };
+    let active = stores.iter().map(|store| {
+        // After a repartition, the last subtopology has the store.
+        let task = streams.tasks.iter().rfind(|it| !it.is_standby && it.id.ends_with(&format!("_{}", store.task)));
+        Column {
+            id: task.map_or_else(|| store.task.to_string(), |it| it.id.clone()),
+            role: Some(("Active", "tasks")),
+            store,
+        }
+    });
+    let standby = streams.tasks.iter().filter_map(|task| {
+        Some(Column { id: task.id.clone(), role: Some(("Standby", "standby")), store: task.replica.as_ref()? })
+    });
+    active.chain(standby).collect()
+}
 
 pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
     let name = &client.consumer.name;
@@ -26,16 +54,20 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
     let summary = match (client.phase(), stream_time) {
         (None, _) if client::has_run(client) => html! { <b class="sc-warning">{ "Lost" }</b> },
         (Some(ApplicationPhase::Restoring), _) => html! { <b class="sc-active">{ "Restoring…" }</b> },
-        _ if stores.is_empty() => html! { { "No tasks" } },
+        _ if stores.is_empty() => {
+            html! { { if application::standby_tasks(client.application) > 0 { "Only standby" } else { "No tasks" } } }
+        }
         (_, Some(ms)) => {
             html! { <>{ if room.is_slim { "Time " } else { "Stream time " } }<b>{ format!("{} s", seconds(ms)) }</b></> }
         }
         (_, None) => html! { { format!("{entries} {}", if entries == 1 { "entry" } else { "entries" }) } },
     };
-    let has_columns = stores.len() <= ((room.width / MIN_COLUMN) as usize).max(1);
-    let tasks: Vec<String> = stores.iter().map(|store| store.task.to_string()).collect();
-    let column = Room { width: room.width / stores.len().max(1) as f64, ..room };
-    let render = |store| task(cx, store, client.topology.window_ms, column, stores.len() > 1);
+    let columns = columns(client, stores);
+    let has_columns = columns.len() <= ((room.width / MIN_COLUMN) as usize).max(1);
+    let tasks: Vec<&str> = columns.iter().map(|column| column.id.as_str()).collect();
+    let each = Room { width: room.width / columns.len().max(1) as f64, ..room };
+    let render =
+        |it: &Column<'_>| task(cx, it, client.topology.window_ms, each, columns.len() > 1 || it.role.is_some());
     Panel {
         part: format!("store:{name}"),
         name: format!("State store of {name}"),
@@ -47,17 +79,18 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
             _ => format!("Tasks {}", tasks.join(", ")),
         },
         summary,
-        body: html! { <div class="sc-tasks">if has_columns { { for stores.iter().map(render) } } else { { merged(cx, stores, room) } }</div> },
+        body: html! { <div class="sc-tasks">if has_columns { { for columns.iter().map(render) } } else { { merged(cx, &columns, room) } }</div> },
     }
 }
 
-/// Renders the entries of all `stores` in one list, each with its task, for a box that is too narrow for columns.
-fn merged(cx: &Cx<'_>, stores: &[StoreView], room: Room) -> Html {
-    let size: usize = stores.iter().map(|store| store.size).sum();
+/// Renders the entries of all `columns` in one list, each with its task, for a box that is too narrow for columns.
+fn merged(cx: &Cx<'_>, columns: &[Column<'_>], room: Room) -> Html {
+    let size: usize = columns.iter().map(|column| column.store.size).sum();
     let fitting = if size > room.rows { (room.rows - 1).max(1) } else { size };
-    let entries = stores.iter().flat_map(|store| store.entries.iter().map(|entry| (store.task, entry)));
-    let entry = |(task, (key, value)): (i32, &(String, String))| {
-        html! { <li class="sc-noted">{ chip(cx, key, value).inline(Shape::Row) }<small>{ format!("task {task}") }</small></li> }
+    let entries = columns.iter().flat_map(|column| column.store.entries.iter().map(move |entry| (column, entry)));
+    let entry = |(column, (key, value)): (&Column<'_>, &(String, String))| {
+        let note = column.role.map_or_else(|| format!("task {}", column.id), |(role, _)| role.to_lowercase());
+        html! { <li class={classes!("sc-noted", column.role.map(|(_, part)| format!("is-{part}")))}>{ chip(cx, key, value).inline(Shape::Row) }<small>{ note }</small></li> }
     };
     let rows: Vec<Html> = entries.take(fitting).map(entry).collect();
     let more = size.saturating_sub(rows.len());
@@ -66,7 +99,8 @@ fn merged(cx: &Cx<'_>, stores: &[StoreView], room: Room) -> Html {
     }
 }
 
-fn task(cx: &Cx<'_>, store: &StoreView, window_ms: Option<i64>, room: Room, has_heading: bool) -> Html {
+fn task(cx: &Cx<'_>, column: &Column<'_>, window_ms: Option<i64>, room: Room, has_heading: bool) -> Html {
+    let (store, (role, part)) = (column.store, column.role.unzip());
     let rows = room.rows.saturating_sub(usize::from(has_heading)).max(1);
     let width = if window_ms.is_some() { FULL_COLUMN + 20.0 } else { MIN_COLUMN };
     let columns = store.entries.len().div_ceil(rows).min((room.width / width) as usize).max(1);
@@ -80,8 +114,8 @@ fn task(cx: &Cx<'_>, store: &StoreView, window_ms: Option<i64>, room: Room, has_
         html! { <li key={key.as_str()} class="sc-noted">{ tile }if let Some(window) = window { <small>{ window }</small> }</li> }
     };
     html! {
-        <div key={store.task} class={classes!("sc-rows", (room.width / (columns as f64) < width.max(100.0)).then_some("is-tight"))} style={format!("--columns:{columns}")}>
-            if has_heading { <small>{ format!("Task {}", store.task) }</small> }
+        <div key={column.id.clone()} data-part={part} class={classes!("sc-rows", part.map(|part| format!("is-{part}")), part.and_then(|part| cx.lit(part)), (room.width / (columns as f64) < width.max(100.0)).then_some("is-tight"))} style={format!("--columns:{columns}")}>
+            if has_heading { <small>{ format!("{} {}", role.unwrap_or("Task"), column.id) }</small> }
             <ol class="sc-list">
                 { for store.entries.iter().take(fitting).map(entry) }
                 if store.size > fitting { <li><small>{ format!("+{} more", store.size - fitting.min(store.entries.len())) }</small></li> }

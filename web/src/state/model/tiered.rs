@@ -1,0 +1,103 @@
+//! Tiered storage (KIP-405) in words: a replica's two tiers, and the faults of the object store.
+
+use lab_core::{
+    id::TopicPartition,
+    view::{ClusterView, RemoteStorageFault, RemoteStorageView, ReplicaView},
+};
+
+use super::{
+    brokers,
+    health::{Health, Level, count, runs},
+};
+use crate::state::browse::format;
+
+/// The length of a topic ID in an object's key.
+const TOPIC_ID: usize = 22;
+
+pub(crate) fn size(bytes: u64) -> String {
+    format::size(bytes as i64)
+}
+
+/// Returns a summary such as `3 segments, 1.2 kB`.
+pub(crate) fn contents(segments: u64, bytes: u64) -> String {
+    format!("{}, {}", count(segments as usize, "segment"), size(bytes))
+}
+
+/// Returns the first offset on the broker's own disk.
+pub(crate) fn local_start(log: &ReplicaView) -> i64 {
+    log.tiered.as_ref().map_or(log.log_start_offset, |tier| tier.local_log_start_offset)
+}
+
+pub(crate) fn local_description(log: &ReplicaView) -> String {
+    format!(
+        "local log start offset {}, {} on disk",
+        local_start(log),
+        contents(log.segments.len() as u64, log.size_bytes)
+    )
+}
+
+/// Describes a replica's remote tier, or returns `None` if its topic is not tiered.
+pub(crate) fn description(log: &ReplicaView) -> Option<String> {
+    let tier = log.tiered.as_ref()?;
+    Some(format!(
+        "log start offset {}, {} in the remote tier, {} waiting for upload",
+        log.log_start_offset,
+        contents(tier.remote_segments, tier.remote_bytes),
+        count(tier.backlog_segments as usize, "segment")
+    ))
+}
+
+/// Whether requests to the object store can succeed.
+pub(crate) fn is_available(fault: RemoteStorageFault) -> bool {
+    matches!(fault, RemoteStorageFault::None | RemoteStorageFault::Slow { .. })
+}
+
+pub(crate) fn fault_text(fault: RemoteStorageFault) -> Option<String> {
+    Some(match fault {
+        RemoteStorageFault::None => return None,
+        RemoteStorageFault::Cut => "Unreachable".into(),
+        RemoteStorageFault::Fail => "Rejects requests".into(),
+        RemoteStorageFault::Slow { ms } => format!("{ms} ms slower"),
+        RemoteStorageFault::LoseResponses => "Loses responses".into(),
+    })
+}
+
+/// Returns the base offset of the segment to which the object `key` belongs, if that is a segment of `partition`.
+pub(crate) fn segment_of(key: &str, partition: &TopicPartition) -> Option<i64> {
+    let (topic_id, file) = key.strip_prefix(&format!("{partition}-"))?.split_once('/')?;
+    file.split_once('-').filter(|_| topic_id.len() == TOPIC_ID)?.0.parse().ok()
+}
+
+fn leaders(view: &ClusterView) -> impl Iterator<Item = &ReplicaView> {
+    let replicas = brokers(view).filter(|(node, _)| runs(node)).flat_map(|(_, broker)| &broker.replicas);
+    replicas.filter(|replica| replica.is_leader)
+}
+
+fn backlog(view: &ClusterView) -> usize {
+    leaders(view).filter_map(|it| it.tiered.as_ref()).map(|tier| tier.backlog_segments as usize).sum()
+}
+
+/// Returns the lines of the Sandbox's card for the object store.
+pub(crate) fn summary(view: &ClusterView, store: &RemoteStorageView) -> Vec<String> {
+    let tiers = leaders(view).filter_map(|it| it.tiered.as_ref());
+    let (segments, bytes) = tiers.fold((0, 0), |sum, it| (sum.0 + it.remote_segments, sum.1 + it.remote_bytes));
+    let backlog = format!("Backlog: {}", count(backlog(view), "segment"));
+    vec![fault_text(store.fault).unwrap_or_else(|| contents(segments, bytes)), backlog]
+}
+
+/// Reports an injected fault of the object store, or else the error that a leader last had from it.
+pub(super) fn problem(view: &ClusterView) -> Option<Health> {
+    let failing = leaders(view).find_map(|it| Some((it, it.tiered.as_ref()?.error.as_ref()?)));
+    let health = match (view.remote_storage.as_ref().map(|store| store.fault).unwrap_or_default(), failing) {
+        (RemoteStorageFault::Slow { ms }, _) => {
+            Health::new(Level::Degraded, "Slow remote storage", format!("each request takes {ms} ms longer"))
+        }
+        (RemoteStorageFault::None, _) => Health::new(Level::Degraded, "The last remote request failed", failing?.1),
+        _ => {
+            let cause =
+                format!("old offsets cannot be read, and the upload backlog is {}", count(backlog(view), "segment"));
+            Health::new(Level::Degraded, "Remote storage is unavailable", cause)
+        }
+    };
+    Some(Health { partition: failing.map(|(replica, _)| replica.name.clone()), ..health })
+}

@@ -1,0 +1,294 @@
+//! The tiered scene (KIP-405): a partition's segments in the remote tier and on its brokers' disks, on one offset axis.
+
+mod axis;
+mod segments;
+
+use lab_core::{
+    id::NodeId,
+    view::{
+        Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView,
+        ReplicaView,
+    },
+};
+use yew::prelude::*;
+
+use self::axis::SegmentAxis;
+use super::{
+    canvas::{Canvas, Card, Line, cargo, message},
+    context::Cx,
+    controls, widgets,
+};
+use crate::{
+    state::{
+        browse::format::duration,
+        model::{health::count, subject::Hop, tiered},
+    },
+    views::widgets::{
+        geometry::{Rect, Wire, rect},
+        mirror,
+    },
+};
+
+const MAX_BROKERS: usize = 4;
+
+struct Layout {
+    remote: Rect,
+    /// The brokers' rows, with the leader first.
+    rows: Vec<(NodeId, Rect)>,
+    clients: Rect,
+    /// Positions are relative to a row.
+    axis: SegmentAxis,
+}
+
+impl Layout {
+    fn new(cx: &Cx<'_>, partition: &PartitionView, log: &ReplicaView) -> Self {
+        let mut brokers = partition.replicas.clone();
+        brokers.sort_by_key(|id| id.0 != partition.leader);
+        brokers.truncate(MAX_BROKERS);
+        let (gutter, link, gap, clients) = cx.pick((26.0, 62.0, 10.0, 92.0), (10.0, 34.0, 4.0, 58.0));
+        let (number, fixed) = (brokers.len() as f64, link + clients + cx.pick(34.0, 6.0));
+        let row = ((cx.height - fixed) / (number + 1.0) - gap).clamp(cx.pick(90.0, 68.0), cx.pick(116.0, 80.0));
+        let remote = rect(gutter, 0.0, cx.width - 2.0 * gutter, row + cx.pick(24.0, 0.0));
+        let place = |index: usize| Rect { y: remote.bottom() + link + index as f64 * (row + gap), h: row, ..remote };
+        let left = cx.pick(196.0, 5.0);
+        let width = remote.w - left - cx.pick(6.0, 2.0);
+        let stored = log.tiered.iter().flat_map(|tier| &tier.segments).map(|segment| segment.start_offset);
+        let starts = stored.chain(log.segments.iter().copied()).collect();
+        Self {
+            remote,
+            clients: rect(0.0, place(brokers.len()).y + cx.pick(10.0, 4.0), cx.width, clients),
+            rows: brokers.iter().enumerate().map(|(index, id)| (*id, place(index))).collect(),
+            axis: SegmentAxis::new(starts, log.log_end_offset, (left, width), (width / cx.pick(108.0, 54.0)) as usize),
+        }
+    }
+
+    fn row(&self, broker: NodeId) -> Option<Rect> {
+        self.rows.iter().find(|(id, _)| *id == broker).map(|(_, row)| *row)
+    }
+
+    /// Returns the centre of the segment that contains `offset`.
+    fn x(&self, cx: &Cx<'_>, offset: i64) -> f64 {
+        self.remote.x + self.axis.center(offset) - cx.pick(4.0, 1.5)
+    }
+}
+
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    let name = &cx.subject.partition;
+    let (Some(store), Some(partition), Some(log)) = (&cx.view.remote_storage, cx.partition(name), cx.log(name)) else {
+        return super::empty(cx, canvas, "This scene needs a cluster with remote storage.");
+    };
+    let layout = Layout::new(cx, partition, log);
+    remote_tier(cx, canvas, &layout, store, log);
+    // Sort by ID, so that a row keeps its element when the leader changes.
+    let mut nodes: Vec<&NodeView> = layout.rows.iter().filter_map(|(id, _)| cx.view.node(*id)).collect();
+    nodes.sort_by_key(|node| node.id);
+    nodes.into_iter().for_each(|node| broker(cx, canvas, &layout, partition, node));
+    transfers(cx, canvas, &layout, store, log);
+    let [consumer_card, policy_card, producer_card] = [0, 1, 2].map(|index| {
+        let (from, to) =
+            cx.pick([(0.0, 0.32), (0.335, 0.785), (0.8, 1.0)], [(0.0, 0.3), (0.31, 0.75), (0.76, 1.0)])[index];
+        Rect { x: cx.width * from, w: cx.width * (to - from), ..layout.clients }
+    });
+    consumer(cx, canvas, log, consumer_card);
+    policy(cx, canvas, log, policy_card);
+    producer(cx, canvas, producer_card);
+    traffic(cx, canvas, &layout, NodeId(partition.leader));
+    layout.clients.bottom()
+}
+
+/// Returns the part of a row of this height in which its segments are drawn.
+fn band(cx: &Cx<'_>, height: f64) -> Rect {
+    cx.pick(rect(0.0, (height - 76.0) / 2.0, 0.0, 76.0), rect(0.0, 26.0, 0.0, height - 31.0))
+}
+
+fn remote_tier(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteStorageView, log: &ReplicaView) {
+    let (tier, fault) = (log.tiered.as_deref(), tiered::fault_text(store.fault));
+    let stored = tier.map(segments::remote).unwrap_or_default();
+    let band = band(cx, layout.remote.h);
+    let (action, verb, glyph) = match store.fault {
+        RemoteStorageFault::None => (RemoteStorageFault::Cut, "Cut off", "bolt"),
+        _ => (RemoteStorageFault::None, "Restore", "play"),
+    };
+    let content = html! {
+        <>
+            <div class="tr-name">
+                { widgets::title("cloud", "Remote tier", Html::default()) }
+                if let Some(fault) = &fault { <small class="sc-warning">{ fault }</small> } else if !cx.is_narrow() { <small>{ "Object storage" }</small> }
+                <small class={classes!("tr-start", cx.lit("log-start"))} data-part="log-start">{ cx.pick("Log start offset ", "Log start ") }<b>{ log.log_start_offset }</b></small>
+                if let Some(tier) = tier.filter(|_| !cx.is_narrow()) { <small>{ tiered::contents(tier.remote_segments, tier.remote_bytes) }</small> }
+            </div>
+            { segments::tiles(cx, &layout.axis, &stored, band) }
+            if stored.is_empty() {
+                <small class="sc-placed tr-none" style={Rect { x: layout.axis.x(0), w: layout.remote.w - layout.axis.x(0) - 12.0, ..band }.style()}>
+                    { if tier.is_some() { "No segment is stored here" } else { "This topic is not tiered" } }
+                </small>
+            }
+            { controls::sandbox(cx, Action::RemoteStorage { fault: action }, (verb, "remote storage"), glyph) }
+        </>
+    };
+    let description = fault.iter().cloned().chain(tiered::description(log)).collect::<Vec<_>>().join(", ");
+    let class = classes!("sc-card", "tr-row", "is-remote", fault.map(|_| "is-paused"));
+    canvas.card(cx, Card::new("remote-tier", layout.remote, class).named("Remote tier", description), content);
+}
+
+fn broker(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, partition: &PartitionView, node: &NodeView) {
+    let Some(row) = layout.row(node.id) else { return };
+    let role = match node.process {
+        ProcessState::Down => "Down",
+        ProcessState::Paused => "Paused",
+        _ if partition.leader == node.id.0 => "Leader",
+        _ if partition.isr.contains(&node.id) => "Follower",
+        _ => "Out of sync",
+    };
+    let log =
+        cx.view.replica(node.id, &partition.name).filter(|_| super::storage::disk_fault(cx, node.id, None).is_none());
+    let tier = cx.log(&partition.name).and_then(|leader| leader.tiered.as_deref());
+    let (part, (name, description)) =
+        (format!("local-start:{}", node.id), mirror::broker(cx.view, node, &cx.headlines));
+    let content = html! {
+        <>
+            <div class="tr-name">
+                { widgets::title(if role == "Leader" { "crown" } else { "broker" }, name.clone(), html! { <small>{ role }</small> }) }
+                if let Some(log) = log {
+                    <small class={classes!("tr-start", cx.lit(&part))} data-part={part.clone()}>{ cx.pick("Local log start offset ", "Local start ") }<b>{ tiered::local_start(log) }</b></small>
+                    if !cx.is_narrow() { <small>{ tiered::contents(log.segments.len() as u64, log.size_bytes) }</small> }
+                } else {
+                    <small class="tr-start sc-warning">{ "No log on disk" }</small>
+                }
+            </div>
+            if let Some(log) = log { { segments::tiles(cx, &layout.axis, &segments::local(log, tier), band(cx, row.h)) } }
+            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+        </>
+    };
+    let class =
+        classes!("sc-card", "tr-row", (role == "Leader").then_some("is-leader"), widgets::process_class(node.process));
+    let description = description + &log.map(|log| format!(", {}", tiered::local_description(log))).unwrap_or_default();
+    canvas.card(
+        cx,
+        Card::new(format!("broker:{}", node.id), row, class).named(name, description).of_node(node.id),
+        content,
+    );
+}
+
+/// Draws the way into the remote tier with its backlog, and the uploads and reads that are in flight.
+fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteStorageView, log: &ReplicaView) {
+    let (Some(tier), Some((_, first))) = (&log.tiered, layout.rows.first()) else { return };
+    let upward = |x: f64, y: f64| Wire::through(&[(x, y - 2.0), (x, layout.remote.bottom() + 2.0)]);
+    let x = layout.x(cx, (tier.highest_remote_offset + 1).max(tier.local_log_start_offset));
+    let is_broken = !tiered::is_available(store.fault);
+    match is_broken {
+        true => canvas.broken(cx, "upload", &upward(x, first.y), "x", ""),
+        false => canvas.wire(&upward(x, first.y), Line::Idle),
+    }
+    let (width, middle) = (cx.pick(200.0, 140.0), f64::midpoint(layout.remote.bottom(), first.y));
+    let is_left = x + width + 20.0 > cx.width;
+    let place = rect(if is_left { x - width - 20.0 } else { x + 20.0 }, middle - 11.0, width, 22.0);
+    let label = match tier.backlog_segments {
+        0 => html! { <span>{ "Copied once closed" }</span> },
+        backlog => {
+            html! { <span class={is_broken.then_some("sc-warning")}>{ format!("Backlog: {}", count(backlog as usize, "segment")) }</span> }
+        }
+    };
+    canvas.mark(cx, "backlog", place, if is_left { "tr-leg is-left" } else { "tr-leg" }, label);
+    for operation in &store.in_flight {
+        let Some((offset, row)) = tiered::segment_of(&operation.key, &log.name).zip(layout.row(operation.node)) else {
+            continue;
+        };
+        let (is_read, wire) = (operation.kind == RemoteOperation::Get, upward(layout.x(cx, offset), row.y));
+        if is_read && is_broken {
+            canvas.broken(cx, &format!("read {} {offset} {}", operation.node, operation.since.0), &wire, "x", "");
+        } else if !is_broken && operation.kind != RemoteOperation::Delete {
+            let progress =
+                cx.view.at.ms_since(operation.since) as f64 / operation.until.ms_since(operation.since).max(1) as f64;
+            let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
+            canvas.wire(&wire, Line::Flowing);
+            // Indexes are separate objects, which only light up the wire.
+            if operation.key.ends_with(".log") {
+                canvas.fly_at(cx, progress, &wire, message("log", word, "is-record"));
+            }
+        }
+    }
+}
+
+/// Draws the records that travel to and from the leader, and those with which a follower catches up.
+fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId) {
+    let Some(row) = layout.row(leader) else { return };
+    let (x, y, below) = (row.x * 0.35, row.center().1, layout.clients.y);
+    let out = Wire::through(&[(row.x, y), (x, y), (x, below - 2.0)]);
+    let feed = Wire::through(&[(cx.width - x, below), (cx.width - x, y), (row.right() + 2.0, y)]);
+    [&out, &feed].into_iter().for_each(|wire| canvas.wire(wire, Line::Idle));
+    for flight in cx.flights.iter().filter(|flight| flight.progress >= 0.0) {
+        let records = cargo(&cx.cargo(flight), flight.payload.count, (26.0, 26.0));
+        match (flight.hop, layout.row(flight.frame.to)) {
+            (Hop::Produce, _) => canvas.fly_bare(cx, flight, &feed, records),
+            (Hop::Consume, _) => canvas.fly_bare(
+                cx,
+                flight,
+                &out.between(&[(layout.x(cx, flight.payload.base_offset), y)], None),
+                records,
+            ),
+            // Single records would hide the segments, so only a follower that is behind shows its fetches.
+            (_, Some(to)) if flight.payload.count > 1 => {
+                let x = layout.x(cx, flight.payload.base_offset);
+                canvas.fly_bare(cx, flight, &Wire::through(&[(x, y), (x, to.center().1)]), records);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn consumer(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
+    let consumers = widgets::consumers_of(cx, &log.name.topic);
+    let position = |id: NodeId| {
+        let positions = cx.view.consumers().filter(|it| it.id == id).flat_map(|it| &it.positions);
+        positions.filter(|it| it.name == log.name && it.position >= 0).map(|it| it.position).next()
+    };
+    // The consumer that is furthest behind is the one that needs the remote tier.
+    let Some(view) = consumers.iter().min_by_key(|it| (!cx.is_lit(&format!("consumer:{}", it.name)), position(it.id)))
+    else {
+        return;
+    };
+    let (name, position) = (format!("Consumer {}", view.name), position(view.id));
+    let state = widgets::consumer_state(view).map(String::from).or(position.map(|it| format!("Position {it}")));
+    let reads = log.tiered.as_ref().filter(|tier| tier.remote_reads > 0);
+    let reads = reads
+        .map(|it| format!("{}, the last in {} ms", count(it.remote_reads as usize, "remote read"), it.last_read_ms));
+    let content = html! {
+        <>
+            { widgets::title("consumer", name.clone(), Html::default()) }
+            <small>{ state.clone() }</small>
+            if !cx.is_narrow() { <small>{ reads }</small> }
+            if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
+        </>
+    };
+    let class = classes!("sc-card", "tr-client", widgets::consumer_class(view));
+    let card = Card::new(format!("consumer:{}", view.name), card, class);
+    canvas.card(cx, card.named(name, state.unwrap_or_default()).of_node(view.id), content);
+}
+
+fn policy(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
+    let limit = |ms: Option<u64>, bytes: Option<u64>| {
+        let limits = ms.map(|ms| duration(ms as i64)).into_iter().chain(bytes.map(tiered::size));
+        limits.reduce(|time, size| format!("{time} or {size}")).unwrap_or_else(|| "unlimited".into())
+    };
+    let total = limit(log.retention_ms, log.retention_bytes);
+    let local =
+        log.tiered.as_ref().map_or_else(|| total.clone(), |it| limit(it.local_retention_ms, it.local_retention_bytes));
+    let content = html! {
+        <>
+            if !cx.is_narrow() { { widgets::title("sliders", "Retention", html! { <code>{ format!("remote.storage.enable={}", log.tiered.is_some()) }</code> }) } }
+            <small>{ cx.pick("On the brokers' disks: ", "On disk: ") }<b>{ local }</b></small>
+            <small>{ "In total: " }<b>{ total }</b></small>
+        </>
+    };
+    canvas.card(cx, Card::new("policy", card, "sc-card tr-client").named("Retention", ""), content);
+}
+
+fn producer(cx: &Cx<'_>, canvas: &mut Canvas, card: Rect) {
+    let producers: Vec<_> = cx.view.producers().collect();
+    let (title, acked) = (widgets::producers_title(&producers), producers.iter().map(|it| it.acked).sum::<u64>());
+    let content = html! {
+        <>{ widgets::title("producer", title, Html::default()) }<small>{ format!("{acked} {}", cx.pick("acknowledged", "acked")) }</small></>
+    };
+    canvas.card(cx, Card::new("producer", card, "sc-card tr-client").named(title, ""), content);
+}
