@@ -403,7 +403,7 @@ fn unsupported_features_are_named_before_anything_is_written() {
     fs::rename(log.parent().unwrap(), node.root.path().join("__cluster_metadata-0")).unwrap();
     node.rejects("has partitions but no metadata log");
     edit(&node.root.path().join("server.properties"), "node.id=1", "node.id=1\nmetadata.log.dir=.");
-    node.rejects("metadata.log.dir=. is not supported");
+    node.rejects("is not formatted");
 }
 
 /// Runs one of Kafka's tools against the broker on `port`, and returns its standard output.

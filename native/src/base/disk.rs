@@ -1,6 +1,8 @@
 //! Implements core's [`Disk`] with real files. Writes go to the operating system's page cache, and syncs run on another
 //! thread through a handle.
 
+mod mounts;
+
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
@@ -13,7 +15,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
+use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget, mount_of};
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
 /// descriptor costs kernel memory, and reopening a file is cheap.
@@ -29,6 +31,8 @@ const OPEN_ATTEMPTS: u32 = 1000;
 #[derive(Debug)]
 pub struct FileDisk {
     root: PathBuf,
+    /// The further log directories, each with the path prefix under which it is mounted.
+    mounts: Vec<(String, PathBuf)>,
     /// The index into `files` for each file ID, or `None` once that ID has been closed. IDs are never reused.
     handles: Vec<Option<usize>>,
     files: Vec<OpenFile>,
@@ -96,8 +100,13 @@ impl FileDisk {
     pub fn new(root: impl Into<PathBuf>) -> DiskResult<Self> {
         let root = root.into();
         fs::create_dir_all(&root).map_err(disk_error)?;
-        Ok(Self {
+        Ok(Self::with_mounts(root, Vec::new()))
+    }
+
+    fn with_mounts(root: PathBuf, mounts: Vec<(String, PathBuf)>) -> Self {
+        Self {
             root,
+            mounts,
             handles: Vec::new(),
             files: Vec::new(),
             free: Vec::new(),
@@ -105,36 +114,11 @@ impl FileDisk {
             idle: RefCell::default(),
             open_files: Cell::new(open_files()),
             clock: Cell::new(0),
-        })
+        }
     }
 
     pub fn root(&self) -> &Path {
         &self.root
-    }
-
-    /// Returns the relative path and content of every file on the disk, sorted by path. A node's recording stores this
-    /// snapshot as the initial state for replay.
-    pub fn image(&self) -> DiskResult<Vec<(String, Bytes)>> {
-        let mut image = Vec::new();
-        let mut folders = vec![self.root.clone()];
-        while let Some(folder) = folders.pop() {
-            for entry in fs::read_dir(folder).map_err(disk_error)? {
-                let path = entry.map_err(disk_error)?.path();
-                if path.is_dir() {
-                    folders.push(path);
-                } else {
-                    let name = path.strip_prefix(&self.root).expect("the path is under the root");
-                    let content = match fs::read(&path) {
-                        // The other state machine of a combined node has just removed the file.
-                        Err(error) if error.kind() == ErrorKind::NotFound => continue,
-                        content => content.map_err(disk_error)?,
-                    };
-                    image.push((name.to_string_lossy().into_owned(), content.into()));
-                }
-            }
-        }
-        image.sort();
-        Ok(image)
     }
 
     /// Returns a handle that fsyncs `target` when it is run. The fsync blocks, so run the handle on another thread. The
@@ -236,7 +220,7 @@ impl FileDisk {
     fn path(&self, path: &str) -> DiskResult<PathBuf> {
         let plain = path.split('/').all(|part| !part.is_empty() && part != "." && part != "..");
         if plain {
-            Ok(self.root.join(path))
+            Ok(self.locate(path))
         } else {
             Err(DiskError::Broken(format!("{path:?} is not a valid path on the disk")))
         }
@@ -383,7 +367,11 @@ impl Disk for FileDisk {
     }
 
     fn volume_bytes(&self) -> Option<(u64, u64)> {
-        let volume = rustix::fs::statvfs(self.root()).ok()?;
+        self.volume_bytes_at("")
+    }
+
+    fn volume_bytes_at(&self, path: &str) -> Option<(u64, u64)> {
+        let volume = rustix::fs::statvfs(self.locate(mount_of(path))).ok()?;
         Some((volume.f_blocks.saturating_mul(volume.f_frsize), volume.f_bavail.saturating_mul(volume.f_frsize)))
     }
 
@@ -474,7 +462,7 @@ impl Disk for FileDisk {
     }
 
     fn list(&self, dir: &str) -> DiskResult<Vec<String>> {
-        let full = if dir.is_empty() { self.root.clone() } else { self.path(dir)? };
+        let full = if dir == mount_of(dir) { self.locate(dir) } else { self.path(dir)? };
         let entries = match fs::read_dir(full) {
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -500,6 +488,8 @@ fn holds_a_file(entry: &fs::DirEntry) -> io::Result<bool> {
     let inner = match fs::read_dir(entry.path()) {
         // The other state machine of a combined node has just removed the directory.
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+        // The `lost+found` of a volume belongs to root.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => return Ok(true),
         inner => inner?,
     };
     for inner in inner {

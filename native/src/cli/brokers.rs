@@ -78,6 +78,8 @@ pub(super) struct RemoveArgs {
 pub(super) struct ReplaceArgs {
     /// Broker ID
     id: i32,
+    /// Number of the disk, on a broker with several [default: 1]
+    disk: Option<usize>,
     /// Replace the disk even if committed records may be lost
     #[arg(long)]
     force: bool,
@@ -213,10 +215,15 @@ fn unregister(client: &mut Client, node: NodeId) -> Outcome {
 pub(super) fn replace_disk(args: &ReplaceArgs) -> Outcome {
     let (cluster, node) = (Cluster(args.dir.path_to_change()?), NodeId(args.id));
     if args.force {
-        cluster.change(BrokerChange::ReplaceDisk { node, force: true })?;
+        cluster.change(BrokerChange::ReplaceDisk { node, force: true, disk: args.disk })?;
     } else {
         cluster.await_fencing(node)?;
-        cluster.act(Action::DiskReplace { node })?;
+        let fault = lab_core::view::DirectoryFault::Replace;
+        cluster.act(args.disk.map_or(Action::DiskReplace { node }, |directory| Action::Directory {
+            node,
+            directory,
+            fault,
+        }))?;
     }
     print::line(&format!("broker {node} has an empty disk; `kafka-lab start {node}` refills it from the leaders"));
     Ok(())

@@ -5,7 +5,7 @@ use std::{path::Path, time::Duration};
 use clap::Args;
 use lab_core::{
     id::NodeId,
-    view::{Action, RemoteStorageFault},
+    view::{Action, DirectoryFault, RemoteStorageFault},
 };
 use serde_json::json;
 
@@ -17,6 +17,21 @@ use crate::{
         status::{Status, wait_until_alive},
     },
 };
+
+#[derive(Debug, Args)]
+pub(super) struct DiskArgs {
+    #[command(flatten)]
+    node: OneNode,
+    /// Number of the disk, on a broker with several. Disk 1 also holds the metadata log [default: 1]
+    disk: Option<usize>,
+}
+
+pub(super) fn disk(args: &DiskArgs, fault: DirectoryFault) -> Outcome {
+    node(&args.node, |node| match (args.disk, fault) {
+        (None, DirectoryFault::Fail) => Action::DiskFail { node },
+        (disk, _) => Action::Directory { node, directory: disk.unwrap_or(1), fault },
+    })
+}
 
 #[derive(Debug, Args)]
 pub(super) struct StartArgs {
@@ -130,6 +145,9 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
             "partitions: {}, under-replicated {}, without a leader {}",
             status.partitions, status.under_replicated, status.offline
         );
+    }
+    for dir in &status.offline_dirs {
+        println!("offline log directory: {dir}");
     }
     for note in &status.stale {
         println!("stale: {note}");

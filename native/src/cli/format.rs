@@ -43,7 +43,7 @@ pub(super) struct FormatArgs {
 // The options that `kafka-storage format` has too.
 #[derive(Debug, Args)]
 pub(super) struct FormatOptions {
-    /// Succeed if the directory is already formatted for this cluster and node
+    /// Accept directories that are already formatted for this cluster and node, and format only the others
     #[arg(short = 'g', long)]
     pub ignore_formatted: bool,
     #[command(flatten)]
@@ -67,20 +67,41 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
     let config = with_warnings(node::config::read_in(Some(&args.config), &environment)?);
     let voters = args.options.quorum.voters(&config, &features)?;
     let dir = config.data_dir.display();
-    if let Some(stored) = stored_identity(&config.data_dir)?.filter(|_| args.options.ignore_formatted) {
-        check_identity(&config, args.cluster_id.as_deref(), &stored)?;
+    let formatted = formatted_dirs(&config)?;
+    if let Some((path, stored)) = formatted.first().filter(|(path, _)| *path != config.data_dir)
+        && !args.options.ignore_formatted
+    {
+        let (path, node) = (path.display(), &stored.node_id);
+        return Err(Failure::new(format!(
+            "{path} is already formatted for node {node} of cluster {}",
+            stored.cluster_id
+        ))
+        .next("Add --ignore-formatted to format only the other directories."));
+    }
+    let known = formatted.first().filter(|_| args.options.ignore_formatted);
+    if let Some((path, stored)) = known {
+        check_identity(&config, path, args.cluster_id.as_deref(), stored)?;
+    }
+    if let Some((_, stored)) = known.filter(|(path, _)| *path == config.data_dir) {
         println!("{dir} is already formatted for node {} of cluster {}", stored.node_id, stored.cluster_id);
+        for (dir, id) in node::format_new_dirs(&config, &stored.cluster_id)? {
+            println!("formatted {dir} for node {} of cluster {}, directory id {id}", stored.node_id, stored.cluster_id);
+        }
         warn_of_ignored_users(&args.options.add_scram);
         return Ok(());
     }
-    if args.cluster_id.is_none() && args.options.quorum.joins_existing_cluster() {
+    let given = args.cluster_id.clone().or_else(|| known.map(|(_, stored)| stored.cluster_id.clone()));
+    if given.is_none() && args.options.quorum.joins_existing_cluster() {
         return Err(Failure::usage("--no-initial-controllers needs the --cluster-id of the cluster to join")
             .next("`kafka-storage info` prints it on one of that cluster's nodes."));
     }
-    let id = args.cluster_id.clone().unwrap_or_else(|| random_uuid().to_string());
-    let meta = node::format_with_voters(&config, &id, &features, &credentials, &voters)?;
-    println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);
-    if args.cluster_id.is_none() && !is_only_voter(&config) && voters.len() != 1 {
+    let id = given.clone().unwrap_or_else(|| random_uuid().to_string());
+    node::format_with_voters(&config, &id, &features, &credentials, &voters)?;
+    for (dir, meta) in formatted_dirs(&config)?.iter().filter(|dir| !formatted.contains(dir)) {
+        let dir = dir.display();
+        println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);
+    }
+    if given.is_none() && !is_only_voter(&config) && voters.len() != 1 {
         tracing::warn!("all nodes of a cluster need the same cluster id: format the others with --cluster-id {id}");
     }
     Ok(())
@@ -133,8 +154,13 @@ pub(super) fn check_cluster_id(id: &str) -> Outcome {
 
 /// Checks that a data directory belongs to this node and cluster, according to its `meta.properties` (`stored`). If
 /// `cluster_id` is `None`, only the node ID is checked.
-pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, stored: &MetaProperties) -> Outcome {
-    let (node_id, dir) = (config.node.node_id.to_string(), config.data_dir.display());
+pub(super) fn check_identity(
+    config: &ServerConfig,
+    dir: &Path,
+    cluster_id: Option<&str>,
+    stored: &MetaProperties,
+) -> Outcome {
+    let (node_id, dir) = (config.node.node_id.to_string(), dir.display());
     let cluster_id = cluster_id.unwrap_or(&stored.cluster_id);
     for (key, expected, found) in
         [("cluster.id", cluster_id, &stored.cluster_id), ("node.id", &node_id, &stored.node_id)]
@@ -146,6 +172,14 @@ pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, st
         }
     }
     Ok(())
+}
+
+/// Returns the node's formatted directories, beginning with that of the metadata log. Any other that cannot be read is
+/// left out, because the node starts without it.
+pub(super) fn formatted_dirs(config: &ServerConfig) -> Outcome<Vec<(PathBuf, MetaProperties)>> {
+    stored_identity(&config.data_dir)?;
+    let formatted = |dir: PathBuf| stored_identity(&dir).ok().flatten().map(|stored| (dir, stored));
+    Ok(config.all_dirs().into_iter().filter_map(formatted).collect())
 }
 
 /// Reads `meta.properties` from the data directory `dir`, without creating anything. Returns `None` if the directory is

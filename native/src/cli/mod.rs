@@ -44,7 +44,10 @@ mod zoo;
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
-use lab_core::{id::NodeId, view::Action};
+use lab_core::{
+    id::NodeId,
+    view::{Action, DirectoryFault},
+};
 
 use crate::{
     base::failure::{Failure, Outcome},
@@ -107,8 +110,10 @@ enum Command {
     Pause(OneNode),
     /// Resume a paused node (SIGCONT)
     Resume(OneNode),
-    /// Make a broker's disk fail, so that the broker halts
-    DiskFail(OneNode),
+    /// Make a broker's disk fail. The broker halts, unless it can do without that disk
+    DiskFail(faults::DiskArgs),
+    /// Undo disk-fail, so that the disk has its data again
+    DiskRepair(faults::DiskArgs),
     /// Replace a broker's failed disk with an empty one
     DiskReplace(brokers::ReplaceArgs),
     /// Cut the network link between two nodes
@@ -392,7 +397,8 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::AddBroker(args) => brokers::add(&args),
         Command::DrainBroker(args) => brokers::drain(&args),
         Command::RemoveBroker(args) => brokers::remove(&args),
-        Command::DiskFail(one) => faults::node(&one, |node| Action::DiskFail { node }),
+        Command::DiskFail(args) => faults::disk(&args, DirectoryFault::Fail),
+        Command::DiskRepair(args) => faults::disk(&args, DirectoryFault::Repair),
         Command::DiskReplace(args) => brokers::replace_disk(&args),
         Command::Kill(one) => faults::node(&one, |node| Action::Kill { node }),
         Command::Stop(one) => faults::node(&one, |node| Action::Stop { node }),

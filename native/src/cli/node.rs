@@ -65,18 +65,23 @@ pub(super) fn run(args: NodeArgs) -> Outcome {
     if format {
         options.cluster_id =
             options.cluster_id.or_else(|| std::env::var("CLUSTER_ID").ok().filter(|id| !id.is_empty()));
-        if format::stored_identity(&config.data_dir)?.is_none() {
-            format_empty_directory(&config, &options)?;
+        let is_new = |dir: &&PathBuf| matches!(format::stored_identity(dir), Ok(None));
+        config.all_dirs().iter().filter(is_new).try_for_each(|dir| check_empty(dir))?;
+        match format::stored_identity(&config.data_dir)? {
+            None => format_empty_directory(&config, &options)?,
+            Some(stored) => {
+                for (dir, _) in node::format_new_dirs(&config, &stored.cluster_id)? {
+                    warn!("formatted the empty log directory {dir}");
+                }
+            }
         }
     }
     node::run_configured(config, file.as_deref().unwrap_or(Path::new("server.properties")), &options)
 }
 
-/// Formats the node's data directory, which must be empty. First checks that the node's ports are free and that the
-/// cluster ID is valid, so that a failed check leaves the directory unchanged.
-fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Outcome {
-    let dir = config.data_dir.display();
-    let names = fs::read_dir(&config.data_dir).into_iter().flatten().flatten().map(|entry| entry.file_name());
+fn check_empty(path: &Path) -> Outcome {
+    let dir = path.display();
+    let names = fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
     // A new volume may have the first two, and a format that was interrupted leaves the third.
     let is_harmless =
         |name: &str| name.starts_with('.') || name == "lost+found" || name.starts_with(BOOTSTRAP_CHECKPOINT);
@@ -85,6 +90,13 @@ fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Out
             .escaped()
             .next("Restore its meta.properties, or choose an empty directory (log.dirs)."));
     }
+    Ok(())
+}
+
+/// Formats the node's empty directories. First checks that the node's ports are free and that the cluster ID is valid,
+/// so that a failed check leaves them unchanged.
+fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Outcome {
+    let dir = config.data_dir.display();
     // Only the operator knows whether a controller of a dynamic quorum starts a cluster or joins one.
     let voters = super::initial_voters::QuorumArgs::default().voters(config, &Default::default());
     voters.map_err(|failure| failure.next("Run kafka-lab format with that option first."))?;

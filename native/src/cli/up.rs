@@ -26,7 +26,7 @@ use crate::{
     cluster::{
         http::{self, Access, Files},
         supervisor::{
-            Supervisor, control, credentials,
+            Supervisor, control, credentials, disks,
             fresh::OldCluster,
             layout::{self, ClusterSpec, Layout},
             metrics_port, tiered,
@@ -62,6 +62,9 @@ pub(super) struct UpArgs {
     /// Enable tiered storage, with the remote tier in DIR/remote-storage
     #[arg(long)]
     tiered: bool,
+    /// Number of log directories of each broker: DIR/node-ID/data, data-2 and so on [default: 1]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=16))]
+    disks: Option<u8>,
     /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
@@ -118,12 +121,14 @@ impl UpArgs {
         };
         let base = stored.unwrap_or_else(new);
         let existing = Some(dir).filter(|_| !self.fresh);
+        let mut config = if self.tiered { tiered::settings(&self.config, existing) } else { self.config.clone() };
+        config.extend(self.disks.map(|count| disks::setting(count.into(), existing)).transpose()?);
         Ok(ClusterSpec {
             brokers: self.brokers.unwrap_or(base.brokers),
             controllers: self.controllers.unwrap_or(base.controllers),
             combined: self.combined || base.combined,
             port: self.port.unwrap_or(base.port),
-            config: if self.tiered { tiered::settings(&self.config, existing) } else { self.config.clone() },
+            config,
             host: self.host.clone(),
             bind: self.bind.clone(),
             secure: self.secure || base.secure,

@@ -5,6 +5,7 @@ pub(crate) mod environment;
 mod jaas_file;
 mod java;
 mod listeners;
+mod log_dirs;
 pub(crate) mod providers;
 mod sasl;
 mod secret_files;
@@ -56,6 +57,7 @@ pub struct ServerConfig {
     /// The address at which other nodes reach this node's controller: its entry in the static voters, or else its
     /// advertised listener. `None` on a node without the controller role.
     pub controller_endpoint: Option<Endpoint>,
+    /// The directory of the metadata log: `metadata.log.dir`, or else the first of `log.dirs`.
     pub data_dir: PathBuf,
     /// Warnings about settings that are unknown or have no effect.
     pub warnings: Vec<String>,
@@ -100,10 +102,11 @@ pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
     })
 }
 
-/// Returns the data directory (`log.dirs` or `log.dir`) from the settings in `pairs`. No other setting is validated, so
-/// this works on an otherwise invalid configuration.
-pub(crate) fn data_dir(pairs: &[(String, String)]) -> Result<PathBuf, BadValue> {
-    Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() }.data_dir()
+/// Returns the directory of the metadata log from the settings in `pairs`. No other setting is validated, so this works
+/// on an otherwise invalid configuration.
+pub(crate) fn data_dir(pairs: &[(String, String)]) -> PathBuf {
+    let reader = Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() };
+    log_dirs::written(|key| reader.get(key)).0
 }
 
 /// Builds and validates a node's configuration from the key-value `pairs` of its `server.properties`. As in Kafka, an
@@ -296,9 +299,9 @@ impl Reader<'_> {
         let advertised = listeners.advertised_controller.iter().find(is_first).filter(|_| is_dynamic);
         let known = advertised.map(|one| reachable(&one.endpoint)).or(voter.map(|voter| voter.endpoint.clone()));
         let controller_endpoint = bound.map(|bound| known.unwrap_or_else(|| reachable(bound)));
-        let data_dir = self.data_dir()?;
+        let (data_dir, dirs) = log_dirs::written(|key| self.get(key));
         let Self { mut node, warnings, .. } = self;
-        node.log_dir = std::path::absolute(&data_dir).unwrap_or_else(|_| data_dir.clone()).display().to_string();
+        log_dirs::set(&mut node, &data_dir, &dirs);
         Ok(ServerConfig {
             node,
             broker,
@@ -332,18 +335,6 @@ impl Reader<'_> {
         }
         let id = text.parse::<i32>().ok().filter(|id| *id >= 0);
         id.map(NodeId).ok_or_else(|| bad("node.id", text, "a whole number of at least 0"))
-    }
-
-    fn data_dir(&self) -> Result<PathBuf, BadValue> {
-        let dirs = if self.get("log.dirs").is_some() { self.list("log.dirs") } else { self.list("log.dir") };
-        match dirs.as_slice() {
-            [] => Ok(PathBuf::from("/tmp/kafka-logs")),
-            [one] => Ok(PathBuf::from(one)),
-            several => {
-                let allowed = "only one directory is supported; keep the first, or start a node for each";
-                Err(bad("log.dirs", &several.join(","), allowed))
-            }
-        }
     }
 
     fn voters(&self) -> Result<Vec<Voter>, BadValue> {

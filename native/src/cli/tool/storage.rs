@@ -75,28 +75,44 @@ pub(super) fn run(words: &[String]) -> Outcome {
 }
 
 fn info(config: &Path) -> Outcome {
-    let dir = cli::format::read_config(config)?.data_dir;
-    let section = |heading: &str, rest: &str| {
-        print::line(heading);
-        print::line(&format!("  {}{rest}", dir.display()));
-        print::line("");
+    let section = |noun: [&str; 2], lines: &[String]| {
+        if !lines.is_empty() {
+            print::line(&format!("Found {}:", noun[usize::from(lines.len() > 1)]));
+            lines.iter().for_each(|line| print::line(&format!("  {line}")));
+            print::line("");
+        }
     };
-    let problem = |what: &str| -> Outcome {
-        section("Found problem:", what);
-        Err(Failure::exit(1))
-    };
-    if !dir.is_dir() {
-        return problem(if dir.exists() { " is not a directory" } else { " does not exist" });
+    let mut dirs = cli::format::read_config(config)?.all_dirs();
+    dirs.sort();
+    let (mut found, mut problems, mut first) = (Vec::new(), Vec::new(), None::<MetaProperties>);
+    for dir in &dirs {
+        let name = dir.display();
+        if !dir.is_dir() {
+            problems.push(format!("{name} {}", if dir.exists() { "is not a directory" } else { "does not exist" }));
+            continue;
+        }
+        found.push(name.to_string());
+        match (stored_identity(dir)?, &first) {
+            (None, _) => problems.push(format!("{name} is not formatted.")),
+            (stored, None) => first = stored,
+            (Some(stored), Some(first)) if stored.cluster_id != first.cluster_id => {
+                problems.push("Mismatched cluster IDs between storage directories.".into());
+            }
+            (Some(stored), Some(first)) if stored.node_id != first.node_id => {
+                problems.push("Mismatched node IDs between storage directories.".into());
+            }
+            _ => {}
+        }
     }
-    section("Found log directory:", "");
-    let Some(MetaProperties { cluster_id, node_id, directory_id }) = stored_identity(&dir)? else {
-        return problem(" is not formatted.");
-    };
-    print::line(&format!(
-        "Found metadata: {{cluster.id={cluster_id}, directory.id={directory_id}, node.id={node_id}, version=1}}"
-    ));
-    print::line("");
-    Ok(())
+    section(["log directory", "log directories"], &found);
+    if let Some(MetaProperties { cluster_id, node_id, directory_id }) = first {
+        print::line(&format!(
+            "Found metadata: {{cluster.id={cluster_id}, directory.id={directory_id}, node.id={node_id}, version=1}}"
+        ));
+        print::line("");
+    }
+    section(["problem", "problems"], &problems);
+    if problems.is_empty() { Ok(()) } else { Err(Failure::exit(1)) }
 }
 
 fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
@@ -106,24 +122,33 @@ fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
     let credentials = cli::scram::credentials(scram)?;
     let config = cli::format::read_config(config)?;
     let voters = quorum.voters(&config, &features)?;
-    let dir = config.data_dir.display();
-    let Some(stored) = stored_identity(&config.data_dir)? else {
+    let formatted = cli::format::formatted_dirs(&config)?;
+    for (dir, stored) in &formatted {
+        cli::format::check_identity(&config, dir, Some(cluster_id), stored)?;
+    }
+    if let Some((dir, _)) = formatted.first().filter(|_| !ignore_formatted) {
+        return Err(Failure::new(format!("Log directory {} is already formatted.", dir.display()))
+            .next("Use --ignore-formatted to accept a formatted directory."));
+    }
+    if formatted.iter().any(|(dir, _)| *dir == config.data_dir) {
+        node::format_new_dirs(&config, cluster_id)?;
+        cli::format::warn_of_ignored_users(scram);
+    } else {
         node::format_with_voters(&config, cluster_id, &features, &credentials, &voters)?;
-        let version = level_name(METADATA_VERSION, *features.get(METADATA_VERSION).unwrap_or(&METADATA_VERSION_LEVEL));
+    }
+    let new: Vec<_> = cli::format::formatted_dirs(&config)?.into_iter().filter(|it| !formatted.contains(it)).collect();
+    if new.is_empty() {
+        print::line("All of the log directories are already formatted.");
+    }
+    let version = level_name(METADATA_VERSION, *features.get(METADATA_VERSION).unwrap_or(&METADATA_VERSION_LEVEL));
+    for (dir, _) in new {
         let kind = match voters.iter().find(|voter| voter.key.id == config.node.node_id) {
+            _ if dir != config.data_dir => "data",
             Some(_) => "dynamic metadata voter",
             None if voters.is_empty() => "metadata",
             None => "dynamic metadata",
         };
-        print::line(&format!("Formatting {kind} directory {dir} with metadata.version {version}."));
-        return Ok(());
-    };
-    cli::format::check_identity(&config, Some(cluster_id), &stored)?;
-    if !ignore_formatted {
-        return Err(Failure::new(format!("Log directory {dir} is already formatted."))
-            .next("Use --ignore-formatted to accept a formatted directory."));
+        print::line(&format!("Formatting {kind} directory {} with metadata.version {version}.", dir.display()));
     }
-    print::line("All of the log directories are already formatted.");
-    cli::format::warn_of_ignored_users(scram);
     Ok(())
 }

@@ -3,7 +3,7 @@
 use lab_core::{
     id::NodeId,
     trace::EventKind,
-    view::{Action, LinkView, ProcessState, RemoteStorageFault},
+    view::{Action, DirectoryFault, LinkView, ProcessState, RemoteStorageFault},
 };
 use rustix::process::Signal;
 use tokio::{sync::oneshot, time::Instant};
@@ -20,6 +20,11 @@ impl Supervisor {
         let reply = match self.forward_to_lesson_clients(&action, reply) {
             Ok(()) => return,
             Err(reply) => reply,
+        };
+        let action = match action {
+            Action::DiskFail { node } => Action::Directory { node, directory: 1, fault: DirectoryFault::Fail },
+            Action::DiskReplace { node } => Action::Directory { node, directory: 1, fault: DirectoryFault::Replace },
+            action => action,
         };
         let result = match action {
             Action::Kill { node } => match self.change_process(node, EventKind::Killed, NodeProcess::kill) {
@@ -38,11 +43,17 @@ impl Supervisor {
                 Ok(node) => return self.wait(node, false, reply),
                 Err(failure) => Err(failure.to_string()),
             },
-            Action::DiskFail { node } => match self.fail_disk(node) {
+            Action::Directory { node, directory, fault: DirectoryFault::Fail } => match self.fail_disk(node, directory)
+            {
                 Ok(true) => return self.wait(node, true, reply),
                 result => result.map(drop).map_err(|failure| failure.to_string()),
             },
-            Action::DiskReplace { node } => return self.request_reports(Reply::ReplaceDisk(node, reply)),
+            Action::Directory { node, directory, fault: DirectoryFault::Replace } => {
+                return self.request_reports(Reply::ReplaceDisk(node, directory, reply));
+            }
+            Action::Directory { node, directory, fault: DirectoryFault::Repair } => {
+                self.repair_disk(node, directory).map_err(|failure| failure.to_string())
+            }
             Action::Pause { node } => self.change_process(node, EventKind::Paused, |process| {
                 process.signal(Signal::STOP);
                 process.state = ProcessState::Paused;
@@ -214,6 +225,7 @@ fn unsupported_reason(action: &Action) -> &'static str {
     match action {
         Action::PowerLoss { .. } => "it would have to cut the power of this machine; Kill ends the process",
         Action::LoseRack { .. } => "all its nodes are on this machine; kill those of the rack one by one",
+        Action::MoveReplica { .. } => "use kafka-reassign-partitions, with log_dirs in its file",
         Action::Load { .. } => "load comes from a Kafka client, such as kafka-producer-perf-test",
         Action::AddConsumer { .. }
         | Action::AnotherConsumer { .. }

@@ -40,7 +40,7 @@ pub enum BrokerChange {
     /// Removes a stopped broker from `cluster.json`.
     Remove { node: NodeId },
     /// Formats an empty data directory. `force` accepts the loss of records that no other broker has.
-    ReplaceDisk { node: NodeId, force: bool },
+    ReplaceDisk { node: NodeId, force: bool, disk: Option<usize> },
 }
 
 impl Supervisor {
@@ -50,7 +50,9 @@ impl Supervisor {
             BrokerChange::Add { rack } => self.add_broker(rack),
             BrokerChange::CheckRemoval { node } => self.check_removal(node).map(|()| node),
             BrokerChange::Remove { node } => self.remove_broker(node).map(|()| node),
-            BrokerChange::ReplaceDisk { node, force } => self.replace_disk(node, force).map(|()| node),
+            BrokerChange::ReplaceDisk { node, force, disk } => {
+                self.replace_disk(node, disk.unwrap_or(1), force).map(|()| node)
+            }
         };
         self.publish();
         result

@@ -17,7 +17,7 @@ use crate::{
         properties::ServerConfig,
     },
     server::node::{
-        config::{DATA, recorded_dir},
+        config::{DATA, is_data_name, recorded_dir},
         meta_properties,
     },
 };
@@ -35,15 +35,16 @@ pub(super) fn reject_link(path: &Path) -> Outcome {
     ))
 }
 
-/// Fails unless the node's configured `log.dirs` is the `data` directory inside `node_dir`.
+/// Fails unless the node's log directories are `data`, and possibly `data-2` and so on, inside `node_dir`.
 pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome {
     let own = node_dir.join(DATA);
     let is_own = config.data_dir == own
         || config.data_dir.canonicalize().is_ok_and(|dir| own.canonicalize().is_ok_and(|own| own == dir));
-    if is_own {
-        return Ok(());
-    }
-    let (id, dir, own) = (config.node.node_id, config.data_dir.display(), own.display());
+    let parent = std::path::absolute(node_dir).ok();
+    let is_foreign = |dir: &PathBuf| dir.parent() != parent.as_deref() || !dir.file_name().is_some_and(is_data_name);
+    let other = config.all_dirs().into_iter().skip(1).find(is_foreign);
+    let Some(dir) = (!is_own).then(|| config.data_dir.clone()).or(other) else { return Ok(()) };
+    let (id, dir, own) = (config.node.node_id, dir.display(), own.display());
     Err(Failure::new(format!("log.dirs of node {id} is {dir}, but a cluster keeps the data of that node in {own}"))
         .next(format!(
             "Set log.dirs={DATA}, and move any existing data there. It may be a symbolic link to another disk."

@@ -1,7 +1,7 @@
 //! The failure and replacement of a broker's disk.
 //!
 //! To fail a disk, the supervisor renames `data` and puts a regular file in its place. The broker then gets real I/O
-//! errors, and halts by itself. The old contents are never deleted.
+//! errors, and halts by itself. The same goes for `data-2` and so on, without which it keeps running. The old contents are never deleted.
 
 use std::{
     fs::{self, File},
@@ -12,16 +12,51 @@ use std::{
 use lab_core::{
     id::{NodeId, NodeKind},
     node::META_PROPERTIES,
-    trace::EventKind,
-    view::{PartitionView, ProcessState},
+    trace::{DirectoryChange, DirectoryEvent, EventKind},
+    view::{DirectoryFault, PartitionView, ProcessState},
 };
 use tracing::info;
 
-use super::{Supervisor, layout::NodeEntry};
+use super::{
+    Supervisor,
+    layout::{self, CONFIG_FILE, ClusterSpec, NodeEntry},
+};
 use crate::{
     base::failure::{Failure, Outcome, While},
-    server::node::config::DATA,
+    server::node::{
+        config::{DATA, data_name},
+        read_config,
+    },
 };
+
+/// Returns the setting that gives each broker `count` log directories. Fails if the cluster in `existing` has more.
+pub(crate) fn setting(count: usize, existing: Option<&Path>) -> Outcome<(String, String)> {
+    let file = existing.map(layout::read).transpose()?.flatten();
+    if let Some(broker) = file.iter().flat_map(|file| file.brokers()).find(|broker| disk_count(broker) > count) {
+        return Err(Failure::usage(format!("broker {} has more than {count} log directories", broker.id)).next(
+            format!("Move its replicas away, and edit log.dirs in {}.", broker.dir.join(CONFIG_FILE).display()),
+        ));
+    }
+    Ok(("log.dirs".into(), (1..=count).map(data_name).collect::<Vec<_>>().join(",")))
+}
+
+/// Returns the settings of `spec` that apply to the node `entry`. A controller has no use for further log directories.
+pub(super) fn settings_of<'a>(entry: &NodeEntry, spec: &'a ClusterSpec) -> impl Iterator<Item = &'a (String, String)> {
+    let is_broker = entry.kind != NodeKind::Controller;
+    spec.config.iter().filter(move |(key, _)| is_broker || key != "log.dirs")
+}
+
+fn disk_count(entry: &NodeEntry) -> usize {
+    read_config(&entry.dir.join(CONFIG_FILE)).map_or(1, |config| config.all_dirs().len())
+}
+
+fn event(number: usize, fault: DirectoryFault) -> EventKind {
+    match (number, fault) {
+        (1, DirectoryFault::Fail) => EventKind::DiskFailed,
+        (1, DirectoryFault::Replace) => EventKind::DiskReplaced,
+        _ => DirectoryEvent { directory: number, partition: None, change: DirectoryChange::Injected { fault } }.into(),
+    }
+}
 
 /// Whether `disk-fail` has failed the disk of the node `entry`, and it has not been replaced or restored since.
 pub(super) fn has_failed(entry: &NodeEntry) -> bool {
@@ -35,11 +70,11 @@ pub(super) fn cannot_start(id: NodeId) -> Failure {
 }
 
 impl Supervisor {
-    /// Fails the disk of broker `id`. Returns whether the broker is about to halt, as opposed to being down or paused.
-    pub(super) fn fail_disk(&mut self, id: NodeId) -> Outcome<bool> {
-        let entry = self.broker_without_controller(id)?;
-        let data = entry.dir.join(DATA);
-        if has_failed(&entry) {
+    /// Fails disk `number` of broker `id`. Returns whether the broker is about to halt, as opposed to being down or
+    /// paused, or able to do without the disk.
+    pub(super) fn fail_disk(&mut self, id: NodeId, number: usize) -> Outcome<bool> {
+        let (_, data) = self.disk(id, number)?;
+        if data.is_file() {
             return Err(Failure::new(format!("the disk of broker {id} has already failed")));
         }
         if data.is_symlink() {
@@ -61,29 +96,43 @@ impl Supervisor {
             .and_then(|mut file| file.write_all(text.as_bytes()))
             .doing(|| format!("cannot write {}", data.display()))?;
         info!("the disk of broker {id} has failed; its contents are in {}", kept.display());
-        self.record_event(id, EventKind::DiskFailed);
+        self.record_event(id, event(number, DirectoryFault::Fail));
+        if number > 1 {
+            return Ok(false);
+        }
         let node = self.nodes.get_mut(&id).expect("the broker exists");
         node.end_expected = true;
         Ok(node.runs() && node.state != ProcessState::Paused)
     }
 
-    /// Formats an empty data directory for broker `id`, whose disk has failed. Unless `force` is set, no committed
-    /// record may be lost as a result.
-    pub(super) fn replace_disk(&mut self, id: NodeId, force: bool) -> Outcome {
-        let entry = self.broker_without_controller(id)?;
-        let data = entry.dir.join(DATA);
+    /// Puts the contents of the failed disk `number` of broker `id` back.
+    pub(super) fn repair_disk(&mut self, id: NodeId, number: usize) -> Outcome {
+        let (_, data) = self.disk(id, number)?;
+        let kept = (1..).map(|n| data.with_extension(format!("failed-{n}"))).take_while(|path| path.exists());
+        let kept = kept.filter(|path| path.join(META_PROPERTIES).exists()).last().filter(|_| data.is_file());
+        let kept =
+            kept.ok_or_else(|| Failure::new(format!("disk {number} of broker {id} was not failed by disk-fail")))?;
+        self.check_down(id, number)?;
+        fs::remove_file(&data)
+            .and_then(|()| fs::rename(&kept, &data))
+            .doing(|| format!("cannot restore {}", data.display()))?;
+        self.record_event(id, event(number, DirectoryFault::Repair));
+        Ok(())
+    }
+
+    /// Formats an empty directory in place of the failed disk `number` of broker `id`. Unless `force` is set, no
+    /// committed record may be lost as a result.
+    pub(super) fn replace_disk(&mut self, id: NodeId, number: usize, force: bool) -> Outcome {
+        let (entry, data) = self.disk(id, number)?;
         if data.join(META_PROPERTIES).exists() {
             return Err(Failure::new(format!("the disk of broker {id} has not failed"))
-                .next(format!("Nothing was changed. `kafka-lab disk-fail {id}` makes it fail.")));
+                .next(format!("Nothing was changed. `kafka-lab disk-fail {}` makes it fail.", arguments(id, number))));
         }
-        if self.nodes[&id].runs() {
-            return Err(Failure::new(format!("broker {id} is still running"))
-                .next("Nothing was changed. It halts by itself, unless it is paused."));
-        }
+        self.check_down(id, number)?;
         if !force {
-            self.check_no_loss(id)?;
+            self.check_no_loss(id, number)?;
         }
-        if has_failed(&entry) {
+        if data.is_file() {
             fs::remove_file(&data).doing(|| format!("cannot remove {}", data.display()))?;
         } else if !data.is_symlink() && fs::read_dir(&data).is_ok_and(|mut files| files.next().is_some()) {
             set_aside(&data)?;
@@ -92,10 +141,34 @@ impl Supervisor {
         self.layout.format_node(&entry)?;
         let report = self.nodes.get_mut(&id).and_then(|node| node.report.as_mut());
         if let Some(broker) = report.and_then(|report| report.broker.as_mut()) {
-            broker.replicas.clear();
+            broker.replicas.retain(|replica| replica.directory.unwrap_or(1) != number);
         }
-        self.record_event(id, EventKind::DiskReplaced);
+        self.record_event(id, event(number, DirectoryFault::Replace));
         Ok(())
+    }
+
+    /// Returns the entry of broker `id`, and the path of its disk `number`. A combined node's first disk is excluded.
+    fn disk(&mut self, id: NodeId, number: usize) -> Outcome<(NodeEntry, PathBuf)> {
+        let entry = match number {
+            1 => self.broker_without_controller(id)?,
+            _ => self.known(id).map_err(Failure::new)?.entry.clone(),
+        };
+        let path = entry.dir.join(data_name(number));
+        if number != 1 && !read_config(&entry.dir.join(CONFIG_FILE))?.all_dirs().contains(&path) {
+            return Err(Failure::new(format!("node {id} has no disk {number}"))
+                .next("Disks are numbered from 1. `kafka-lab up --disks N` adds more."));
+        }
+        Ok((entry, path))
+    }
+
+    fn check_down(&self, id: NodeId, number: usize) -> Outcome {
+        if !self.nodes[&id].runs() {
+            return Ok(());
+        }
+        Err(Failure::new(format!("broker {id} is still running")).next(match number {
+            1 => "Nothing was changed. It halts by itself, unless it is paused.".into(),
+            _ => format!("Nothing was changed. Stop it with `kafka-lab stop {id}`."),
+        }))
     }
 
     /// Returns the entry of node `id`. Fails if there is no such node, or if it has the controller role.
@@ -107,6 +180,11 @@ impl Supervisor {
         Err(Failure::new(format!("node {id} is a voter of the metadata quorum, which needs its disk"))
             .next("Nothing was changed. Choose a broker without the controller role."))
     }
+}
+
+/// Returns the arguments with which a command selects disk `number` of broker `id`.
+pub(super) fn arguments(id: NodeId, number: usize) -> String {
+    if number == 1 { id.to_string() } else { format!("{id} {number}") }
 }
 
 /// Lists the first few of `partitions`, and counts the rest.

@@ -310,12 +310,12 @@ impl Layout {
             let pairs = properties::load(text.as_bytes()).expect("every key and value is escaped");
             let mut config = properties::read(&pairs)
                 .map_err(|error| Failure::usage(format!("--config is not valid for node {}: {error}", entry.id)))?;
-            config.data_dir = entry.dir.join(&config.data_dir);
-            if config.data_dir != entry.dir.join(DATA) {
+            config.resolve_dirs(&entry.dir);
+            if confine::check_log_dirs(&entry.dir, &config).is_err() {
                 return Err(Failure::usage(
                     "--config log.dirs is not allowed: each node keeps its data in DIR/node-ID/data",
                 )
-                .next("Choose the location with --dir."));
+                .next("Choose the location with --dir, and the number of log directories with --disks."));
             }
             Ok(config)
         };
@@ -437,7 +437,7 @@ impl Layout {
         if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
             node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), users)?;
         }
-        Ok(())
+        node::format_new_dirs(&config, &self.file.cluster_id).map(drop)
     }
 
     /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.
@@ -470,7 +470,7 @@ fn edited_config(entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
         bytes =
             properties::set(&bytes, "advertised.listeners", &format!("{}://{}", spec.listener_name(), entry.address));
     }
-    let bytes = spec.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
+    let bytes = disks::settings_of(entry, spec).fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
     confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
     Ok(bytes)
 }
@@ -504,7 +504,7 @@ fn server_properties(
             preset.kafka_default, preset.key, preset.value
         ));
     }
-    for (key, value) in &spec.config {
+    for (key, value) in disks::settings_of(entry, spec) {
         text.push_str(&format!("# given with --config\n{}\n", properties::line(key, value)));
     }
     text

@@ -10,7 +10,7 @@ mod certificates;
 mod confine;
 pub mod control;
 pub(crate) mod credentials;
-mod disks;
+pub(crate) mod disks;
 pub(crate) mod faults;
 mod files;
 pub(crate) mod fresh;

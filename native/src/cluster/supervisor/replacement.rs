@@ -16,10 +16,13 @@ use lab_core::{
     view::{ClusterView, NodeState, PartitionView, RegistrationView},
 };
 
-use super::{Supervisor, disks::names};
+use super::{
+    Supervisor,
+    disks::{arguments, names},
+};
 use crate::{
     base::failure::{Failure, Outcome},
-    server::node::config::DATA,
+    server::node::config::{DATA, is_data_name},
 };
 
 /// The segment of a log that has never had a record.
@@ -42,8 +45,8 @@ enum Standing {
 type Brokers<'a> = BTreeMap<NodeId, (Standing, &'a Path)>;
 
 impl Supervisor {
-    /// Fails if giving broker `id` an empty disk could lose committed records of any partition.
-    pub(super) fn check_no_loss(&self, id: NodeId) -> Outcome {
+    /// Fails if giving broker `id` an empty disk `number` could lose committed records of any partition.
+    pub(super) fn check_no_loss(&self, id: NodeId, number: usize) -> Outcome {
         let (assignment, view) = (self.assignment()?, self.view());
         // Until it is fenced, the broker stays in its ISRs, so a leader that shuts down could hand partitions to it.
         if assignment.brokers.iter().any(|broker| broker.id == id && !broker.fenced) {
@@ -57,11 +60,12 @@ impl Supervisor {
         let brokers: Brokers<'_> = assignment.brokers.iter().filter_map(describe).collect();
         let is_at_risk = |p: &&PartitionView| {
             p.replicas.contains(&id)
+                && !brokers.get(&id).is_some_and(|(_, dir)| is_on_working_disk(dir, p))
                 && !elects_intact_replica(p, |other| Some(brokers.get(&other)?.0), |other| has_log(&brokers, other, p))
                 && !p.replicas.iter().all(|replica| brokers.get(replica).is_some_and(|(_, dir)| is_unwritten(dir, p)))
         };
         let at_risk: Vec<_> = assignment.partitions.iter().filter(is_at_risk).collect();
-        let force = format!("accept the loss with `kafka-lab disk-replace {id} --force`");
+        let force = format!("accept the loss with `kafka-lab disk-replace {} --force`", arguments(id, number));
         // The members of the ISR and the ELR have the most records.
         let survivor = |p: &PartitionView| {
             p.isr.iter().chain(&p.elr).chain(&p.replicas).copied().find(|other| has_log(&brokers, *other, p))
@@ -136,12 +140,17 @@ fn clean_shutdown_epoch(data: &Path) -> Option<i64> {
 
 /// Whether broker `id` has a working disk with a log of `p` that has been written to.
 fn has_log(brokers: &Brokers<'_>, id: NodeId, p: &PartitionView) -> bool {
-    brokers.get(&id).is_some_and(|(standing, dir)| *standing != Standing::Failed && is_written(&dir.join(DATA), p))
+    brokers.get(&id).is_some_and(|(standing, dir)| *standing != Standing::Failed && is_on_working_disk(dir, p))
+}
+
+fn is_on_working_disk(dir: &Path, p: &PartitionView) -> bool {
+    let mut disks = fs::read_dir(dir).into_iter().flatten().flatten().filter(|it| is_data_name(&it.file_name()));
+    disks.any(|disk| disk.path().join(META_PROPERTIES).exists() && is_written(&disk.path(), p))
 }
 
 /// Whether the node in `dir` is known never to have stored a record of `p`, on its disk or on a failed one.
 fn is_unwritten(dir: &Path, p: &PartitionView) -> bool {
-    let is_disk = |path: &PathBuf| path.file_stem() == Some(DATA.as_ref()) && path.join(META_PROPERTIES).exists();
+    let is_disk = |path: &PathBuf| path.file_stem().is_some_and(is_data_name) && path.join(META_PROPERTIES).exists();
     let disks: Vec<_> = fs::read_dir(dir).into_iter().flatten().flatten().map(|it| it.path()).filter(is_disk).collect();
     // The contents of a disk that disappeared are unknown.
     let is_gone = !dir.join(DATA).is_file() && !disks.contains(&dir.join(DATA));

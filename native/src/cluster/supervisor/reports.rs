@@ -34,7 +34,7 @@ pub(super) enum Reply {
     Metrics(oneshot::Sender<Vec<NodeMetrics>>),
     Assignment(oneshot::Sender<Option<ActiveView>>),
     /// Replaces a broker's disk, if the reports show that to be safe.
-    ReplaceDisk(NodeId, oneshot::Sender<Result<(), String>>),
+    ReplaceDisk(NodeId, usize, oneshot::Sender<Result<(), String>>),
 }
 
 impl Supervisor {
@@ -69,8 +69,9 @@ impl Supervisor {
                 Reply::Status(reply) => drop(reply.send(self.status(&view))),
                 Reply::Metrics(reply) => drop(reply.send(self.metrics(&view))),
                 Reply::Assignment(reply) => drop(reply.send(assignment.cloned())),
-                Reply::ReplaceDisk(id, reply) => {
-                    let result = assignment.ok_or_else(no_active_controller).and_then(|_| self.replace_disk(id, false));
+                Reply::ReplaceDisk(id, number, reply) => {
+                    let result =
+                        assignment.ok_or_else(no_active_controller).and_then(|_| self.replace_disk(id, number, false));
                     self.publish();
                     let _ = reply.send(result.map_err(|failure| failure.to_string()));
                 }

@@ -35,6 +35,9 @@ pub struct Status {
     /// The URL of the cluster's Schema Registry, if it runs one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_registry: Option<String>,
+    /// One description for each log directory that a running broker has taken offline.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offline_dirs: Vec<String>,
 }
 
 impl Status {
@@ -95,6 +98,11 @@ pub fn of(view: &ClusterView) -> Status {
                 view.at.ms_since(node.as_of) / 1000
             ));
         }
+        let dirs = node.broker.iter().filter(|_| node.pid.is_some()).flat_map(|broker| &broker.directories);
+        status.offline_dirs.extend(
+            dirs.filter(|dir| dir.is_offline)
+                .map(|dir| format!("{} of broker {}, with {} replicas", dir.path, node.id, dir.offline.len())),
+        );
         status.nodes.push(NodeStatus {
             id: node.id,
             pid: node.pid,

@@ -25,6 +25,17 @@ pub(crate) const MADE_BY_UP: &str = "of a cluster made by `kafka-lab up`";
 /// The data directory of a node, relative to its `node-ID` directory.
 pub(crate) const DATA: &str = "data";
 
+/// Returns the name of log directory `number` of a node, which are numbered from 1: `data`, `data-2` and so on.
+pub(crate) fn data_name(number: usize) -> String {
+    if number == 1 { DATA.into() } else { format!("{DATA}-{number}") }
+}
+
+/// Whether `name` is a [`data_name`].
+pub(crate) fn is_data_name(name: &std::ffi::OsStr) -> bool {
+    let number = name.to_str().and_then(|name| name.rsplit_once('-')?.1.parse().ok());
+    *name == *data_name(number.unwrap_or(1))
+}
+
 /// Reads and validates the `server.properties` at `path`, ignoring environment variables.
 pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
     read_with(path, &Environment::default())
@@ -90,7 +101,8 @@ fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &
         };
         let failure = Failure::new(format!("{source}: {error}"));
         // A file with this key is likely to be Kafka's, and so is its directory.
-        let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
+        let data_dir =
+            Some(properties::data_dir(&pairs)).filter(|_| error.key == "controller.quorum.bootstrap.servers");
         match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
             Some(also) => failure.next(format!("Correct the file first. In addition, {also}")),
             None => failure.next("Correct the value and start again."),
@@ -98,10 +110,8 @@ fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, environment: &
     })?;
     config.warnings.extend(properties::encoding_warnings(bytes));
     node_dir.inspect(|node_dir| remote::resolve_directory(&mut config.node.properties, node_dir));
-    if let Some(node_dir) = node_dir.filter(|_| config.data_dir.is_relative()) {
-        config.data_dir = node_dir.join(&config.data_dir);
-        config.node.log_dir = config.data_dir.display().to_string();
-    }
+    node_dir.inspect(|node_dir| config.resolve_dirs(node_dir));
+    config.keep_old_metadata_dir();
     Ok(config)
 }
 

@@ -43,6 +43,13 @@ impl DirLock {
         Ok(lock)
     }
 
+    /// Locks one of several log directories. Returns `None` if it cannot be written, because the broker then takes it
+    /// offline.
+    pub(super) fn take_unless_failed(dir: &Path) -> Outcome<Option<Self>> {
+        let is_writable = File::options().create(true).truncate(false).write(true).open(dir.join(LOCK_FILE)).is_ok();
+        is_writable.then(|| Self::take(dir)).transpose()
+    }
+
     /// Locks the data directory if it already has a lock file, and otherwise returns `None`. It never creates the file.
     pub(crate) fn take_existing(dir: &Path) -> Outcome<Option<Self>> {
         dir.join(LOCK_FILE).exists().then(|| Self::take(dir)).transpose()

@@ -1,4 +1,4 @@
-//! Detects that a running node's data directory has failed as a whole.
+//! Detects that the directory of a running node's metadata log has failed as a whole. The broker tests the others.
 
 use std::{
     path::{Path, PathBuf},
@@ -16,7 +16,7 @@ use crate::base::failure::Failure;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Waits until `dir` is gone, unreadable or read-only, and returns the failure with which the node must halt. Kafka
-/// also halts when its last log directory fails (`LogManager.handleLogDirFailure`).
+/// also halts when that directory fails (`LogManager.handleLogDirFailure`).
 pub(super) async fn failure(dir: PathBuf) -> Failure {
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;

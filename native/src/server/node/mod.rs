@@ -5,6 +5,7 @@ pub(crate) mod config;
 pub(crate) mod embedded;
 pub(crate) mod endpoint;
 pub(crate) mod faults;
+mod format;
 pub(crate) mod health;
 mod journal;
 mod listen;
@@ -21,17 +22,13 @@ mod tape;
 mod watch;
 
 use std::{
-    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
     process,
     time::Duration,
 };
 
-use lab_core::{
-    broker::Broker, controller::Controller, disk::SyncTarget, id::EventId, node, program::Program, seam::Listener,
-    wire::metadata_records::UserScramCredentialRecord,
-};
+use lab_core::{broker::Broker, controller::Controller, id::EventId, program::Program, seam::Listener};
 use tokio::{
     net::UnixStream,
     runtime::Builder,
@@ -48,8 +45,9 @@ use self::{
     machine::{Detail, MachineRequest, Plan, Running, Viewed},
     metrics::NodeMetrics,
 };
-pub use self::{config::read_config, listen::bind};
+pub use self::{config::read_config, format::format, listen::bind};
 pub(crate) use self::{
+    format::{format_new_dirs, format_with, format_with_voters},
     listen::{Ports, check_ports},
     lock::DirLock,
     preflight::meta_properties,
@@ -57,7 +55,6 @@ pub(crate) use self::{
 };
 use crate::base::{
     clock::Clock,
-    disk::FileDisk,
     driver::Limits,
     failure::{Failure, Outcome, While},
     properties::ServerConfig,
@@ -96,59 +93,6 @@ pub struct Options {
     pub metrics_host: Option<String>,
 }
 
-/// Writes `meta.properties` and the bootstrap metadata records into the node's data directory.
-pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProperties> {
-    format_with(config, cluster_id, &BTreeMap::new(), &[])
-}
-
-/// Like [`format()`], but the levels in `features` replace the default levels of those features, and the
-/// cluster starts with the SCRAM `credentials`.
-pub(crate) fn format_with(
-    config: &ServerConfig,
-    cluster_id: &str,
-    features: &BTreeMap<String, i16>,
-    credentials: &[UserScramCredentialRecord],
-) -> Outcome<node::MetaProperties> {
-    format_with_voters(config, cluster_id, features, credentials, &[])
-}
-
-/// Like [`format_with`]. Unless `voters` is empty, they are the initial voters of a dynamic quorum (KIP-853).
-pub(crate) fn format_with_voters(
-    config: &ServerConfig,
-    cluster_id: &str,
-    features: &BTreeMap<String, i16>,
-    credentials: &[UserScramCredentialRecord],
-    voters: &[lab_core::raft::VoterNode],
-) -> Outcome<node::MetaProperties> {
-    let mut disk = open_disk(&config.data_dir)?;
-    // A formatted directory is rejected below, and must stay unchanged.
-    if !credentials.is_empty() && !config.data_dir.join(node::META_PROPERTIES).exists() {
-        restrict_to_owner(&config.data_dir);
-    }
-    let mut node = config.node.clone();
-    node.cluster_id = cluster_id.to_owned();
-    node.seed = random_u64();
-    let records = credentials.iter().cloned().map(Into::into).collect();
-    let meta = node::format_with_voters(&mut disk, &node, features, records, voters);
-    let meta = meta.doing(|| config.data_dir.display().to_string())?;
-    // Sync the directory so that the renames survive a power loss. Sync its ancestors too, because the directory itself
-    // may be new.
-    let syncing = || format!("cannot sync {}", config.data_dir.display());
-    if !voters.is_empty() {
-        disk.sync_handle(&SyncTarget::Path(node::initial_voters_path())).run().doing(syncing)?;
-    }
-    disk.sync_handle(&SyncTarget::Path(node::META_PROPERTIES.into())).run().doing(syncing)?;
-    for parent in config.data_dir.canonicalize().doing(syncing)?.ancestors().skip(1) {
-        // An ancestor that cannot be opened or synced was not created by this process.
-        let _ = fs::File::open(parent).and_then(|dir| dir.sync_all());
-    }
-    Ok(meta)
-}
-
-fn open_disk(path: &Path) -> Outcome<FileDisk> {
-    FileDisk::new(path).doing(|| format!("cannot use the data directory {}", path.display()))
-}
-
 /// Runs a node until it is asked to stop.
 pub fn run(config: ServerConfig, options: &Options) -> Outcome {
     run_configured(config, Path::new("server.properties"), options)
@@ -167,7 +111,10 @@ pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, optio
     // A directory that fails the checks must stay unchanged, so create a missing lock file only after they pass.
     let lock = DirLock::take_existing(&config.data_dir)?;
     preflight::check(&config, config_file)?;
-    let lock = lock.map_or_else(|| DirLock::take(&config.data_dir), Ok)?;
+    let mut locks = vec![lock.map_or_else(|| DirLock::take(&config.data_dir), Ok)?];
+    for dir in &config.all_dirs()[1..] {
+        locks.extend(DirLock::take_unless_failed(dir)?);
+    }
     let supervisor = if options.supervised { Some(supervisor_socket()?) } else { None };
     raise_file_limit();
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
@@ -175,7 +122,7 @@ pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, optio
         let mut stop = StopSignals::new()?;
         select! {
             config = spawn_blocking(|| security::with_oauth(config)) => {
-                run_async(config.expect("a panic ends the process")?, options, supervisor, &lock, stop).await
+                run_async(config.expect("a panic ends the process")?, options, supervisor, &locks, stop).await
             }
             _ = stop.recv() => Ok(()),
         }
@@ -189,7 +136,7 @@ async fn run_async(
     mut config: ServerConfig,
     options: &Options,
     supervisor: Option<UnixStreamStd>,
-    lock: &DirLock,
+    locks: &[DirLock],
     mut stop: StopSignals,
 ) -> Outcome {
     let clock = options.origin_us.map_or_else(Clock::start, Clock::with_origin);
@@ -197,7 +144,7 @@ async fn run_async(
     // Bind all ports before any state machine starts, so that a port conflict cannot leave a half-started node.
     let metrics = options.metrics_port.map(|port| endpoint::bind_metrics_on(options.metrics_host.as_deref(), port));
     let (metrics, ports) = (metrics.transpose()?, Ports::reserve(&mut config)?);
-    let mut machines = start(&config, ports, options, clock, &tell_events, Some(lock))?;
+    let mut machines = start(&config, ports, options, clock, &tell_events, locks)?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
         let started = started.map_err(|_| Failure::new(format!("the {} exited during startup", machine.name)))?;
@@ -341,14 +288,14 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 /// `ports` and send their trace events to `events`.
 ///
 /// With `--record`, this first reads every file in the data directory, including the lock file. Closing that file
-/// releases the process's POSIX lock on it, so `lock` is acquired again before the threads start.
+/// releases the process's POSIX lock on it, so `locks` are acquired again before the threads start.
 fn start(
     config: &ServerConfig,
     ports: Ports,
     options: &Options,
     clock: Clock,
     events: &mpsc::Sender<Vec<lab_core::trace::Event>>,
-    lock: Option<&DirLock>,
+    locks: &[DirLock],
 ) -> Outcome<Vec<Running>> {
     let mut node = config.node.clone();
     node.incarnation_id = random_uuid();
@@ -368,7 +315,7 @@ fn start(
     let plan = |program: Program, salt: u8, ports| -> Outcome<Plan> {
         let kind = if salt == Broker::SALT { Listener::Broker } else { Listener::Controller };
         let tls = security::load_tls(config, kind)?;
-        let disk = open_disk(&config.data_dir)?;
+        let disk = format::open_disk(config)?;
         let record = options.record.as_ref().map(|path| {
             // A combined node writes one recording per state machine.
             let mut path = path.clone().into_os_string();
@@ -395,7 +342,7 @@ fn start(
     let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, ports.broker));
     let (controller_plan, broker_plan) = (controller_plan.transpose()?, broker_plan.transpose()?);
     // Starting a recording reads every file, and closing the lock file releases its POSIX lock. Take the lock again.
-    lock.map_or(Ok(()), DirLock::renew)?;
+    locks.iter().try_for_each(DirLock::renew)?;
     let mut machines = Vec::new();
     // The broker comes first so that it stops first, while there is still a quorum to hand over to.
     if let Some(plan) = broker_plan {

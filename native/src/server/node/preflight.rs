@@ -7,11 +7,12 @@ use lab_core::{
     broker, controller,
     disk::{Disk, MemDisk},
     metadata::{configs, features},
-    node::{self, BOOTSTRAP_CHECKPOINT, META_PROPERTIES, MetaProperties},
+    node::{self, BOOTSTRAP_CHECKPOINT, META_PROPERTIES, MetaProperties, StartError},
 };
 
 use super::stored_metadata::StoredMetadata;
 use crate::base::{
+    disk::FileDisk,
     failure::{Failure, Outcome, While},
     properties::{self, LISTENERS, PROTOCOL_MAP, ServerConfig},
 };
@@ -38,7 +39,14 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     let is_stale = !config.controller && data_dir.join(broker::METADATA_DIR).exists();
     let stored = if is_stale { StoredMetadata::default() } else { StoredMetadata::read(data_dir, config.controller) };
     target.check_features(&stored)?;
-    node::check_formatted(&identity(data_dir)?, &mut config.node.clone()).doing(|| data_dir.display().to_string())?;
+    let checked = match config.node.log_dirs.is_empty() {
+        true => node::check_formatted(&identity(data_dir)?, &mut config.node.clone()),
+        false => node::check_formatted(&FileDisk::of_node(data_dir, &config.node), &mut config.node.clone()),
+    };
+    match checked {
+        Err(error @ StartError::LogDir { .. }) => return Err(Failure::new(error.to_string())),
+        checked => checked.doing(|| data_dir.display().to_string())?,
+    }
     target.check_records(&stored)?;
     target.check_dynamic_listeners(config, &stored)?;
     if config.controller && !stored.has_log {
@@ -166,27 +174,18 @@ impl Target<'_> {
 /// Prevents a controller whose data directory has no metadata log from starting an empty cluster by mistake. Brokers
 /// would find no topics in its metadata, and delete all their replicas.
 ///
-/// Fails if the metadata log is in a separate `metadata.log.dir`, which is not supported. Also fails if this controller
-/// is the only voter and its data directory already holds topic partitions.
+/// Fails if this controller is the only voter and a log directory already holds topic partitions.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
-    let data_dir = &config.data_dir;
-    let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);
-    if let Some(dir) = elsewhere.filter(|dir| StoredMetadata::read(dir, false).has_log) {
-        let (from, to) = (quoted_path(&dir.join(controller::METADATA_DIR)), quoted_path(data_dir));
-        return Err(Failure::new(format!("metadata.log.dir={} is not supported. Nothing was written.", dir.display()))
-            .next(format!("Remove the key, and move the metadata log into log.dirs:\n    mv {from} {to}")));
-    }
     let is_replica = |entry: &fs::DirEntry| {
         !entry.file_name().to_string_lossy().starts_with("__cluster_metadata")
             && entry.path().join("partition.metadata").exists()
     };
     // With other voters, the log is replicated from them.
-    if config.node.voters.len() == 1 && fs::read_dir(data_dir).into_iter().flatten().flatten().any(|e| is_replica(&e)) {
-        let (dir, log) = (data_dir.display(), controller::METADATA_DIR);
+    let has_replicas = |dir: &_| fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| is_replica(&entry));
+    if let Some(dir) = config.all_dirs().into_iter().find(has_replicas).filter(|_| config.node.voters.len() == 1) {
+        let (dir, log, home) = (dir.display(), controller::METADATA_DIR, config.data_dir.display());
         return Err(Failure::new(format!("{dir} has partitions but no metadata log. Nothing was written to it."))
-            .next(format!(
-                "Move {log} back into it (Kafka may keep it in metadata.log.dir), or use an empty directory."
-            )));
+            .next(format!("Move {log} back into {home}, correct metadata.log.dir, or use empty directories.")));
     }
     Ok(())
 }
