@@ -1,5 +1,5 @@
 //! Checks that `lab_core::tool`, run in a simulated cluster, prints the same output as Kafka's command-line tools. The
-//! expected output in `core/testdata/tools/*.txt` was recorded from Apache Kafka 4.3.1.
+//! expected output in `core/testdata/tools/*.txt` was recorded from Apache Kafka 4.4.0.
 //!
 //! To record it again, start an empty Kafka cluster with controller 101 and brokers 1, 2 and 3, then run
 //! `KAFKA_LIBS=KAFKA_JAR_DIR KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p lab-core --test tools`. Without

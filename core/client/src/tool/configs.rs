@@ -111,8 +111,8 @@ fn entity(flags: &Flags) -> Result<Entity, Stop> {
     }
     let Some(kind) = KINDS.into_iter().find(|known| known.0 == kind) else {
         return failed(format!(
-            "Invalid entity type {kind}, the entity type must be one of topics, clients, users, brokers, ips, \
-             client-metrics, groups, broker-loggers with a --bootstrap-server or --bootstrap-controller argument"
+            "Invalid entity type {kind}, the entity type must be one of broker-loggers, topics, clients, users, brokers, \
+             ips, client-metrics, groups with a --bootstrap-server or --bootstrap-controller argument"
         ));
     };
     let name = flags.value("entity-name").map(str::to_owned);

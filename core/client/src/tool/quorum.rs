@@ -80,7 +80,12 @@ fn status(cluster_id: &str, nodes: &[Node], quorum: &ResponsePartitionData, out:
             0 => String::new(),
             _ => format!(", \"endpoints\": [{}]", endpoints.join(", ")),
         };
-        format!("{{\"id\": {}, \"directoryId\": \"{}\"{endpoints}}}", replica.replica_id, replica.replica_directory_id)
+        // The voters of a static quorum have no directory ID.
+        let directory = match replica.replica_directory_id {
+            id if id.is_zero() => String::new(),
+            id => format!(", \"directoryId\": \"{id}\""),
+        };
+        format!("{{\"id\": {}{directory}{endpoints}}}", replica.replica_id)
     };
     let all = |replicas: &[ReplicaState]| replicas.iter().map(who).collect::<Vec<_>>().join(", ");
     for (name, value) in [

@@ -48,14 +48,14 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
             admin::alter_share_offsets(cluster, group, coordinator, &offsets)
         });
         match altered {
-            // The ID belongs to a group of another type. Kafka's tool omits this cause.
+            // The ID belongs to a group of another type.
             Err(AdminError::Rejected { code, message, .. }) if code == ErrorCode::GroupIdNotFound.code() => {
                 let partitions = offsets.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
                 out.error(&format!(
-                    "\nError: Executing share group command failed due to Failed altering group offsets for the \
-                     following partitions: [{}]\nCaused by: {}",
+                    "\nError: Executing share group command failed due to {} Failed altering group offsets for the \
+                     following partitions: [{}]",
+                    printable(message.as_deref().unwrap_or_default()),
                     printable(&partitions),
-                    ToolError::new(code, message.as_deref()).text
                 ));
                 return Ok(());
             }
