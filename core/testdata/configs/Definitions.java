@@ -12,7 +12,7 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 
 public class Definitions {
     public static void main(String[] args) throws Exception {
-        System.out.println("# Written by core/testdata/configs/Definitions.java from the jars of Apache Kafka 4.3.1.");
+        System.out.println("# Written by core/testdata/configs/Definitions.java from the jars of Apache Kafka 4.4.0.");
         System.out.println("# resource | name | type | default | allowed values | when it may change | synonyms, the strongest first");
         print("topic", LogConfig.configDefCopy());
         print("broker", AbstractKafkaConfig.CONFIG_DEF);
