@@ -14,7 +14,7 @@
 //! | `config T CONFIG=VALUE` | IncrementalAlterConfigs |
 //! | `init NAME [txn=ID] [pid=P] [epoch=E] [timeout=MS] [version=V]` | InitProducerId; NAME then stands for the producer ID |
 //! | `produce T-P [acks=N] [version=V] BATCH...` | Produce; see below |
-//! | `fetch T-P offset=N [epoch=E] [fetched=E] [version=V]` | Fetch |
+//! | `fetch T-P offset=N [epoch=E] [fetched=E] [version=V] [contents]` | Fetch; `contents` shows keys, values and headers |
 //! | `stored T-P offset=N` | Fetch, showing the first batch |
 //! | `offsets T-P timestamp=N [epoch=E] [version=V]` | ListOffsets |
 //! | `epoch-end T-P of=E [epoch=E]` | OffsetForLeaderEpoch |
@@ -35,7 +35,7 @@
 //!
 //! A batch is `null`, `empty`, `garbage`, `hex=` with all its bytes, or `records=N` with the options
 //! `,pid=NAME,seq=N,producer-epoch=N,at=OFFSET`, `,crc=wrong`, `,count=N` (the count in the header), `,magic=N`,
-//! `,transactional`, `,control` and `,time=MS`.
+//! `,transactional`, `,control`, `,gzip` and `,time=MS`.
 //!
 //! The flag `whole` shows every field of the response.
 

@@ -41,6 +41,40 @@ fn a_share_consumer_loses_no_record_when_brokers_are_killed() {
     assert!(consumer.acknowledged.len() >= 100, "the check for redelivery needs confirmed acknowledgements");
 }
 
+/// Kills the partition's leader while rejected records wait for their dead letters, whose topic has no leader.
+#[test]
+fn rejected_records_reach_the_dead_letter_topic_although_the_leader_is_killed() {
+    if skip::unless_full_run() {
+        return;
+    }
+    let Some(kafka) = find_kafka() else { return };
+    let cluster = cluster_with_jobs(3);
+    let leader = until("a full ISR", || cluster.partition("jobs").filter(|(_, isr)| *isr == 3)).0;
+    let (leader, other) = (leader.to_string(), (leader % 3 + 1).to_string());
+    let tool = |line: &str| {
+        let output =
+            lab::lab(&["tool"]).args(line.split(' ')).args(["--bootstrap-server", &cluster.bootstrap()]).output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    tool(&format!(
+        "kafka-topics --create --topic dlq.jobs --replica-assignment {other} --config errors.deadletterqueue.group.enable=true"
+    ));
+    tool(
+        "kafka-configs --alter --entity-type groups --entity-name workers --add-config \
+         errors.deadletterqueue.topic.name=dlq.jobs,errors.deadletterqueue.copy.record.enable=true",
+    );
+    cluster.control(&["stop", &other]);
+    until("the dead-letter topic to go offline", || cluster.partition("dlq.jobs").filter(|(leader, _)| *leader == -1));
+    let mut consumer = Consumer::start(&kafka, "reject", &cluster);
+    while consumer.acknowledged.len() < RECORDS {
+        consumer.next_line();
+    }
+    cluster.control(&["kill", &leader]);
+    cluster.control(&["start", &other]);
+    let values = cluster.consume_all("dlq.jobs", RECORDS).into_iter().map(|value| value.parse().unwrap());
+    assert_eq!(values.collect::<BTreeSet<usize>>(), (0..RECORDS).collect());
+}
+
 #[test]
 fn kafka_decodes_the_records_of_both_coordinators() {
     let Some(kafka) = find_kafka() else { return };

@@ -130,6 +130,49 @@ fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
     until("the new level", || (level() == 2).then_some(()));
 }
 
+/// Tests that the features of Kafka 4.4 stay off in a cluster of an earlier release until it is upgraded.
+#[test]
+fn a_directory_of_kafka_4_3_keeps_its_feature_levels_until_it_is_upgraded() {
+    let cluster = start("0.3.0", "secure");
+    let tool = |line: &str| {
+        let dir = cluster.dir.path().to_string_lossy();
+        let output = run(&[&["tool", "--dir", &dir], &line.split(' ').collect::<Vec<_>>()[..]].concat());
+        format!("{}{}", String::from_utf8_lossy(&output.stdout), stderr(&output))
+    };
+    let has_level = |feature: &str, level: &str| {
+        let is_row = |row: &str| row.contains(feature) && row.contains(&format!("FinalizedVersionLevel: {level} "));
+        tool("kafka-features describe").lines().any(is_row)
+    };
+    let reject = |value: &str| {
+        cluster.control(&["produce", "jobs", "--value", value]);
+        let output = tool("kafka-console-share-consumer --topic jobs --group workers --reject --max-messages 1");
+        assert!(output.contains(value), "{output}");
+    };
+    cluster.control(&["topics", "create", "jobs"]);
+    cluster.control(&["topics", "create", "dlq.jobs", "--config", "errors.deadletterqueue.group.enable=true"]);
+    tool(
+        "kafka-configs --alter --entity-type groups --entity-name workers --add-config share.auto.offset.reset=earliest,\
+         errors.deadletterqueue.topic.name=dlq.jobs,errors.deadletterqueue.copy.record.enable=true",
+    );
+    let (acl, unregister) = (
+        "kafka-acls --add --deny-principal User:x --deny-host 10.0.0.0/8 --operation Read --topic jobs",
+        "kafka-cluster unregister-controller --id 7",
+    );
+    assert!(has_level("metadata.version", "4.3-IV0") && has_level("share.version", "1"));
+    assert!(tool(acl).contains("require metadata version 4.4-IV1"), "{}", tool(acl));
+    assert!(tool(unregister).contains("too old to support controller unregistration"), "{}", tool(unregister));
+    reject("before");
+
+    let upgraded = tool("kafka-features upgrade --release-version 4.4");
+    assert!(upgraded.contains("metadata.version was upgraded to 33."), "{upgraded}");
+    until("the new levels", || {
+        (has_level("metadata.version", "4.4-IV2") && has_level("share.version", "2")).then_some(())
+    });
+    assert!(!tool(acl).contains("Error") && tool(unregister).contains("Controller ID 7 is not currently registered"));
+    reject("after");
+    assert_eq!(cluster.control(&["consume", "dlq.jobs", "--count", "1"]), "after\n");
+}
+
 fn last_json(bytes: &[u8]) -> Value {
     serde_json::from_str(String::from_utf8_lossy(bytes).lines().last().expect("a line")).expect("JSON")
 }
@@ -169,6 +212,8 @@ fn recordings_are_read_whole_and_replayed_up_to_their_first_difference() {
 
             let output = run(&["replay", "--json", &file.to_string_lossy()]);
             let (report, message) = (last_json(&output.stdout), stderr(&output));
+            // The later releases' recordings all replay whole, as the release of Kafka that they followed.
+            assert!(output.status.success() || ["0.1.0", "0.2.0"].contains(&release.as_str()), "{file:?}: {message}");
             if output.status.success() {
                 assert!(report["inputs"].as_u64().unwrap() + 1 >= inputs, "{release} {file:?}: {report}");
             } else {
@@ -182,5 +227,20 @@ fn recordings_are_read_whole_and_replayed_up_to_their_first_difference() {
         programs.sort_unstable();
         programs.dedup();
         assert_eq!(programs, ["admin", "broker", "consumer", "controller", "producer"], "{release}");
+    }
+}
+
+/// Tests the requests that Kafka 4.4 changed, in recordings that were made before Kafka Lab followed it.
+#[test]
+fn recordings_that_followed_kafka_4_3_replay_whole() {
+    let directory = tempfile::tempdir().unwrap();
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept/kafka-4.3-recordings.tgz");
+    assert!(Command::new("tar").args(["xzf", archive, "-C"]).arg(directory.path()).status().expect("tar").success());
+    let files: Vec<_> = fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().path()).collect();
+    assert!(files.len() >= 2, "{files:?}");
+    for file in files {
+        let recording = Recording::open(fs::read(&file).unwrap()).unwrap();
+        let replayed = recording.replay().unwrap_or_else(|error| panic!("{file:?}: {error}"));
+        assert!(replayed.inputs + 1 >= recording.count_inputs().unwrap(), "{file:?}");
     }
 }

@@ -276,7 +276,7 @@ fn features_are_described_and_changed() {
             row.contains(&format!("FinalizedVersionLevel: {level:15}  Epoch: ")).then_some(())
         });
     };
-    wait_for("metadata.version", "4.3-IV0");
+    wait_for("metadata.version", "4.4-IV2");
     let change = |line: &str| tools.text(&format!("kafka-features {line}"));
     assert_eq!(change("disable --feature transaction.version --dry-run"), "transaction.version can be disabled.\n");
     // The controller would reject this downgrade if the dry run had disabled the feature.
@@ -290,7 +290,8 @@ fn features_are_described_and_changed() {
         ("upgrade --feature transaction.version=9", "Could not upgrade transaction.version to 9. The update failed"),
         ("upgrade --feature transaction.version", "equals sign not found"),
         ("upgrade --feature a=1 --feature a=2", "more than once"),
-        ("upgrade --release-version 4.3", "Kafka's --release-version option"),
+        ("upgrade --release-version 4.3", "Can't downgrade the version of this feature"),
+        ("upgrade --release-version 9.9", "Unknown metadata.version '9.9'"),
         ("version-mapping", "Kafka's version-mapping command"),
         ("disable", "at least one feature"),
     ] {
@@ -338,13 +339,13 @@ fn storage_is_formatted_once_and_inspected() {
     };
     let [id, other] = [(); 2].map(|()| storage("random-uuid", 0).trim().to_owned());
     let format = |id: &str, more: &str, status| storage(&format!("format -c server.properties -t {id}{more}"), status);
-    assert!(format(&id, " -r 4.3", 1).contains("only Apache Kafka's kafka-storage has -r"));
+    assert!(format(&id, " -r 4.2", 1).contains("the lab has levels 30 to 33 of metadata.version"));
     assert!(format(&id, " --feature group.version=2", 1).contains("the lab has levels 0 to 1 of group.version"));
     assert!(format(&id, " -f share.version=0 -f share.version=1", 1).contains("more than once"));
     assert!(format("short", "", 1).contains("22 characters"));
     assert!(storage("info -c server.properties", 1).contains("data does not exist"));
 
-    let levels = " --feature group.version=0 -f transaction.version=2";
+    let levels = " -r 4.3 --feature group.version=0 -f transaction.version=2";
     assert!(format(&id, levels, 0).contains("data with metadata.version 4.3-IV0.\n"));
     let info = storage("info --config server.properties", 0);
     assert!(info.contains(&format!("Found metadata: {{cluster.id={id}, directory.id=")), "{info}");

@@ -166,6 +166,9 @@ impl TestClient {
         if words.flag("transactional") {
             builder = builder.transactional();
         }
+        if words.flag("gzip") {
+            builder = builder.codec(lab_core::wire::batch::Codec::Gzip);
+        }
         if words.flag("control") {
             builder = builder.control();
         }
@@ -229,6 +232,12 @@ impl TestClient {
         for batch in batches {
             let h = batch.header;
             text += &format!(", records {}-{} of epoch {}", h.base_offset, h.last_offset(), h.partition_leader_epoch);
+            for record in batch.records().flatten().filter(|_| words.flag("contents")) {
+                text += &format!("\n{:?} {:?}", record.key, record.value);
+                text.extend(
+                    record.headers.iter().map(|it| format!(" {}={:?}", it.key, it.value.clone().unwrap_or_default())),
+                );
+            }
         }
         Ok(text)
     }

@@ -1,4 +1,4 @@
-// The Java consumers of ../java_groups.rs. Arguments: `share` or `consumer`, then the bootstrap servers.
+// The Java consumers of ../java_groups.rs. Arguments: `share`, `reject` or `consumer`, then the bootstrap servers.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -20,15 +20,17 @@ public class Groups {
         config.put("key.deserializer", StringDeserializer.class);
         config.put("value.deserializer", StringDeserializer.class);
         if (args[0].equals("share")) {
-            share(config);
+            share(config, AcknowledgeType.ACCEPT, 100);
+        } else if (args[0].equals("reject")) {
+            share(config, AcknowledgeType.REJECT, Integer.MAX_VALUE);
         } else {
             consume(config);
         }
     }
 
-    // Accepts records until it is killed. After every 100 records, it holds one poll's records until it reads a line
-    // from standard input, and then releases them unprocessed.
-    static void share(Map<String, Object> config) throws Exception {
+    // Acknowledges records with `outcome` until it is killed. After every `holdAfter` records, it holds one poll's records
+    // until it reads a line from standard input, and then releases them unprocessed.
+    static void share(Map<String, Object> config, AcknowledgeType outcome, int holdAfter) throws Exception {
         config.put("group.id", "workers");
         config.put("share.acknowledgement.mode", "explicit");
         config.put("share.acquire.mode", "record_limit");
@@ -42,7 +44,7 @@ public class Groups {
             if (records.isEmpty()) {
                 continue;
             }
-            if (sinceHold >= 100) {
+            if (sinceHold >= holdAfter) {
                 sinceHold = 0;
                 System.out.println("holding");
                 input.readLine();
@@ -52,7 +54,7 @@ public class Groups {
             sinceHold += records.count();
             for (var record : records) {
                 System.out.println("processed " + record.value());
-                consumer.acknowledge(record, AcknowledgeType.ACCEPT);
+                consumer.acknowledge(record, outcome);
             }
             var results = consumer.commitSync(Duration.ofSeconds(20));
             if (!results.isEmpty() && results.values().stream().allMatch(error -> error.isEmpty())) {
