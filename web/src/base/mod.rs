@@ -10,3 +10,4 @@ pub(crate) mod route;
 pub(crate) mod roving;
 pub(crate) mod script;
 pub(crate) mod storage;
+pub(crate) mod units;

@@ -9,13 +9,13 @@ use super::{
     brokers,
     health::{Health, Level, count, runs},
 };
-use crate::state::browse::format;
+use crate::base::units;
 
 /// The length of a topic ID in an object's key.
 const TOPIC_ID: usize = 22;
 
 pub(crate) fn size(bytes: u64) -> String {
-    format::size(bytes as i64)
+    units::size(bytes as i64)
 }
 
 /// Returns a summary such as `3 segments, 1.2 kB`.

@@ -19,10 +19,8 @@ use super::{
     controls, widgets,
 };
 use crate::{
-    state::{
-        browse::format::duration,
-        model::{health::count, subject::Hop, tiered},
-    },
+    base::units::duration,
+    state::model::{health::count, subject::Hop, tiered},
     views::widgets::{
         geometry::{Rect, Wire, rect},
         mirror,
