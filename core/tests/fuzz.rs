@@ -25,6 +25,7 @@ fn invariants_hold_during_operations() {
 #[test]
 fn invariants_hold_under_storage_faults() {
     assert_busy_and_correct(0, fuzz::ANY_STORAGE);
+    assert_busy_and_correct(0, fuzz::ANY_DISKS);
 }
 
 #[test]

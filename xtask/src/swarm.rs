@@ -26,6 +26,7 @@ const FAMILIES: [(&str, u64); 12] = [
     ("any-operations", 100),
     ("any-quorum", 50),
     ("any-storage", 100),
+    ("any-disks", 48),
     ("any-tiered", 48),
     ("any-security", 100),
 ];

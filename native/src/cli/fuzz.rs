@@ -42,6 +42,7 @@ pub(super) struct FuzzArgs {
     /// any-streams-groups (the same
     /// with those group types), any-operations (the same with racks, throttles and cordons),
     /// any-storage (failed syncs and disks, added brokers, lost racks), any-security (SASL, ACLs and quotas),
+    /// any-disks (several log directories that fail, and moves between them),
     /// any-quorum (a dynamic quorum whose voters change), any-tiered (tiered storage whose object store fails),
     /// built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn)
     #[arg(long, default_value = fuzz::ALL, value_name = "NAME")]

@@ -51,6 +51,7 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     let scenarios: &[&str] = match BUGS.iter().find(|&&(bug, ..)| lab_core::zoo::has(bug)).map(|&(_, of, _)| of) {
         _ if lab_core::zoo::has(lab_core::zoo::Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
+        Some("log directories") => &[fuzz::ANY_DISKS],
         Some("failed syncs") => &[fuzz::ANY_STORAGE],
         Some("tiered storage") => &[fuzz::ANY_TIERED],
         Some("security") => &[fuzz::ANY_SECURITY],

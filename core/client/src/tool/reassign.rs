@@ -1,5 +1,7 @@
-//! `kafka-reassign-partitions`: moves replicas to other brokers (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
+//! `kafka-reassign-partitions`: moves replicas to other brokers or log directories
+//! (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
 
+mod dir_moves;
 mod throttles;
 
 use std::{
@@ -30,11 +32,11 @@ use super::{
 
 pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     name: "kafka-reassign-partitions",
-    about: "Move the replicas of partitions to other brokers",
+    about: "Move the replicas of partitions to other brokers or log directories",
     usage: "--list | (--execute | --verify | --cancel) --reassignment-json-file FILE [OPTIONS]",
     flags: "execute verify cancel list reassignment-json-file= additional preserve-throttles \
             disallow-replication-factor-change throttle= generate! broker-list! topics-to-move-json-file! \
-            replica-alter-log-dirs-throttle! disable-rack-aware! timeout! bootstrap-controller!",
+            replica-alter-log-dirs-throttle= disable-rack-aware! timeout= bootstrap-controller!",
     run: Run::Asks(run),
     format_error: |error, _| format!("Error: {}", error.text),
 };
@@ -88,7 +90,11 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let action = flags.one_action(&["generate", "execute", "verify", "cancel", "list"], ", ")?;
     let used = match action {
         "list" => "",
-        "execute" => "reassignment-json-file additional disallow-replication-factor-change throttle",
+        "execute" => {
+            "reassignment-json-file additional disallow-replication-factor-change throttle timeout \
+                      replica-alter-log-dirs-throttle"
+        }
+        "cancel" => "reassignment-json-file preserve-throttles timeout",
         _ => "reassignment-json-file preserve-throttles",
     };
     flags.only(action, used)?;
@@ -103,7 +109,9 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let metadata = cluster.metadata("describeTopics", None)?;
     let is_over = match action {
         "execute" => return execute(flags, &moves, &metadata, cluster, out),
-        "cancel" => cancel(&moves, cluster, out).map(|()| true)?,
+        "cancel" => {
+            cancel(&moves, cluster, out).and_then(|()| dir_moves::cancel(&moves, cluster, out)).map(|()| true)?
+        }
         _ => verify(&moves, &metadata, cluster, out)?,
     };
     cluster.checkpoint();
@@ -151,15 +159,12 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
 /// Returns the path of the log directory that holds `partition`, among the `dirs` of one broker. If no directory holds
 /// the partition and the broker has exactly one directory, returns that directory. Otherwise returns `None`.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
-    let holds = dirs.iter().find(|dir| {
-        let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
-        topics.any(|topic| topic.partitions.iter().any(|p| p.partition_index == partition.partition))
-    });
+    let holds = dirs.iter().find(|dir| dir_moves::holds(dir, partition, false));
     holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
 }
 
 /// Returns the current replicas and log directories of each partition in `moves` as JSON, so that the user can roll
-/// back. Fails on an unknown partition or broker, and on a move between log directories, which is not supported.
+/// back. Fails on an unknown partition or broker.
 fn current_assignment(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -179,13 +184,6 @@ fn current_assignment(
             return failed(format!("Unknown broker id {unknown}"));
         }
         let dir = |broker: &i32| dirs.get(broker).and_then(|dirs| dir_of(dirs, &partition)).unwrap_or(ANY_DIR);
-        let mut targets = one.replicas.iter().zip(one.log_dirs.iter().flatten());
-        if let Some((broker, target)) = targets.find(|(broker, target)| *target != ANY_DIR && *target != dir(broker)) {
-            return failed(format!(
-                "Cannot move {partition} to {target} on broker {broker}: this lab's tool does not move replicas between \
-                 log directories. Use \"{ANY_DIR}\" in log_dirs."
-            ));
-        }
         all.push(format!(
             "{{\"topic\":{},\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
             quoted(&partition.topic),
@@ -219,15 +217,26 @@ fn execute(
          --reassignment-json-file option during rollback",
         before.join(",")
     )?;
+    let dir_throttle = flags.number::<i64>("replica-alter-log-dirs-throttle")?.filter(|rate| *rate >= 0);
+    let targets = dir_moves::targets(moves);
+    if throttle.or(dir_throttle).is_some() {
+        out.push_str(
+            "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is \
+             removed.\n",
+        );
+    }
     if let Some(rate) = throttle {
         throttles::set(rate, moves, &ongoing, metadata, cluster, out)?;
+    }
+    if let Some(rate) = dir_throttle {
+        throttles::set_for_dirs(rate, targets.keys().map(|(broker, _)| *broker).collect(), cluster, out)?;
     }
     let mut request = reassign(moves.iter().map(|one| (one.partition(), Some(one.replicas.clone()))));
     request.allow_replication_factor_change = !flags.has("disallow-replication-factor-change");
     change(&request, cluster)?;
     let (plural, names) = names(moves.iter().map(Entry::partition));
     writeln!(out, "Successfully started partition reassignment{plural} for {names}")?;
-    Ok(())
+    dir_moves::start(&targets, cluster, out)
 }
 
 fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -259,7 +268,7 @@ fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_
 }
 
 /// Implements `--verify`: prints whether each requested reassignment is complete. Returns `true` if the cluster has no
-/// reassignment in progress at all.
+/// reassignment in progress at all, and the replicas are in their requested log directories.
 fn verify(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -285,6 +294,5 @@ fn verify(
             )?;
         }
     }
-    out.push_str("\n");
-    Ok(ongoing.is_empty())
+    Ok(dir_moves::verify(moves, cluster, out)? && ongoing.is_empty())
 }

@@ -53,13 +53,15 @@ pub(super) struct Move {
     to: usize,
     copy: LogCopy,
     phase: Phase,
+    /// The pending syncs of the copy. They outlast a return to `Copying`, because a failure is reported only once.
+    syncs: BTreeSet<Token>,
 }
 
 #[derive(Clone, Debug)]
 enum Phase {
     Copying,
-    /// The copy has caught up, and these syncs of it are pending.
-    Syncing(BTreeSet<Token>),
+    /// The copy has caught up, and is being synced.
+    Syncing,
     /// The copy is on disk, and waits until the metadata has its directory.
     Announced,
     /// The replica uses the copy. These files of the source stay open for the responses that refer to them.
@@ -156,7 +158,7 @@ impl ReplicaManager {
                 if self.moves.active.is_empty() {
                     self.moves.next_step = ctx.now.mono;
                 }
-                self.moves.active.insert(key, Move { from, to, copy, phase: Phase::Copying });
+                self.moves.active.insert(key, Move { from, to, copy, phase: Phase::Copying, syncs: BTreeSet::new() });
                 self.dirs[to].logs += 1;
                 true
             }
@@ -214,7 +216,8 @@ impl ReplicaManager {
         match it.phase {
             Phase::Copying if is_complete => {
                 let targets = it.copy.sync(&self.partitions[&key].log, ctx.disk)?;
-                it.phase = Phase::Syncing(targets.into_iter().map(|target| ctx.out.sync(target)).collect());
+                it.syncs.extend(targets.into_iter().map(|target| ctx.out.sync(target)));
+                it.phase = Phase::Syncing;
             }
             Phase::Announced if is_complete && assigned == Some(self.dirs[it.to].id) => self.switch(ctx, key)?,
             _ => {}
@@ -225,13 +228,12 @@ impl ReplicaManager {
     /// Handles a completed sync, and returns whether it belonged to a move.
     pub(super) fn move_synced(&mut self, ctx: &mut Ctx, token: Token, result: &Result<(), DiskError>) -> bool {
         for (&key, it) in &mut self.moves.active {
-            let Phase::Syncing(tokens) = &mut it.phase else { continue };
-            if !tokens.remove(&token) {
+            if !it.syncs.remove(&token) {
                 continue;
             }
             match result {
                 // A segment that retention has deleted meanwhile needs no sync.
-                Ok(()) | Err(DiskError::NotFound(_)) if tokens.is_empty() => {
+                Ok(()) | Err(DiskError::NotFound(_)) if it.syncs.is_empty() && matches!(it.phase, Phase::Syncing) => {
                     it.phase = Phase::Announced;
                     self.unreported.insert(key);
                 }

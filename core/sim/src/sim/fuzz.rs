@@ -7,6 +7,7 @@ mod any;
 mod built;
 mod converged;
 mod deletions;
+mod disks;
 mod exemptions;
 mod faults;
 mod groups;
@@ -100,6 +101,9 @@ pub const ANY_OPERATIONS: &str = "any-operations";
 /// Like [`ANY`], with failed syncs, failed and replaced disks, added brokers and lost racks.
 pub const ANY_STORAGE: &str = "any-storage";
 
+/// Like [`ANY`], with several log directories that fail, and replicas that move between them.
+pub const ANY_DISKS: &str = "any-disks";
+
 /// Like [`ANY`], with tiered storage whose object store fails (KIP-405).
 pub const ANY_TIERED: &str = "any-tiered";
 
@@ -156,6 +160,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_SHARE_GROUPS => Some(any::generate(seed, any::Generator::share_groups)),
         ANY_STREAMS_GROUPS => Some(any::generate(seed, any::Generator::streams_groups)),
         ANY_OPERATIONS => Some(any::generate(seed, any::Generator::operations)),
+        ANY_DISKS => Some(any::generate(seed, any::Generator::disks)),
         ANY_STORAGE => Some(any::generate(seed, any::Generator::storage)),
         ANY_TIERED => Some(any::generate(seed, any::Generator::tiered)),
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
@@ -257,6 +262,7 @@ impl Fuzz {
         let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_STREAMS_GROUPS, ANY_OPERATIONS]
             .contains(&resolve_name(seed, name));
         let family_fault: Option<Inject> = match name {
+            ANY_DISKS => Some(Self::inject_directory_fault),
             ANY_STORAGE => Some(Self::inject_storage_fault),
             ANY_TIERED => Some(Self::inject_tiered_fault),
             ANY_SECURITY => Some(Self::inject_security_fault),
@@ -360,6 +366,7 @@ impl Fuzz {
             self.act(Action::SlowDisk { node, ms: 0 });
         }
         self.act(Action::Heal);
+        self.repair_directories();
         self.repair_disks();
         for node in std::mem::take(&mut self.filled) {
             self.act(Action::DiskFull { node, full: false });

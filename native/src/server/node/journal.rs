@@ -9,7 +9,7 @@ use std::{
 use lab_core::{
     id::{NodeId, NodeKind},
     printable::printable,
-    trace::EventKind,
+    trace::{DirectoryChange, EventKind},
     wire::error::ErrorCode,
 };
 use tracing::{error, info, warn};
@@ -56,6 +56,15 @@ impl Journal {
             EventKind::TurnedAway { by, error } => (Category::Registration, line + &at(*by) + advice(*error)),
             EventKind::RegistrationTimedOut { .. } => {
                 return error!("{line}. Check that the controllers are running, reachable and have this cluster ID");
+            }
+            EventKind::Directory(event)
+                if matches!(event.change, DirectoryChange::Failed { .. } | DirectoryChange::Halted { .. }) =>
+            {
+                return error!("{}. Repair or replace the disk, and restart the broker", printable(&line));
+            }
+            EventKind::Directory(event) => {
+                let is_warning = matches!(event.change, DirectoryChange::Recreated | DirectoryChange::SetAside);
+                return self.write_once(line, is_warning);
             }
             EventKind::AppendRefused { .. } => (Category::Storage, line),
             EventKind::OutOfSpace { full: true } => (Category::Storage, line + ". Free space; no restart is needed"),

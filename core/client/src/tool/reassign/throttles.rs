@@ -34,10 +34,6 @@ pub(super) fn set(
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<(), Stop> {
-    out.push_str(
-        "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is \
-         removed.\n",
-    );
     let without = |all: &[i32], others: &[i32]| all.iter().copied().filter(|id| !others.contains(id)).collect();
     // The sources and the destinations of each partition.
     let mut plan: BTreeMap<TopicPartition, [Vec<i32>; 2]> = BTreeMap::new();
@@ -71,6 +67,20 @@ pub(super) fn set(
     }
     writeln!(out, "The inter-broker throttle limit was set to {rate} B/s")?;
     Ok(())
+}
+
+/// Throttles the moves between the log directories of each of `brokers` (`modifyLogDirThrottle`).
+pub(super) fn set_for_dirs(
+    rate: i64,
+    brokers: BTreeSet<i32>,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<(), Stop> {
+    let rate = rate.to_string();
+    for broker in brokers {
+        alter_configs(cluster, BROKER, &broker.to_string(), [(BROKER_THROTTLES[2], Some(rate.as_str()))])?;
+    }
+    Ok(writeln!(out, "The replica-alter-dir throttle limit was set to {rate} B/s")?)
 }
 
 /// Removes the throttles from all brokers, and from the topics of `moves` (`clearAllThrottles`).

@@ -12,7 +12,7 @@ use lab_server::{
     replica::PartitionKey,
 };
 use lab_storage::{
-    disk::{Disk, MemDisk},
+    disk::{Disk, MemDisk, mount_of},
     log::checkpoint,
 };
 
@@ -30,7 +30,7 @@ struct Failure {
     path: String,
     /// When the process first ran after the failure. It receives the results of a whole flush at that time.
     reported_at: Time,
-    /// The replica that the file belongs to, for as long as the broker hosts it.
+    /// The replica that the file belongs to, for as long as the broker hosts it in that log directory.
     replica: Option<PartitionKey>,
     /// The first offset that did not reach the disk, if the file is a segment with unsynced records.
     first_unwritten: Option<i64>,
@@ -67,8 +67,8 @@ impl FailedSyncs {
 
 impl Failure {
     fn new(path: &str, broker: &Broker, disk: &MemDisk, now: Time) -> Self {
-        let dir = path.split_once('/').map_or("", |(dir, _)| dir);
-        let replica = broker.replicas().partitions().find(|it| it.name.to_string() == dir).map(|it| it.key);
+        let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
+        let replica = broker.replicas().partitions().find(|it| it.dir == dir).map(|it| it.key);
         Self { path: path.into(), reported_at: now, replica, first_unwritten: first_unwritten(disk, path) }
     }
 
@@ -76,12 +76,16 @@ impl Failure {
         let path = &self.path;
         let mut add = |invariant, what: &str| found.add(invariant, format!("{id} could not sync {path}, but {what}"));
         let replica = self.replica.and_then(|key| broker.replicas().get(key));
+        let mount = mount_of(path);
+        let replica = replica.filter(|replica| mount_of(&replica.dir) == mount);
         self.replica = replica.map(|replica| replica.key);
         let is_metadata_log = path.starts_with(METADATA_DIR) && path.ends_with(".log");
         if is_metadata_log && now > self.reported_at {
             add("a broker stops when its metadata log fails", "is still running");
         }
-        if (is_metadata_log || replica.is_some()) && disk.read(checkpoint::CLEAN_SHUTDOWN).is_ok() {
+        if (is_metadata_log || replica.is_some())
+            && disk.read(&format!("{mount}{}", checkpoint::CLEAN_SHUTDOWN)).is_ok()
+        {
             add("no clean shutdown follows a failed sync", "wrote the marker");
         }
         let Some(replica) = replica else { return };
@@ -91,7 +95,8 @@ impl Failure {
             add("the cleaner keeps the old segments after a failed sync", "swapped the file in");
         }
         if let Some(unwritten) = self.first_unwritten {
-            let stored = checkpoint::read_offsets(disk, checkpoint::RECOVERY_POINT).unwrap_or_default();
+            let stored =
+                checkpoint::read_offsets(disk, &format!("{mount}{}", checkpoint::RECOVERY_POINT)).unwrap_or_default();
             let point = replica.log.recovery_point().max(stored.get(&replica.name).copied().unwrap_or(0));
             if point > unwritten {
                 add("no recovery point rests on a failed sync", &format!("it is {point}, beyond {unwritten}"));

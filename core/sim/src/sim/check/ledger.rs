@@ -19,6 +19,8 @@ const RECOVERING: i8 = 1;
 /// The resource type that marks a `ConfigRecord` as a topic config (`ConfigResource.Type`).
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
+/// `DirectoryId.LOST`.
+const LOST: Uuid = Uuid(2u128.to_be_bytes());
 
 /// A partition's replicas, ISR, ELR and leader in one partition epoch, as the checker derives them from the metadata
 /// log.
@@ -26,6 +28,8 @@ const BROKER: i8 = 4;
 pub(super) struct PartitionState {
     pub(super) replicas: Vec<i32>,
     pub(super) isr: Vec<i32>,
+    /// The log directory of each replica.
+    directories: Vec<Uuid>,
     /// The replicas that a reassignment is adding.
     adding: Vec<i32>,
     elr: Vec<i32>,
@@ -56,6 +60,8 @@ pub(super) struct Ledger {
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
+    /// The broker epoch and the online log directories of each registration.
+    log_dirs: BTreeMap<i32, (i64, Vec<Uuid>)>,
     /// The broker that the current metadata batch unfences, if any. The batch may elect this broker even if it is in
     /// controlled shutdown, as Kafka does after a delayed heartbeat (`brokerToAdd` of
     /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
@@ -80,6 +86,11 @@ impl Ledger {
         let mut joined = Vec::new();
         for (key, before, after) in changes {
             self.check_election(key, &before, &after, found);
+            // Without an ELR, the last member stays in the ISR.
+            if after.is_offline(after.leader) || (after.isr.len() > 1 && after.isr.iter().any(|r| after.is_offline(*r)))
+            {
+                found.add("no offline replica leads or is in sync", format!("{}: {after:?}", self.name(key)));
+            }
             // A cancellation removes only the replicas that were being added.
             let is_removed = |replica: &i32| !after.replicas.contains(replica) && !before.adding.contains(replica);
             if before.replicas.iter().any(is_removed) && after.recovery != RECOVERING {
@@ -107,6 +118,7 @@ impl Ledger {
         match record {
             MetadataRecord::RegisterBroker(r) => {
                 self.brokers.insert(r.broker_id, (r.fenced, r.in_controlled_shutdown));
+                self.log_dirs.insert(r.broker_id, (r.broker_epoch, r.log_dirs));
             }
             MetadataRecord::UnregisterBroker(r) => {
                 self.brokers.remove(&r.broker_id);
@@ -117,6 +129,9 @@ impl Ledger {
                 *fenced = if r.fenced == 0 { *fenced } else { r.fenced == 1 };
                 *leaving |= r.in_controlled_shutdown == 1;
                 self.unfenced = (r.fenced == -1).then_some(r.broker_id);
+                if !r.log_dirs.is_empty() {
+                    self.log_dirs.insert(r.broker_id, (r.broker_epoch, r.log_dirs));
+                }
             }
             MetadataRecord::Topic(r) => {
                 self.names.insert(r.topic_id, r.name);
@@ -179,12 +194,17 @@ impl Ledger {
             found.cover("an election from the ELR");
         }
         let may = |r: &&i32| (after.isr.contains(r) || (!from_isr && after.elr.contains(r))) && self.is_active(**r);
-        let first = after.replicas.iter().find(may);
+        let first = after.replicas.iter().filter(|r| !after.is_offline(**r)).find(may);
         if first != Some(&after.leader) {
             let name = self.name(key);
             let detail = format!("{name}: {} was elected before {first:?}: {before:?}, then {after:?}", after.leader);
             found.add("a clean election takes the first live in-sync replica in assignment order", detail);
         }
+    }
+
+    /// Whether the registration of `broker` has `broker_epoch`, and lists the log directory `dir` as online.
+    pub(super) fn has_directory(&self, broker: NodeId, broker_epoch: i64, dir: Uuid) -> bool {
+        self.log_dirs.get(&broker.0).is_some_and(|(epoch, dirs)| *epoch == broker_epoch && dirs.contains(&dir))
     }
 
     fn is_active(&self, broker: i32) -> bool {
@@ -234,6 +254,7 @@ impl Ledger {
                 let there = PartitionState {
                     replicas: numbers(&p.replicas),
                     isr: numbers(&p.isr),
+                    directories: p.directories.clone(),
                     adding: numbers(&p.adding_replicas),
                     elr: numbers(&p.elr),
                     last_known_elr: numbers(&p.last_known_elr),
@@ -256,6 +277,7 @@ fn initial_state(r: PartitionRecord) -> PartitionState {
     PartitionState {
         replicas: r.replicas,
         isr: r.isr,
+        directories: r.directories,
         adding: r.adding_replicas,
         elr: r.eligible_leader_replicas.unwrap_or_default(),
         last_known_elr: r.last_known_elr.unwrap_or_default(),
@@ -267,6 +289,10 @@ fn initial_state(r: PartitionRecord) -> PartitionState {
 }
 
 impl PartitionState {
+    fn is_offline(&self, replica: i32) -> bool {
+        self.replicas.iter().zip(&self.directories).any(|(id, dir)| *id == replica && *dir == LOST)
+    }
+
     /// Returns the partition's state after applying the metadata record `r`. The partition epoch is always bumped, and
     /// the leader epoch only if the record sets the leader (`PartitionRegistration.merge`).
     fn after(&self, r: PartitionChangeRecord) -> Self {
@@ -274,6 +300,7 @@ impl PartitionState {
         Self {
             replicas: r.replicas.unwrap_or_else(|| self.replicas.clone()),
             isr: r.isr.unwrap_or_else(|| self.isr.clone()),
+            directories: r.directories.unwrap_or_else(|| self.directories.clone()),
             adding: r.adding_replicas.unwrap_or_else(|| self.adding.clone()),
             elr: r.eligible_leader_replicas.unwrap_or_else(|| self.elr.clone()),
             last_known_elr: r.last_known_elr.unwrap_or_else(|| self.last_known_elr.clone()),

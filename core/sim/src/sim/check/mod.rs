@@ -15,6 +15,7 @@ mod voter_sets;
 mod acked;
 mod committed;
 mod compaction;
+mod directories;
 mod exactly_once;
 mod failed_syncs;
 mod high_watermark;
@@ -93,6 +94,7 @@ pub struct Checks {
     compaction: compaction::Compaction,
     retention: retention::Retention,
     storage: storage::Storage,
+    directories: directories::Directories,
     remote: remote_tier::RemoteTier,
     tiered: tiered::Tiered,
     acked: acked::Acked,
@@ -280,6 +282,9 @@ impl Checks {
         }
         self.tiered_replicas((id, disk), &changed, now, found);
         self.storage.check((id, disk), &changed, now, &self.retention, found);
+        if !broker.config().log_dirs.is_empty() {
+            self.directories.check((id, broker, disk), now.mono, &self.ledger, found);
+        }
         self.retention.cleaner(id, broker, now);
         self.retention.check(id, &changed, now, &self.committed, found);
         if !changed.is_empty() {
@@ -393,6 +398,7 @@ impl Checks {
         self.committed.ended(id);
         self.compaction.ended(id);
         self.storage.ended(id);
+        self.directories.ended(id);
         self.tiered.closed(id, None);
         self.acked.ended(id);
         self.producers.ended(id);
@@ -551,6 +557,7 @@ impl Checks {
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.check_quiescent(id, broker, disk, &self.remote, found);
         self.retention.check_quiescent(id, broker, disk, found);
+        directories::check_quiescent(id, broker, disk, found);
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             storage::audit(id, partition, disk, found);
         }

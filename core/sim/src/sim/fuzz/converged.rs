@@ -13,6 +13,7 @@ use crate::sim::Scenario;
 /// replication, transactions, consumer groups and clients, ignoring the cases that `exemptions` allows.
 pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     replication_problem(view)
+        .or_else(|| super::disks::problem(view))
         .or_else(|| scenario.kraft_version.and_then(|_| super::quorum::disagreement(view, exemptions)))
         .or_else(|| transaction_problem(view, exemptions))
         .or_else(|| rebalancing(view, |group| exemptions.may_stay_assigning(group)))

@@ -5,7 +5,7 @@ use lab_common::{id::TopicPartition, random};
 use lab_protocol::config::RACK_AWARE_REPLICA_SELECTOR;
 use lab_runtime::{command::AdminCommand, view::Action};
 
-use super::{Fuzz, any::Generator};
+use super::{Fuzz, any::Generator, disks::THROTTLE};
 use crate::sim::Scenario;
 
 const RACKS: [&str; 3] = ["a", "b", "c"];
@@ -63,11 +63,13 @@ impl Fuzz {
 
     /// Returns the commands that remove all throttles and cordons, if the run may have set any.
     pub(super) fn cleanup_commands(&self) -> Vec<String> {
-        let restricts = |line: &str| line.contains("--throttle") || line.contains(CORDON);
+        let restricts = |line: &str| ["--throttle", CORDON, THROTTLE].iter().any(|word| line.contains(word));
         let is_needed =
             self.world.actions().iter().any(|(_, it)| matches!(it, Action::Type { line } if restricts(line)));
         let command = |id| {
-            format!("kafka-configs --alter --entity-type brokers --entity-name {id} --delete-config {CORDON},{RATES}")
+            format!(
+                "kafka-configs --alter --entity-type brokers --entity-name {id} --delete-config {CORDON},{RATES},{THROTTLE}"
+            )
         };
         self.world.scenario().brokers.iter().filter(|_| is_needed).map(command).collect()
     }

@@ -1,0 +1,113 @@
+//! Starts, verifies and cancels the moves between log directories that a reassignment's `log_dirs` request (KIP-113;
+//! Kafka: `ReassignPartitionsCommand.executeMoves`, `findLogDirMoveStates`).
+
+use std::{collections::BTreeMap, fmt::Write};
+
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    alter_replica_log_dirs::AlterReplicaLogDirsResponse, describe_log_dirs::DescribeLogDirsResult, error::ErrorCode,
+};
+use lab_runtime::command::admin::move_replicas;
+
+use super::{ANY_DIR, Move};
+use crate::tool::{
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, ToolError, failed},
+    json::Entry,
+    log_dirs,
+    streams::Out,
+};
+
+/// A log directory for each (broker, partition).
+pub(super) type Targets = BTreeMap<(i32, TopicPartition), String>;
+
+pub(super) fn targets(moves: &[Move]) -> Targets {
+    let mut targets = Targets::new();
+    for one in moves {
+        for (broker, dir) in one.replicas.iter().zip(one.log_dirs.iter().flatten()).filter(|(_, dir)| *dir != ANY_DIR) {
+            targets.insert((*broker, one.partition()), dir.clone());
+        }
+    }
+    targets
+}
+
+/// Whether `dir` holds the current or the future replica of `partition`.
+pub(super) fn holds(dir: &DescribeLogDirsResult, partition: &TopicPartition, is_future: bool) -> bool {
+    let logs = dir.topics.iter().filter(|topic| topic.name == partition.topic).flat_map(|topic| &topic.partitions);
+    logs.into_iter().any(|log| log.partition_index == partition.partition && log.is_future_key == is_future)
+}
+
+/// Starts each move. A broker that does not host its replica yet is asked again.
+pub(super) fn start(targets: &Targets, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    fn error(response: &AlterReplicaLogDirsResponse) -> i16 {
+        response.results.iter().flat_map(|topic| &topic.partitions).next().map_or(0, |result| result.error_code)
+    }
+    let retried = |response: &AlterReplicaLogDirsResponse| match ErrorCode::from_code(error(response)) {
+        ErrorCode::ReplicaNotAvailable => ErrorCode::NotLeaderOrFollower.code(),
+        _ => 0,
+    };
+    for ((broker, partition), dir) in targets {
+        cluster.checkpoint();
+        let request = move_replicas([(partition.clone(), dir.clone())]);
+        let response = cluster.request("alterReplicaLogDirs", Destination::Broker(*broker), &request, retried)?;
+        if error(&response) != 0 {
+            let why = ToolError::new(error(&response), None).text;
+            return failed(format!("Failed to alter dir for {partition}-{broker}: {why}"));
+        }
+        let line =
+            format!("Successfully started moving log directory to {dir} for replica {partition} with broker {broker} ");
+        writeln!(out, "{}", printable(&line))?;
+    }
+    Ok(())
+}
+
+/// Prints the state of each move, and returns whether all are over.
+pub(super) fn verify(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<bool, Stop> {
+    let targets = targets(moves);
+    let [current, future] = locate(&targets, cluster)?;
+    for (replica @ (broker, partition), target) in &targets {
+        let which = format!("Partition {partition} on broker {broker}");
+        let line = match (current.get(replica), future.get(replica)) {
+            (None, _) => format!(
+                "Partition {partition} is not found in any live log dir on broker {broker}. There is likely an offline \
+                 log directory on the broker."
+            ),
+            (Some(dir), None) if dir == target => {
+                format!("Reassignment of replica {partition}-{broker} completed successfully.")
+            }
+            (Some(dir), None) => format!("{which} is not being moved from log dir {dir} to {target}."),
+            (_, Some(dir)) if dir == target => {
+                format!("Reassignment of replica {partition}-{broker} is still in progress.")
+            }
+            (_, Some(dir)) => format!("{which} is being moved to log dir {dir} instead of {target}."),
+        };
+        writeln!(out, "{}", printable(&line))?;
+    }
+    if targets.is_empty() {
+        out.push_str("\n");
+    }
+    Ok(future.is_empty() && current.len() == targets.len())
+}
+
+/// Cancels the moves in progress, by moving each replica to where it is.
+pub(super) fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    cluster.checkpoint();
+    let [mut current, future] = locate(&targets(moves), cluster)?;
+    current.retain(|replica, _| future.contains_key(replica));
+    start(&current, cluster, out)
+}
+
+/// Returns the directories of the current and of the future replicas among `targets`.
+fn locate(targets: &Targets, cluster: &mut Cluster<'_, '_>) -> Result<[Targets; 2], Stop> {
+    let (mut found, mut described) = ([Targets::new(), Targets::new()], (-1, Vec::new()));
+    for replica @ (broker, partition) in targets.keys() {
+        if described.0 != *broker {
+            described = (*broker, log_dirs::dirs(*broker, cluster)?);
+        }
+        for (found, is_future) in found.iter_mut().zip([false, true]) {
+            let dir = described.1.iter().find(|dir| holds(dir, partition, is_future));
+            found.extend(dir.map(|dir| (replica.clone(), dir.log_dir.clone())));
+        }
+    }
+    Ok(found)
+}
