@@ -172,7 +172,8 @@ fn normalize(output: &str, counts: bool) -> String {
             })
             .collect();
         // Column widths depend on the masked values.
-        let line = if blanked == line { line.trim_end().into() } else { squeeze(&blanked) };
+        let line =
+            if blanked == line && !line.ends_with("ASSIGNMENTS") { line.trim_end().into() } else { squeeze(&blanked) };
         kept.push(line);
     }
     while kept.last().is_some_and(String::is_empty) {
