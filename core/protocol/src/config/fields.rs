@@ -256,6 +256,10 @@ pub static FIELDS: &[Field] = fields! {
     "group.share.partition.max.record.locks" group_share_partition_max_record_locks number;
     "group.share.record.lock.duration.ms" group_share_record_lock_duration_ms number;
     "group.share.session.timeout.ms" group_share_session_timeout_ms number;
+    "group.streams.heartbeat.interval.ms" properties entry;
+    "group.streams.initial.rebalance.delay.ms" properties entry;
+    "group.streams.num.standby.replicas" properties entry;
+    "group.streams.session.timeout.ms" properties entry;
     "initial.broker.registration.timeout.ms" properties entry;
     "leader.imbalance.check.interval.seconds" leader_imbalance_check_interval_seconds number;
     "log.cleaner.backoff.ms" log_cleaner_backoff_ms number;

@@ -55,7 +55,9 @@ pub(super) fn task_problem(view: &ClusterView, scenario: &Scenario) -> Option<St
         let instances = view.applications().filter(|it| it.consumer.group_id.as_ref() == Some(&group.id));
         let instances: Vec<_> = instances.filter(|it| it.consumer.process == ProcessState::Alive).collect();
         let configs = scenario.groups.iter().filter(|it| it.name == group.id).flat_map(|it| &it.configs);
-        let replicas = configs.filter(|(key, _)| key == STANDBY_REPLICAS).find_map(|(_, value)| value.parse().ok());
+        let replicas = configs.filter(|(key, _)| key == STANDBY_REPLICAS).map(|(_, value)| value.clone()).next();
+        let replicas = replicas.or_else(|| scenario.node_config.static_value("group.streams.num.standby.replicas"));
+        let replicas = replicas.and_then(|count| count.parse().ok());
         let tasks = || instances.iter().flat_map(|it| it.streams.iter().flat_map(|it| &it.tasks));
         for instance in &instances {
             let name = &instance.consumer.name;

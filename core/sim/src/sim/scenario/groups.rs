@@ -82,7 +82,7 @@ impl Bound {
         let of_brokers = key.synonyms.first().and_then(|synonym| field(synonym.name)?.get(config).parse::<i64>().ok());
         [("min", Ordering::Less), ("max", Ordering::Greater)].into_iter().filter_map(move |(side, beyond)| {
             let (kind, rest) = key.name.split_once('.')?;
-            let name = format!("group.{kind}.{side}.{rest}");
+            let name = format!("group.{kind}.{side}.{}", rest.trim_start_matches("num."));
             let default: i64 = table::key(Scope::Broker, &name)?.default?.parse().ok()?;
             let wider = of_brokers.filter(|value| value.cmp(&default) == beyond);
             Some(Self { name, value: wider.unwrap_or(default), beyond, is_default: wider.is_none() })
