@@ -28,7 +28,7 @@ use crate::{
 
 /// The `kafka-lab` subcommands that select their cluster with `--dir`: `status` and the fault injection commands. When
 /// `kafka-lab practice` runs one of them, it adds `--dir` with the practice cluster's directory.
-const BY_DIRECTORY: [&str; 14] = [
+const BY_DIRECTORY: [&str; 15] = [
     "status",
     "kill",
     "stop",
@@ -37,6 +37,7 @@ const BY_DIRECTORY: [&str; 14] = [
     "resume",
     "cut",
     "slow",
+    "remote-storage",
     "heal",
     "add-broker",
     "drain-broker",
@@ -105,6 +106,9 @@ struct UpArgs {
     /// Enable TLS, SASL and ACLs, as `kafka-lab up --secure` does
     #[arg(long)]
     secure: bool,
+    /// Enable tiered storage, as `kafka-lab up --tiered` does
+    #[arg(long)]
+    tiered: bool,
     /// Set a property on every node, as in Kafka's server.properties. May be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     config: Vec<(String, String)>,
@@ -185,11 +189,12 @@ fn execute(dir: &Path, command: &[OsString], broker: Option<i32>) -> Outcome {
     Err(failure.with_code(if error.kind() == ErrorKind::NotFound { 127 } else { 126 }))
 }
 
-fn up(dir: &Path, UpArgs { brokers, controllers, secure, config, schema_registry }: UpArgs) -> Outcome {
+fn up(dir: &Path, UpArgs { brokers, controllers, secure, tiered, config, schema_registry }: UpArgs) -> Outcome {
     let port = practice::free_ports(brokers, controllers, 1)?;
     let mut options =
         vec![format!("--brokers={brokers}"), format!("--controllers={controllers}"), format!("--port={port}")];
     options.extend(secure.then(|| "--secure".into()));
+    options.extend(tiered.then(|| "--tiered".into()));
     options.extend(schema_registry.then(|| "--schema-registry=0".into()));
     for (key, value) in &config {
         let warning = properties::check(key, value).map_err(|error| Failure::usage(format!("--config {error}")))?;
