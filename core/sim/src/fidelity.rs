@@ -325,7 +325,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Clients,
-        "Applications with processors are models of Spring Kafka, Kafka Streams and Kafka Connect that run on the lab's own producer and consumer. Each has one thread, one state store and no record cache. A failed source task moves after the session timeout, whereas Connect also waits for scheduled.rebalance.max.delay.ms. The real frameworks run unmodified on a native cluster.",
+        "Applications with processors are models of Spring Kafka, Kafka Streams and Kafka Connect that run on the lab's own producer and consumer. Each has one thread, one state store and no record cache, and has standby tasks only in a streams group. A failed source task moves after the session timeout, whereas Connect also waits for scheduled.rebalance.max.delay.ms. The real frameworks run unmodified on a native cluster.",
     ),
     choice(
         Area::Clients,
