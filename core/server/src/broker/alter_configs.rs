@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use lab_protocol::{
     authorize::Resource,
     config::value,
+    release::Release,
     security::{Secret, SecurityProtocol, listener},
     wire::{error::ErrorCode, frame, records::Records},
 };
@@ -89,9 +90,12 @@ impl Broker {
         bad_store: Option<&str>,
     ) {
         let changes = request.changes();
-        // The broker authorizes only changes to its loggers, and the controller all others.
-        let changes_loggers = !R::WHOLE && changes.iter().any(|change| change.kind == LOGGER);
-        let may_cluster = changes_loggers && self.may(&raw.reply, Resource::Cluster);
+        // The broker authorizes changes to its loggers and to brokers, and the controller all that reach it.
+        let is_local = |change: &ResourceChange| match ResourceType::from_code(change.kind) {
+            Some(ResourceType::Broker) => self.config.release >= Release::Kafka4_4,
+            _ => !R::WHOLE && change.kind == LOGGER,
+        };
+        let may_cluster = !changes.iter().any(is_local) || self.may(&raw.reply, Resource::Cluster);
         let mut local_results: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
         if let Some((why, at)) = bad_store.zip(changes.iter().position(|change| self.is_own_resource(change))) {
             // The reason may quote a path of any length, and a response's strings are limited.
@@ -139,6 +143,7 @@ impl Broker {
                         let id = self.config.node_id;
                         self.loggers.change(id, &change.name, &change.keys, validate_only).map(|()| true)
                     }
+                    (_, Some(ResourceType::Broker)) if !may_cluster => Err((Resource::Cluster.denied(), None)),
                     (_, Some(ResourceType::Broker)) => self.check_broker(change).map(|_| false),
                     (_, Some(_)) => Ok(false),
                     (kind, None) => invalid_request(&format!("Unknown resource type {kind}")),

@@ -39,7 +39,10 @@ impl Command for CreatePartitionsRequest {
         };
         // `ReplicationControlManager.validateTotalNumberOfPartitions`
         if self.topics.iter().filter(is_allowed).filter_map(additional).fold(0, usize::saturating_add) > MAX_RECORDS {
-            return self.reject(ErrorCode::PolicyViolation).into();
+            let message = "Excessively large number of additional partitions per request.";
+            let rejected = |name: &&str| partitions_result(name, ErrorCode::PolicyViolation, Some(message.into()));
+            return CreatePartitionsResponse { results: names.iter().map(rejected).collect(), ..Default::default() }
+                .into();
         }
         for topic in self.topics.iter().filter(|t| !repeated.contains(t.name.as_str())) {
             let (code, message) = match create_partitions(topic, state, &mut batch) {

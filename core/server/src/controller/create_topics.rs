@@ -112,7 +112,7 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
 }
 
 /// Fails with POLICY_VIOLATION if the new topics have more than `MAX_RECORDS` partitions in total. A topic that gives
-/// no partition count is counted with `default` partitions. As in Kafka, the sum wraps on `i32` overflow
+/// no partition count is counted with `default` partitions
 /// (`ReplicationControlManager.validateTotalNumberOfPartitions`).
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
@@ -120,7 +120,7 @@ fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i3
         (0, requested) => requested.max(0),
         (assigned, _) => i32::try_from(assigned).unwrap_or(i32::MAX),
     };
-    if topics.map(partitions).fold(0, i32::wrapping_add) > MAX_RECORDS as i32 {
+    if topics.map(partitions).fold(0, i32::saturating_add) > MAX_RECORDS as i32 {
         return error(ErrorCode::PolicyViolation, "Excessively large number of partitions per request.");
     }
     Ok(())

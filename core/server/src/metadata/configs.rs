@@ -169,7 +169,9 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
     if let Some(value) = set.clone() {
         synonyms.insert(0, Candidate { name: key.name.into(), value, source: Source::Group });
     }
-    Value { value: set.or_else(|| inherited(image, key, node)), synonyms }
+    // `streams.assignor.name` has no default of its own.
+    let value = set.or_else(|| inherited(image, key, node)).or_else(|| Some(synonyms.first()?.value.clone()));
+    Value { value, synonyms }
 }
 
 /// Returns the effective value of the config `key` for the client metrics subscription `name`, for DescribeConfigs

@@ -38,6 +38,11 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
     for name in names() {
         let key = table::broker_key(table::listener_key(name).unwrap_or(name));
         if let Some(key) = key.filter(|key| key.update != Update::ReadOnly) {
+            // Only here does Kafka validate a list before it has removed the duplicates (`DynamicConfig.Broker.validate`).
+            let items = value::items(&proposed[name]);
+            if matches!(key.limit, Limit::List { .. }) && items.iter().collect::<BTreeSet<_>>().len() < items.len() {
+                return Err(format!("Configuration '{}' values must not be duplicated.", key.name));
+            }
             key.parse(&proposed[name])?;
         }
     }

@@ -81,7 +81,9 @@ impl Loggers {
             SET | DELETE => {}
             APPEND => return not_allowed("APPEND"),
             SUBTRACT => return not_allowed("SUBTRACT"),
-            _ => return Err((ErrorCode::UnknownServerError, None)),
+            other => {
+                return reject(format!("Unknown operation type {other} is not allowed for the BROKER_LOGGER resource"));
+            }
         }
         if !self.levels.contains_key(name.as_str()) {
             return Err((ErrorCode::InvalidConfig, Some(format!("Logger {name} does not exist!"))));

@@ -225,7 +225,8 @@ impl SharePartition {
             range.state = DeliveryState::Archived;
             self.queued.batches.push(range.stored(*first, range.state));
         }
-        self.settle();
+        // As in Kafka, the start offset moves when the write has finished.
+        self.revision += 1;
     }
 
     /// Returns the next write for the share coordinator, if there are changes and none is in flight.

@@ -201,8 +201,7 @@ impl Log {
             }
             let from = segment.base_offset + i64::from(segment.times.offset_before(disk, timestamp)?);
             let from = from.max(self.log_start_offset);
-            let found =
-                self.first_record(disk, segment, from, DecodeMode::All, |record_time| record_time >= timestamp)?;
+            let found = self.first_record(disk, segment, from, |record_time| record_time >= timestamp)?;
             if found.is_some() {
                 return Ok(found);
             }
@@ -224,7 +223,7 @@ impl Log {
             .expect("the maximum comes from one of the segments");
         // If no record has a timestamp, Kafka returns the first record without one.
         let before = if newest < 0 { 0 } else { i64::from(segment.times.offset_before(disk, newest)?) };
-        self.first_record(disk, segment, segment.base_offset + before, DecodeMode::UpToIt, |time| time == newest)
+        self.first_record(disk, segment, segment.base_offset + before, |time| time == newest)
     }
 
     /// Locates the batch that contains `offset`, or else the first batch after it. Returns (its segment, its byte
@@ -238,14 +237,12 @@ impl Log {
         Ok(None)
     }
 
-    /// Returns the first record of `segment`, at or after offset `from`, whose timestamp satisfies `matches`. `reading`
-    /// selects whether a compressed batch is decoded in full or only up to the match.
+    /// Returns the first record of `segment`, at or after offset `from`, whose timestamp satisfies `matches`.
     fn first_record(
         &self,
         disk: &dyn Disk,
         segment: &Segment,
         from: i64,
-        reading: DecodeMode,
         matches: impl Fn(i64) -> bool,
     ) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(position) = segment.position_of(disk, from)? else { return Ok(None) };
@@ -256,7 +253,7 @@ impl Log {
             }
             let batch = Batch { header, bytes: disk.read_at(segment.file, at, header.total_len())? };
             let is_it = |offset: i64, timestamp: i64| matches(timestamp) && offset >= from;
-            if let Some((offset, timestamp)) = find_in(&batch, reading, is_it)? {
+            if let Some((offset, timestamp)) = find_in(&batch, is_it)? {
                 let leader_epoch = header.partition_leader_epoch;
                 return Ok(Some(TimestampOffset { timestamp, offset, leader_epoch }));
             }
@@ -265,27 +262,11 @@ impl Log {
     }
 }
 
-/// Whether a lookup by timestamp decodes a whole compressed batch, or stops at the matching record. Stopping early
-/// misses any corrupt records after the match.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum DecodeMode {
-    /// A lookup by timestamp decodes the whole batch, even after it has found its record. Kafka's
-    /// `DefaultRecordBatch.iterator` does the same.
-    All,
-    /// Stop decoding the batch at the record that was looked for, as Kafka's `DefaultRecordBatch.streamingIterator`
-    /// does.
-    UpToIt,
-}
-
 /// Searches `batch` for the first record that matches the predicate `is_it`, which receives a record's offset and
 /// timestamp. Returns that record's (offset, timestamp), or `None` if no record matches.
 ///
-/// The parameter `reading` selects whether a compressed batch is decoded in full or only up to the match.
-pub(super) fn find_in(
-    batch: &Batch,
-    reading: DecodeMode,
-    is_it: impl Fn(i64, i64) -> bool,
-) -> Result<Option<(i64, i64)>, BatchError> {
+/// As in Kafka, a compressed batch is decoded only up to the match, so corrupt records after it go unnoticed.
+pub(super) fn find_in(batch: &Batch, is_it: impl Fn(i64, i64) -> bool) -> Result<Option<(i64, i64)>, BatchError> {
     let header = &batch.header;
     let codec = header.codec()?;
     if codec == Codec::None {
@@ -300,7 +281,7 @@ pub(super) fn find_in(
     let append_time = header.is_log_append_time().then_some(header.max_timestamp);
     let compressed = batch.records_bytes();
     let mut stream = RecordStream::new(codec, &compressed, DEFAULT_DECOMPRESSED_LIMIT)?;
-    let (mut body, mut found) = (Vec::new(), None);
+    let mut body = Vec::new();
     for left in (0..header.record_count).rev() {
         let record = stream.next_whole(&mut body)?;
         let offset = header.base_offset.wrapping_add(record.offset_delta.into());
@@ -308,12 +289,9 @@ pub(super) fn find_in(
         if left == 0 && !stream.is_at_end()? {
             return Err(BatchError::Record("bytes behind the last record"));
         }
-        if found.is_none() && is_it(offset, timestamp) {
-            found = Some((offset, timestamp));
-            if reading == DecodeMode::UpToIt {
-                break;
-            }
+        if is_it(offset, timestamp) {
+            return Ok(Some((offset, timestamp)));
         }
     }
-    Ok(found)
+    Ok(None)
 }

@@ -388,9 +388,9 @@ impl ClassicGroup {
     }
 }
 
-/// The error returned when a member's consumer subscription cannot be parsed at the start of a new generation. As in
-/// Kafka, nothing is rolled back: the generation stays incremented, and the rebalance stalls until a member joins or
-/// leaves.
+/// The error returned when a member's consumer subscription cannot be parsed at the start of a new generation. Kafka
+/// 4.4 ignores it. In a recording that followed 4.3, the generation stays incremented, and the rebalance stalls until a
+/// member joins or leaves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
 

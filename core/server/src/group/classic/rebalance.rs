@@ -4,7 +4,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_protocol::wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse};
+use lab_protocol::{
+    release::Release,
+    wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse},
+};
 use lab_runtime::trace::EventKind;
 
 use super::{ClassicGroup, InitialDelay, MalformedSubscription, State, member::Member};
@@ -169,7 +172,10 @@ impl ClassicGroup {
             self.transition(State::Empty, wall_ms);
         } else {
             self.protocol = self.select_protocol();
-            self.subscribed_topics = self.compute_subscribed_topics()?;
+            self.subscribed_topics = match self.compute_subscribed_topics() {
+                Err(MalformedSubscription) if env.config.release >= Release::Kafka4_4 => None,
+                topics => topics?,
+            };
             self.transition(State::CompletingRebalance, wall_ms);
         }
         self.pending_sync.clear();

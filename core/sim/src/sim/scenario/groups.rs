@@ -110,7 +110,9 @@ fn group_keys() -> impl Iterator<Item = &'static ConfigKey> {
         "streams.num.standby.replicas",
         "streams.session.timeout.ms",
     ];
-    table::keys(Scope::Group).iter().filter(|key| !key.name.starts_with("streams.") || OF_STREAMS.contains(&key.name))
+    table::keys(Scope::Group).iter().filter(|key| {
+        !key.name.ends_with(".offload.enable") && (!key.name.starts_with("streams.") || OF_STREAMS.contains(&key.name))
+    })
 }
 
 fn group_key(name: &str) -> Result<&'static ConfigKey, String> {
