@@ -7,6 +7,7 @@
 //! and all their addresses: `127.0.0.1:9092,127.0.0.1:9093`. A file that contacts the controller directly takes its
 //! address from `KAFKA_PEER_CONTROLLER`. A file that uses `stranger` needs a broker with an authorizer whose ACLs allow
 //! everything from 127.0.0.1, all cluster and group operations from 127.0.0.3, and nothing else.
+//! A file with the line `# disks N` needs N log directories, and `KAFKA_PEER_DISKS=N`.
 //!
 //! | command | request |
 //! |---|---|
@@ -135,12 +136,16 @@ enum Cluster {
 impl Cluster {
     /// Creates a simulated cluster with this many `brokers`, or uses the real brokers listed in the environment
     /// variable `KAFKA_PEER` if it is set. Returns `None` if that variable lists a different number of brokers.
-    fn new(brokers: usize) -> Option<Self> {
+    fn new(brokers: usize, disks: usize) -> Option<Self> {
         if let Ok(addresses) = std::env::var("KAFKA_PEER") {
+            if std::env::var("KAFKA_PEER_DISKS").map_or(Ok(1), |count| count.parse()) != Ok(disks) {
+                return None;
+            }
             let peers: Vec<_> = addresses.split(',').map(|address| peer::Peer::new(address.into())).collect();
             return (peers.len() == brokers).then_some(Self::Real(peers));
         }
         let mut scenario = Scenario::cluster("answers", 1, brokers as i32);
+        scenario.disks = disks;
         scenario.node_config.group_initial_rebalance_delay_ms = 0;
         scenario.node_config.acls = Some(Principal::acls());
         let mut world = World::new(scenario, 1);
@@ -214,9 +219,10 @@ fn every_api_that_clients_ask_has_its_answers() {
 fn run(text: &str) -> Option<String> {
     let brokers =
         text.lines().find_map(|line| line.strip_prefix("brokers ")).map_or(1, |n| n.parse().expect("a number"));
+    let disks = text.lines().find_map(|line| line.strip_prefix("# disks ")).map_or(1, |n| n.parse().expect("a number"));
     let mut asker = TestClient {
         brokers,
-        cluster: Cluster::new(brokers)?,
+        cluster: Cluster::new(brokers, disks)?,
         server: NodeId(1),
         who: Principal::Friend,
         last: String::new(),

@@ -3,6 +3,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "directories/log_dirs.rs"]
+mod log_dirs;
 
 use std::{
     collections::BTreeMap,

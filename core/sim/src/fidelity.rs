@@ -154,7 +154,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Controller,
-        "A broker does not report its log directory for each replica (AssignReplicasToDirs), so a replica on a replaced disk can be elected as soon as its broker is unfenced. Kafka elects it only after that report. If the report arrives after the unfencing, and no other broker registers or is unfenced, the partition needs an unclean election.",
+        "A broker with one log directory does not report it for each replica (AssignReplicasToDirs), so a replica on its replaced disk can be elected as soon as its broker is unfenced. Kafka elects it only after that report. If the report arrives after the unfencing, and no other broker registers or is unfenced, the partition needs an unclean election.",
     ),
     choice(
         Area::Controller,
@@ -215,6 +215,22 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         "A write by the transaction coordinator times out after request.timeout.ms. Kafka waits for up to the transaction timeout.",
     ),
     choice(Area::Broker, "A broker reports cordoned.log.dirs in its heartbeats only while it has or had a cordon."),
+    choice(
+        Area::Broker,
+        "A broker with several log directories tests each one every second, and reports its replicas' directories before it asks to be unfenced. Kafka notices a failure at its next write, and does not wait.",
+    ),
+    choice(
+        Area::Broker,
+        "The controller assigns the replicas of a failed log directory to the reserved ID LOST, and treats a restart without one of the directories as unclean. Kafka keeps the directory's ID, and trusts the remaining clean shutdown markers.",
+    ),
+    choice(
+        Area::Broker,
+        "A move between log directories copies the log's files, starts again after a restart, and spreads its throttle over steps of 100 ms. A full destination cancels it. Kafka appends the batches to a second log, resumes it, and takes a full directory offline.",
+    ),
+    choice(
+        Area::Broker,
+        "If two log directories hold a partition, a broker uses the more up-to-date log and renames the other to -stray, where Kafka refuses to start. After a crash in a move, it keeps the original, where Kafka may promote a future replica that lacks the latest records.",
+    ),
     not_built(
         Area::Broker,
         "Metrics are a subset of Kafka's, with counters but no moving averages. Only the active controller reports offline partitions and broker counts; in Kafka, every controller does. Request times have the quantiles 0.50 and 0.99 and the maximum, and the simulator has none. There are no idle percentages for request handlers or network threads. A real node's own endpoint stops responding when its shutdown begins, so it never shows the broker states 6 and 7.",
@@ -313,7 +329,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
-        "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker with a full disk stays up: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After another I/O error in one log, that partition is offline and the broker asks to be fenced. When the whole directory fails, the broker halts as Kafka does: immediately in the simulator, and within a second natively, where Kafka halts at its next failed write.",
+        "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker stays up if its only directory, or the one with its metadata log, is full: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After another I/O error in one log of a broker with one directory, that partition is offline and the broker asks to be fenced. When the whole directory fails, the broker halts as Kafka does: immediately in the simulator, and within a second natively, where Kafka halts at its next failed write.",
     ),
     choice(
         Area::Controller,
@@ -415,7 +431,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Configuration,
         "A node without the controller role may omit controller.listener.names, and unescaped UTF-8 in server.properties is read as UTF-8. Kafka requires the key, and reads the file as ISO-8859-1.",
     ),
-    not_built(Area::Configuration, "metadata.log.dir has no effect: the metadata log is kept in log.dirs."),
     not_built(
         Area::Configuration,
         "Client metrics subscriptions are stored and shown, but no metrics are requested from clients.",
@@ -445,7 +460,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         "Plug-ins for streams groups (KIP-1071): `sticky` is the only task assignor, and topology descriptions are not stored. Where Kafka's hash maps decide the assignor's ties or the order of a list, the lab uses the sorted order.",
     ),
     not_built(Area::Missing, "Tiered storage."),
-    not_built(Area::Missing, "Multiple log directories: a broker has exactly one."),
     not_built(
         Area::Missing,
         "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",

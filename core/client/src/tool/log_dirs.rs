@@ -82,7 +82,7 @@ fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {
     }
     let error = match dir.error_code {
         0 => "null".into(),
-        code => quoted(&exception(&ToolError::new(code, None))),
+        code => quoted(exception(&ToolError::new(code, None)).split(':').next().unwrap_or_default()),
     };
     format!("{{\"partitions\":[{}],\"error\":{error},\"logDir\":{}}}", partitions.join(","), quoted(&dir.log_dir))
 }

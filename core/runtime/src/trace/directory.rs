@@ -33,7 +33,7 @@ pub enum DirectoryChange {
     },
     /// The broker chose the directory for a new replica.
     Placed,
-    /// The directory that held the replica is gone, so the broker started an empty log in this one.
+    /// The replica's directory had failed or is gone, and the broker found no log of it. It started an empty one here.
     Recreated,
     MoveStarted {
         from: usize,
@@ -89,7 +89,9 @@ impl DirectoryEvent {
             DirectoryChange::Halted { why } => format!("{who} stops: {why}"),
             DirectoryChange::Placed => format!("{who} placed {partition} in {directory}"),
             DirectoryChange::Recreated => {
-                format!("{who} no longer has the directory of {partition}, and starts it empty in {directory}")
+                format!(
+                    "{who} has no log of {partition} after a directory failed or was removed, and starts it empty in {directory}"
+                )
             }
             DirectoryChange::MoveStarted { from } => {
                 format!("{who} began to copy {partition} from log directory {from} to {directory}")

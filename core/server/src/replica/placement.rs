@@ -110,7 +110,7 @@ impl ReplicaManager {
         let at = preferred.or(hint).or_else(emptiest).or(online.first().copied())?;
         if is_elsewhere {
             ctx.out.note(|| event(at, Some(name), DirectoryChange::Recreated));
-        } else {
+        } else if hint != Some(at) {
             ctx.out.trace(|| event(at, Some(name), DirectoryChange::Placed));
         }
         Some(at)

@@ -126,7 +126,7 @@ impl Acked {
         }
         let records = match read(partition, disk, remote) {
             Ok(records) => records,
-            Err(_) if disk.has_broken_file(&name.to_string()) => return,
+            Err(_) if disk.has_broken_file(&partition.dir) => return,
             Err(error) => {
                 return found.add("a leader's log can be read", format!("{name} on {id}, epoch {epoch}: {error}"));
             }
