@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_protocol::{
     config::{
         table::{self, Scope, Update},
-        value::{self, invalid, items},
+        value::{self, Limit, invalid, items},
     },
     wire::error::ErrorCode,
 };
@@ -39,7 +39,7 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
         let key = table::broker_key(table::listener_key(name).unwrap_or(name));
         if let Some(key) = key.filter(|key| key.update != Update::ReadOnly) {
             // Only here does Kafka validate a list before it has removed the duplicates (`DynamicConfig.Broker.validate`).
-            let items = value::items(&proposed[name]);
+            let items = items(&proposed[name]);
             if matches!(key.limit, Limit::List { .. }) && items.iter().collect::<BTreeSet<_>>().len() < items.len() {
                 return Err(format!("Configuration '{}' values must not be duplicated.", key.name));
             }
