@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The families of scenarios, each with its number of seeds in `cargo xtask test --full`.
-const FAMILIES: [(&str, u64); 12] = [
+const FAMILIES: [(&str, u64); 13] = [
     ("all", 100),
     ("any", 400),
     ("built", 1000),
