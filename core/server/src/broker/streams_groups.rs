@@ -82,16 +82,11 @@ impl Api for StreamsGroupDescribeRequest {
 /// Kafka passes a description to a Java plug-in. Without one, it rejects the request, and no heartbeat asks for it.
 impl Api for StreamsGroupTopologyDescriptionUpdateRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let (error, message) = match broker.check_streams_group(&reply, &self.group_id) {
-            Ok(()) => (
-                ErrorCode::UnsupportedVersion,
-                "The broker has no streams group topology description plugin configured.",
-            ),
-            Err(error) => (error, error.message()),
-        };
+        let error = broker.check_streams_group(&reply, &self.group_id).err();
+        let message = "The broker has no streams group topology description plugin configured.";
         let response = StreamsGroupTopologyDescriptionUpdateResponse {
-            error_code: error.code(),
-            error_message: Some(message.to_owned()),
+            error_code: error.unwrap_or(ErrorCode::UnsupportedVersion).code(),
+            error_message: error.is_none().then(|| message.to_owned()),
             ..Default::default()
         };
         broker.conns.respond::<Self>(ctx, &reply, &response);
