@@ -7,7 +7,7 @@ mod reset;
 #[cfg(test)]
 mod tests;
 
-use lab_runtime::metrics::LagStatus;
+use lab_runtime::{metrics::LagStatus, view::Tasks};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
@@ -67,7 +67,7 @@ pub enum Kind {
     Consumer,
     /// A share group (KIP-932).
     Share,
-    /// A streams group (KIP-1071), whose members are not known.
+    /// A streams group (KIP-1071).
     Streams,
     /// Offsets that were committed without joining the group, by an admin client or by consumers that call `assign`.
     OffsetsOnly,
@@ -181,6 +181,10 @@ impl Group {
     pub fn is_active(&self) -> bool {
         !matches!(self.summary.state.as_str(), "Empty" | "Dead")
     }
+
+    fn is_not_ready(&self) -> bool {
+        self.summary.state == "NotReady"
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -192,6 +196,9 @@ pub struct Member {
     pub host: String,
     /// The assigned partitions of each topic.
     pub assignment: Vec<(String, Vec<i32>)>,
+    /// The tasks of a member of a streams group. `assignment` is the input of the active ones.
+    #[serde(default, skip_serializing_if = "Tasks::is_empty")]
+    pub tasks: Tasks,
 }
 
 impl Member {

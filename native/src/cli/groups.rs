@@ -13,7 +13,7 @@ use lab_core::{
     tool::admin::{
         self, GroupDescription, LATEST, Member, OnPartitionError, PartitionOffsets, Transport, with_group_coordinator,
     },
-    view::GroupType,
+    view::{GroupType, MemberTasks, TaskId},
     wire::error::ErrorCode,
 };
 use serde_json::{Value, json};
@@ -115,19 +115,13 @@ fn describe(bootstrap: &Target, group_id: &str, trend: Option<u32>, as_json: boo
             || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
         find(cluster, group_id, coordinator)?.ok_or_else(not_found)
     };
-    if trend.is_some()
-        && with_group_coordinator(cluster, group_id, existing)?.description.group_type == GroupType::Share
-    {
+    if trend.is_some() && with_group_coordinator(cluster, group_id, existing)?.group_type == GroupType::Share {
         return Err(Failure::usage(format!("--trend needs committed offsets, and {group_id} is a share group")));
     }
     let window = trend.map(|seconds| Window::sample(cluster, group_id, seconds)).transpose()?;
     // Both functions print only after their last request, so a retry prints nothing twice.
     with_group_coordinator(cluster, group_id, |cluster, coordinator| {
-        let found = existing(cluster, coordinator)?;
-        if found.is_streams {
-            print::note(&format!("group {group_id} has type streams: its members are not shown"));
-        }
-        let group = found.description;
+        let group = existing(cluster, coordinator)?;
         match group.group_type {
             GroupType::Share => share::describe(cluster, group_id, coordinator, &group, as_json),
             _ => describe_offsets(cluster, group_id, coordinator, &group, window.as_ref(), as_json),
@@ -178,19 +172,43 @@ fn describe_offsets(
     });
     let headings = ["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "MEMBER", "HOST", "CLIENT", "STATUS"];
     print::table(&headings[..headings.len() - usize::from(trend.is_none())], &rows.collect::<Vec<Vec<String>>>());
+    print_tasks(group);
     Ok(())
+}
+
+/// Prints a table of the members' tasks, if the group is a streams group with members.
+fn print_tasks(group: &GroupDescription) {
+    let list = |tasks: &[TaskId]| if tasks.is_empty() { "-".into() } else { names(tasks).join(",") };
+    let row = |member: &Member| {
+        let MemberTasks { process_id, assigned, .. } = member.tasks.as_ref()?;
+        Some(vec![member.id.clone(), process_id.clone(), list(&assigned.active), list(&assigned.standby)])
+    };
+    let rows: Vec<_> = group.members.iter().filter_map(row).collect();
+    if !rows.is_empty() {
+        print::line("");
+        print::table(&["MEMBER", "PROCESS", "ACTIVE TASKS", "STANDBY TASKS"], &rows);
+    }
+}
+
+fn names(items: &[impl ToString]) -> Vec<String> {
+    items.iter().map(ToString::to_string).collect()
 }
 
 /// Returns the object that `groups describe --json` prints. `partitions` depends on the group's type.
 fn to_json(group_id: &str, coordinator: i32, group: &GroupDescription, partitions: &[Value]) -> Value {
-    let names = |partitions: &[TopicPartition]| partitions.iter().map(ToString::to_string).collect::<Vec<_>>();
     let member = |member: &Member| {
         let progress = member.progress.as_ref();
-        json!({
+        let mut value = json!({
             "id": member.id, "client_id": member.client_id, "assignment": names(&member.partitions),
             "epoch": progress.map(|progress| progress.epoch),
             "target_assignment": progress.map(|progress| names(&progress.target)),
-        })
+        });
+        if let Some(MemberTasks { process_id, assigned, .. }) = &member.tasks {
+            value["process_id"] = process_id.as_str().into();
+            value["active_tasks"] = names(&assigned.active).into();
+            value["standby_tasks"] = names(&assigned.standby).into();
+        }
+        value
     };
     json!({
         "group": group_id, "state": group.state, "protocol": group.assignor, "coordinator": coordinator,

@@ -1,11 +1,15 @@
-//! The tools, `kafka-lab groups` and `attach` on consumer groups (KIP-848) and share groups (KIP-932) with members.
+//! The tools, `kafka-lab groups` and `attach` on consumer, share and streams groups with members.
 
 use std::{
     io::{BufRead, BufReader},
     process::Child,
 };
 
-use lab_core::view::{GroupType, GroupView};
+use kafka_lab::admin::Client;
+use lab_core::{
+    view::{GroupType, GroupView},
+    wire::streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TopicInfo, Topology},
+};
 use serde_json::{Value, json};
 
 use super::{Tools, lab::until, numbered, run, signal, stderr};
@@ -124,4 +128,56 @@ fn a_share_group_acknowledges_only_what_was_written_and_is_described() {
     assert_eq!(tools.text(&format!("{consume} --max-messages 1")), "record-000007\n");
     tools.lab("groups delete w");
     assert_eq!(tools.text("kafka-share-groups --list --timeout 20000"), "");
+}
+
+#[test]
+fn a_streams_group_is_described_and_repeats_a_lost_assignment() {
+    let tools = Tools::up();
+    tools.topic("one", b"a\n");
+    tools.lab("topics create two --partitions 2");
+    let configs =
+        "streams.num.standby.replicas=1,streams.initial.rebalance.delay.ms=0,streams.assignment.interval.ms=0";
+    tools.text(&format!("kafka-configs --alter --group app --add-config {configs}"));
+    tools.lab("groups reset-offsets app --topic one --to earliest");
+    let subtopology = Subtopology {
+        subtopology_id: "0".into(),
+        source_topics: vec!["one".into(), "two".into()],
+        state_changelog_topics: vec![TopicInfo { name: "app-changelog".into(), ..Default::default() }],
+        ..Default::default()
+    };
+    let mut client = Client::connect(tools.1.as_str()).unwrap();
+    // Each heartbeat reports no tasks, as that of a member that has lost every response.
+    let mut heartbeat = |member: &str, member_epoch| {
+        let topology = Topology { epoch: 0, subtopologies: vec![subtopology.clone()] };
+        let request = StreamsGroupHeartbeatRequest {
+            group_id: "app".into(),
+            member_id: member.into(),
+            member_epoch,
+            rebalance_timeout_ms: 60_000,
+            topology: (member_epoch == 0).then_some(topology),
+            process_id: Some(format!("process-{member}")),
+            active_tasks: Some(Vec::new()),
+            standby_tasks: Some(Vec::new()),
+            warmup_tasks: Some(Vec::new()),
+            ..Default::default()
+        };
+        client.call(&request).unwrap()
+    };
+    let first =
+        until("the changelog", || Some(heartbeat("a", 0)).filter(|it| it.active_tasks.iter().flatten().count() > 0));
+    assert_eq!(heartbeat("a", first.member_epoch).active_tasks, first.active_tasks);
+    for member in ["b", "a", "b"] {
+        heartbeat(member, 0);
+    }
+
+    let described = tools.described("app");
+    let of_members = |field: &str| json!([described["members"][0][field], described["members"][1][field]]);
+    assert_eq!(described["state"], "Stable");
+    assert_eq!(of_members("active_tasks"), json!([["0_0"], ["0_1"]]));
+    assert_eq!(of_members("standby_tasks"), json!([["0_1"], ["0_0"]]));
+    assert_eq!(of_members("assignment"), json!([["one-0", "two-0"], ["two-1"]]));
+    assert!(tools.lab("groups describe app").split_whitespace().rev().take(4).eq(["0_0", "0_1", "process-b", "b"]));
+    let group = tools.attached_group();
+    let tasks = group.members[1].tasks.as_ref().unwrap().assigned.to_string();
+    assert_eq!((group.group_type, group.lag, &*tasks), (GroupType::Streams, 1, "active task 0_1 and standby task 0_0"));
 }

@@ -20,7 +20,7 @@ pub(super) fn diagnose(history: &History) -> Vec<Finding> {
     partitions.sort_by_key(|partition| std::cmp::Reverse(partition.lag));
     let mut cases: Vec<Case> = partitions.into_iter().filter_map(|partition| Case::of(history, partition)).collect();
     let rules = [out_of_range, open_transaction, stalled, never_committed, stopped, falling_behind];
-    let mut findings = Vec::from_iter(unavailable(history));
+    let mut findings = Vec::from_iter(not_ready(history).into_iter().chain(unavailable(history)));
     for rule in rules {
         // Each partition is explained by the first rule that applies to it, and each rule is reported once.
         let mut found = Vec::new();
@@ -96,6 +96,14 @@ impl<'a> Case<'a> {
 
 fn note(title: String, observation: String, lesson: &str) -> Finding {
     Finding { title, observation, lesson: lesson.into(), ..Finding::default() }
+}
+
+fn not_ready(history: &History) -> Option<Finding> {
+    let title = format!("{} is not ready", history.group.summary.name);
+    let advice = "A source topic or an internal topic is missing, or has the wrong number of partitions. The application's \
+                  log names it. A new application is in this state until its internal topics have been created.";
+    let finding = note(title, "the coordinator assigns no tasks in the state NotReady.".into(), "streams-state");
+    history.group.is_not_ready().then(|| Finding { level: Level::Problem, advice: advice.into(), ..finding })
 }
 
 fn unavailable(history: &History) -> Option<Finding> {
@@ -249,8 +257,9 @@ fn rebalancing(history: &History) -> Option<Finding> {
 
 fn idle_members(history: &History) -> Option<Finding> {
     let group = &history.group;
-    let assigns = matches!(group.summary.kind, Kind::Classic | Kind::Consumer) && group.summary.state == "Stable";
-    let idle = group.members.iter().filter(|member| member.assignment.is_empty()).count();
+    let assigns =
+        matches!(group.summary.kind, Kind::Classic | Kind::Consumer | Kind::Streams) && group.summary.state == "Stable";
+    let idle = group.members.iter().filter(|member| member.assignment.is_empty() && member.tasks.is_empty()).count();
     let owned = group.partitions.iter().filter(|partition| partition.owner.is_some()).count();
     let advice = match owned {
         0 => "The subscribed topics may not exist.",

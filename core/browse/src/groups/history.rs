@@ -191,8 +191,8 @@ impl History {
     /// Fills in the statuses of the latest description.
     fn judge(&mut self) {
         let Summary { kind, .. } = self.group.summary;
-        // A classic group shows no assignment while it rebalances, and a streams group shows no members at all.
-        let hides_owners = self.rebalancing_since_ms.is_some() || (kind == Kind::Streams && self.group.is_active());
+        // A classic group shows no assignment while it rebalances, and a streams group has none while it is not ready.
+        let hides_owners = self.rebalancing_since_ms.is_some() || self.group.is_not_ready();
         let mut partitions = std::mem::take(&mut self.group.partitions);
         for partition in &mut partitions {
             let Some(track) = self.track(partition) else { continue };

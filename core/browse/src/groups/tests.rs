@@ -183,3 +183,14 @@ fn the_history_and_the_description_are_bounded() {
     let worst = described.partitions.last().unwrap();
     assert_eq!((worst.partition, described.members[worst.owner.unwrap()].id.as_str()), (999, "999"));
 }
+
+#[test]
+fn a_streams_group_is_not_ready_and_a_standby_is_not_idle() {
+    let mut streams = group(5, 5);
+    streams.summary.kind = Kind::Streams;
+    let standby = Tasks { standby: vec![Default::default()], ..Tasks::default() };
+    streams.members.extend([standby, Tasks::default()].map(|tasks| Member { tasks, ..Member::default() }));
+    assert_eq!(watch(1, |_| streams.clone()).describe().findings[1].title, "1 member is idle");
+    streams.summary.state = "NotReady".into();
+    assert_eq!(first(&watch(1, |_| streams.clone())).title, "g is not ready");
+}

@@ -1,6 +1,7 @@
 //! Looks up groups of every type and resets their offsets, for the `groups` commands and for the browser.
 
 pub(crate) mod reset;
+mod streams;
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ use lab_core::{
     wire::{
         consumer_group_describe::ConsumerGroupDescribeRequest, describe_groups::DescribeGroupsRequest,
         error::ErrorCode, list_groups::ListGroupsRequest, offset_fetch::OffsetFetchResponseGroup,
-        share_group_describe::ShareGroupDescribeRequest,
+        share_group_describe::ShareGroupDescribeRequest, streams_group_describe::StreamsGroupDescribeRequest,
     },
 };
 
@@ -21,36 +22,26 @@ use crate::{
     client::admin::{Client, Connections},
 };
 
-/// A group as its coordinator describes it.
-pub(crate) struct Found {
-    pub(crate) description: GroupDescription,
-    /// Whether it is a streams group, of which only the state is known.
-    pub(crate) is_streams: bool,
-}
-
-impl Found {
-    fn is_share(&self) -> bool {
-        self.description.group_type == GroupType::Share
-    }
+fn is_share(group: &GroupDescription) -> bool {
+    group.group_type == GroupType::Share
 }
 
 /// Describes a group of any type. Returns `None` if it does not exist.
-pub(crate) fn find(cluster: &mut Connections, group: &str, coordinator: i32) -> Outcome<Option<Found>> {
+pub(crate) fn find(cluster: &mut Connections, group: &str, coordinator: i32) -> Outcome<Option<GroupDescription>> {
     match admin::describe_group(cluster, group, coordinator) {
         Ok(description) if description.state == "Dead" => {}
         Err(AdminError::Rejected { code, .. }) if code == ErrorCode::GroupIdNotFound.code() => {}
-        description => return Ok(Some(Found { description: description?, is_streams: false })),
+        description => return Ok(Some(description?)),
     }
     // The group is not a consumer group, but ListGroups has groups of every type (KIP-1043).
     let (to, request) = (Destination::Broker(coordinator), ListGroupsRequest::default());
     let listed = cluster.request("listGroups", to, &request, |response| response.error_code)?.groups;
     let Some(listed) = listed.into_iter().find(|listed| listed.group_id == group) else { return Ok(None) };
-    let kind = Kind::of(&listed.group_type, &listed.protocol_type);
-    let description = match kind {
-        Kind::Share => admin::describe_share_group(cluster, group, coordinator)?,
-        _ => GroupDescription { state: listed.group_state, ..Default::default() },
-    };
-    Ok(Some(Found { description, is_streams: kind == Kind::Streams }))
+    Ok(match Kind::of(&listed.group_type, &listed.protocol_type) {
+        Kind::Share => Some(admin::describe_share_group(cluster, group, coordinator)?),
+        Kind::Streams => streams::describe(cluster, group, coordinator)?,
+        _ => Some(GroupDescription { state: listed.group_state, ..Default::default() }),
+    })
 }
 
 /// Describes groups of one type in one request. Omits those with an error, such as a group that has just changed type.
@@ -73,6 +64,9 @@ pub(crate) fn describe_all(
             let groups = client.call(&ShareGroupDescribeRequest { group_ids, ..Default::default() })?.groups;
             groups.into_iter().filter(|g| g.error_code == 0).map(|g| (g.group_id.clone(), g.into())).collect()
         }
+        GroupType::Streams if client.supports::<StreamsGroupDescribeRequest>() => {
+            streams::describe_all(client, group_ids)?
+        }
         GroupType::Consumer | GroupType::Share | GroupType::Streams => Vec::new(),
     })
 }
@@ -91,8 +85,13 @@ struct Progress {
 }
 
 impl Progress {
-    fn fetch(cluster: &mut Connections, group: &str, coordinator: i32, found: Option<&Found>) -> Outcome<Self> {
-        if found.is_some_and(Found::is_share) {
+    fn fetch(
+        cluster: &mut Connections,
+        group: &str,
+        coordinator: i32,
+        found: Option<&GroupDescription>,
+    ) -> Outcome<Self> {
+        if found.is_some_and(is_share) {
             let all = admin::share_offsets(cluster, group, coordinator)?;
             let offsets = all.iter().filter_map(|(name, found)| Some((name.clone(), found.start_offset?))).collect();
             return Ok(Self { partitions: all.into_keys().collect(), offsets });

@@ -9,17 +9,19 @@ use std::{
 use lab_browse::groups::{Change, Method, Plan};
 use lab_core::{
     id::TopicPartition,
+    tool::admin::GroupDescription,
     tool::admin::{
         self, AdminError, CommittedOffset, Destination, EARLIEST, LATEST, Member, Offsets, OffsetsFile,
         OnPartitionError, ResetTarget, Transport, with_group_coordinator,
     },
+    view::GroupType,
     wire::{
         error::ErrorCode,
         leave_group::{LeaveGroupRequest, MemberIdentity},
     },
 };
 
-use super::{Found, Progress, find, leaders, no_offsets};
+use super::{Progress, find, is_share, leaders, no_offsets};
 use crate::{
     base::failure::{Failure, Outcome},
     client::{
@@ -165,8 +167,8 @@ pub(crate) fn never_empty(group: &str) -> Failure {
 /// Fails if [`Method::Now`] would fail because of the group's members.
 pub(crate) fn check_empty(cluster: &mut Connections, group: &str) -> Outcome {
     let found = with_group_coordinator(cluster, group, |cluster, coordinator| find(cluster, group, coordinator))?;
-    let active = found.filter(|found| !found.description.is_inactive());
-    active.map_or(Ok(()), |found| Err(has_members(group, &found.description.state)))
+    let active = found.filter(|found| !found.is_inactive());
+    active.map_or(Ok(()), |found| Err(has_members(group, &found.state)))
 }
 
 pub(crate) enum Attempt {
@@ -183,9 +185,9 @@ pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: b
     with_group_coordinator(cluster, group, |cluster, coordinator| {
         let found = find(cluster, group, coordinator)?;
         check_unchanged(cluster, plan, coordinator, found.as_ref())?;
-        let active = found.as_ref().filter(|found| !found.description.is_inactive());
+        let active = found.as_ref().filter(|found| !found.is_inactive());
         if let Some(active) = active.filter(|_| !removes_members) {
-            return Ok(Attempt::HasMembers(active.description.state.clone()));
+            return Ok(Attempt::HasMembers(active.state.clone()));
         }
         check_range(cluster, &offsets)?;
         if let Some(active) = active {
@@ -193,7 +195,7 @@ pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: b
             // A member may have committed just before its removal.
             check_unchanged(cluster, plan, coordinator, Some(active))?;
         }
-        let is_share = found.as_ref().is_some_and(Found::is_share);
+        let is_share = found.as_ref().is_some_and(is_share);
         let store = if is_share { admin::alter_share_offsets } else { admin::commit_offsets };
         let joined = [ErrorCode::UnknownMemberId, ErrorCode::RebalanceInProgress, ErrorCode::NonEmptyGroup];
         match store(cluster, group, coordinator, &offsets) {
@@ -206,7 +208,12 @@ pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: b
 }
 
 /// Fails if a relative plan starts from other offsets than the group's. Its own offsets pass, so it can be retried.
-fn check_unchanged(cluster: &mut Connections, plan: &Plan, coordinator: i32, found: Option<&Found>) -> Outcome {
+fn check_unchanged(
+    cluster: &mut Connections,
+    plan: &Plan,
+    coordinator: i32,
+    found: Option<&GroupDescription>,
+) -> Outcome {
     if !plan.is_relative {
         return Ok(());
     }
@@ -236,8 +243,8 @@ fn check_range(cluster: &mut Connections, offsets: &Offsets) -> Outcome {
 }
 
 /// Removes all members, as `Admin.removeMembersFromConsumerGroup` does (KIP-571).
-fn remove_members(cluster: &mut Connections, group: &str, coordinator: i32, found: &Found) -> Outcome {
-    if found.is_share() || found.is_streams {
+fn remove_members(cluster: &mut Connections, group: &str, coordinator: i32, found: &GroupDescription) -> Outcome {
+    if matches!(found.group_type, GroupType::Share | GroupType::Streams) {
         let failure =
             Failure::usage(format!("cannot remove the members of {group}, which is a share or streams group"));
         return Err(failure.next("Stop its consumers instead."));
@@ -247,7 +254,7 @@ fn remove_members(cluster: &mut Connections, group: &str, coordinator: i32, foun
         group_instance_id: member.instance_id.clone(),
         reason: Some("an administrator is resetting the group's offsets".into()),
     };
-    let members = found.description.members.iter().map(identity).collect();
+    let members = found.members.iter().map(identity).collect();
     let request = LeaveGroupRequest { group_id: group.into(), members, ..Default::default() };
     let to = Destination::Broker(coordinator);
     // The offset commit that follows fails if a member remains, so the members' own error codes do not matter.

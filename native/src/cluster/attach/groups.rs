@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// Returns the consumer groups and share groups whose coordinator is the broker behind `client`. `coordinator` is that
+/// Returns the consumer, share and streams groups whose coordinator is the broker behind `client`. `coordinator` is that
 /// broker's node ID. A group that the broker lists but cannot describe has no members.
 pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcome<Vec<GroupView>> {
     let listed = client.call(&ListGroupsRequest::default())?.groups;
@@ -29,10 +29,10 @@ pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcom
         listed.iter().filter(|(kind, _)| types.contains(kind)).map(|(_, group)| group.group_id.clone()).collect()
     };
     let mut described = BTreeMap::new();
-    for kind in [GroupType::Classic, GroupType::Consumer, GroupType::Share] {
+    for kind in [GroupType::Classic, GroupType::Consumer, GroupType::Share, GroupType::Streams] {
         described.extend(describe_all(client, kind, ids(&[kind]))?);
     }
-    let with_offsets = ids(&[GroupType::Classic, GroupType::Consumer]);
+    let with_offsets = ids(&[GroupType::Classic, GroupType::Consumer, GroupType::Streams]);
     let offsets = if with_offsets.is_empty() { Vec::new() } else { client.committed_offsets(&with_offsets)? };
     let view = |(group_type, ListedGroup { group_id: id, group_state: state, .. })| {
         let group = described.remove(&id).unwrap_or(GroupDescription { state, group_type, ..Default::default() });
@@ -86,10 +86,11 @@ pub(super) fn share_partitions(
     Ok(views)
 }
 
-/// Returns a group's type, or `None` for a group that the page does not show, such as a streams group or Connect's.
+/// Returns a group's type, or `None` for a group that the page does not show, such as Connect's.
 fn type_of(group: &ListedGroup) -> Option<GroupType> {
     match (group.group_type.to_ascii_lowercase().as_str(), group.protocol_type.as_str()) {
         ("share", _) => Some(GroupType::Share),
+        ("streams", _) => Some(GroupType::Streams),
         ("consumer", _) => Some(GroupType::Consumer),
         // Brokers that report no type have only classic groups (KIP-848).
         ("classic" | "", "consumer" | "") => Some(GroupType::Classic),
@@ -117,6 +118,7 @@ fn member_view(member: Member, committed: &[(TopicPartition, i64)]) -> MemberVie
             revoking: Vec::new(),
             is_classic: progress.is_upgraded == Some(false),
         }),
+        tasks: member.tasks.map(Box::new),
         ..MemberView::default()
     }
 }

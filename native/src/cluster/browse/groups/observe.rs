@@ -91,6 +91,7 @@ fn describe(client: &mut Client, groups: &mut BTreeMap<String, &mut Group>) -> O
     let mut described = BTreeMap::from_iter(describe_all(client, GroupType::Classic, classic)?);
     described.extend(describe_all(client, GroupType::Consumer, ids(&[Kind::Consumer]))?);
     described.extend(describe_all(client, GroupType::Share, ids(&[Kind::Share]))?);
+    described.extend(describe_all(client, GroupType::Streams, ids(&[Kind::Streams]))?);
     let mut offsets =
         committed_offsets(client, &ids(&[Kind::Classic, Kind::Consumer, Kind::Streams, Kind::OffsetsOnly]))?;
     offsets.extend(share_offsets(client, ids(&[Kind::Share]))?);
@@ -101,8 +102,6 @@ fn describe(client: &mut Client, groups: &mut BTreeMap<String, &mut Group>) -> O
         });
         match described.remove(name) {
             Some(description) => add_members(group, description, &mut partitions),
-            // The lab cannot encode StreamsGroupDescribe.
-            None if group.summary.kind == Kind::Streams => {}
             None => drop(group.problem.get_or_insert_with(|| "The coordinator did not describe this group.".into())),
         }
         let named = |(name, it): (TopicPartition, _)| Partition { topic: name.topic, partition: name.partition, ..it };
@@ -157,6 +156,7 @@ fn add_members(group: &mut Group, description: GroupDescription, partitions: &mu
             instance_id: member.instance_id,
             host: member.host.trim_start_matches('/').into(),
             assignment: by_topic(&assigned).into_iter().map(|it| (it.topic, it.partitions)).collect(),
+            tasks: member.tasks.map(|tasks| tasks.assigned).unwrap_or_default(),
         });
     }
 }
