@@ -8,6 +8,8 @@
 //! address from `KAFKA_PEER_CONTROLLER`. A file that uses `stranger` needs a broker with an authorizer whose ACLs allow
 //! everything from 127.0.0.1, all cluster and group operations from 127.0.0.3, and nothing else.
 //! A file with the line `# disks N` needs N log directories, and `KAFKA_PEER_DISKS=N`.
+//! A file that starts with `tiered` needs `KAFKA_PEER_TIERED=1` and a broker with `LocalTieredStorage`, set up as in
+//! `xtask/src/compare/storage.rs`.
 //!
 //! | command | request |
 //! |---|---|
@@ -142,12 +144,19 @@ impl Cluster {
                 return None;
             }
             let peers: Vec<_> = addresses.split(',').map(|address| peer::Peer::new(address.into())).collect();
-            return (peers.len() == brokers).then_some(Self::Real(peers));
+            let is_suitable = peers.len() == brokers && is_tiered == std::env::var_os("KAFKA_PEER_TIERED").is_some();
+            return is_suitable.then_some(Self::Real(peers));
         }
         let mut scenario = Scenario::cluster("answers", 1, brokers as i32);
         scenario.disks = disks;
         scenario.node_config.group_initial_rebalance_delay_ms = 0;
         scenario.node_config.acls = Some(Principal::acls());
+        if is_tiered {
+            let settings =
+                [("remote.log.storage.system.enable", "true"), ("remote.log.manager.task.interval.ms", "200")];
+            scenario.node_config.properties.extend(settings.map(|(key, value)| (key.into(), value.into())));
+            scenario.node_config.log_retention_check_interval_ms = 200;
+        }
         let mut world = World::new(scenario, 1);
         world.run_for(5000);
         Some(Self::Simulated(Box::new(world)))
@@ -342,6 +351,7 @@ impl TestClient {
         let (verb, what) = (words.0[0], words.0.get(1).copied().unwrap_or_default());
         let response = match verb {
             "brokers" => Ok(format!("{} of them", self.brokers)),
+            "tiered" => Ok("NONE".into()),
             "other" => {
                 self.server = NodeId(self.server.0 % self.brokers as i32 + 1);
                 Ok("NONE".into())
