@@ -246,6 +246,18 @@ macro_rules! for_each_message {
             share_group_records::ShareGroupCurrentMemberAssignmentValue;
             share_group_records::ShareGroupStatePartitionMetadataKey;
             share_group_records::ShareGroupStatePartitionMetadataValue;
+            streams_group_records::StreamsGroupMetadataKey;
+            streams_group_records::StreamsGroupMetadataValue;
+            streams_group_records::StreamsGroupMemberMetadataKey;
+            streams_group_records::StreamsGroupMemberMetadataValue;
+            streams_group_records::StreamsGroupTargetAssignmentMetadataKey;
+            streams_group_records::StreamsGroupTargetAssignmentMetadataValue;
+            streams_group_records::StreamsGroupTargetAssignmentMemberKey;
+            streams_group_records::StreamsGroupTargetAssignmentMemberValue;
+            streams_group_records::StreamsGroupCurrentMemberAssignmentKey;
+            streams_group_records::StreamsGroupCurrentMemberAssignmentValue;
+            streams_group_records::StreamsGroupTopologyKey;
+            streams_group_records::StreamsGroupTopologyValue;
             share_state_records::ShareSnapshotKey;
             share_state_records::ShareSnapshotValue;
             share_state_records::ShareUpdateKey;

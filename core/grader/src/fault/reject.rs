@@ -28,6 +28,7 @@ use lab_core::{
         share_acknowledge::{ShareAcknowledgeRequest, ShareAcknowledgeResponse},
         share_fetch::{ShareFetchRequest, ShareFetchResponse},
         share_group_heartbeat::*,
+        streams_group_heartbeat::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse},
         sync_group::*,
         txn_offset_commit::*,
     },
@@ -93,6 +94,7 @@ rejections! {
     ShareGroupHeartbeat: ShareGroupHeartbeatRequest => ShareGroupHeartbeatResponse,
     ShareFetch: ShareFetchRequest => ShareFetchResponse,
     ShareAcknowledge: ShareAcknowledgeRequest => ShareAcknowledgeResponse,
+    StreamsGroupHeartbeat: StreamsGroupHeartbeatRequest => StreamsGroupHeartbeatResponse,
 }
 
 /// The APIs that [`topics`] reads.

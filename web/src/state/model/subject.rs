@@ -131,7 +131,11 @@ impl Hop {
             (ApiKey::Fetch, true) => Self::Consume,
             (ApiKey::Vote, _) | (ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch, false) => Self::Election,
             (ApiKey::JoinGroup | ApiKey::LeaveGroup, false) | (ApiKey::SyncGroup, _) => Self::Membership,
-            (ApiKey::ConsumerGroupHeartbeat | ApiKey::ShareGroupHeartbeat, _) if !frame.background => Self::Membership,
+            (ApiKey::ConsumerGroupHeartbeat | ApiKey::ShareGroupHeartbeat | ApiKey::StreamsGroupHeartbeat, _)
+                if !frame.background =>
+            {
+                Self::Membership
+            }
             (ApiKey::ShareFetch, true) if !frame.payloads.is_empty() => Self::Consume,
             (ApiKey::ShareFetch | ApiKey::ShareAcknowledge, false) if !frame.payloads.is_empty() => Self::Acknowledge,
             (ApiKey::TxnOffsetCommit | ApiKey::EndTxn | ApiKey::OffsetCommit, false) => Self::Commit,

@@ -1,4 +1,4 @@
-//! Summaries of the messages of consumer groups (KIP-848) and share groups (KIP-932).
+//! Summaries of the messages of consumer groups (KIP-848), share groups (KIP-932) and streams groups (KIP-1071).
 //!
 //! A heartbeat is background traffic unless it joins, leaves or carries an assignment. A ShareFetch is background
 //! traffic unless it carries acknowledgements or records.
@@ -13,8 +13,9 @@ use lab_protocol::wire::{
     share_acknowledge::ShareAcknowledgeRequest,
     share_fetch::{self, AcknowledgementBatch, ShareFetchRequest, ShareFetchResponse},
     share_group_heartbeat::ShareGroupHeartbeatRequest,
+    streams_group_heartbeat::{StreamsGroupHeartbeatRequest, TaskIds},
 };
-use lab_runtime::view::Payload;
+use lab_runtime::view::{Payload, TaskId, Tasks};
 
 use super::{Summary, TopicNames, background_summary, error, requests::Body, responses::parse, summary, topic_name};
 
@@ -28,6 +29,11 @@ pub(super) fn request(names: &TopicNames, key: ApiKey, body: &Body) -> Option<Su
         ApiKey::ShareGroupHeartbeat => {
             let request: ShareGroupHeartbeatRequest = body.read()?;
             heartbeat(key, &request.group_id, request.member_epoch, None)
+        }
+        ApiKey::StreamsGroupHeartbeat => {
+            let request: StreamsGroupHeartbeatRequest = body.read()?;
+            let owned = tasks([request.active_tasks, request.standby_tasks, request.warmup_tasks]);
+            heartbeat(key, &request.group_id, request.member_epoch, owned)
         }
         ApiKey::ShareFetch => {
             let request: ShareFetchRequest = body.read()?;
@@ -53,11 +59,23 @@ pub(super) fn response(names: &TopicNames, key: ApiKey, version: i16, frame: &By
     let (code, epoch, assignment) = match key {
         ApiKey::ConsumerGroupHeartbeat => {
             let response = parse::<ConsumerGroupHeartbeatRequest>(version, frame)?;
-            (response.error_code, response.member_epoch, response.assignment)
+            (
+                response.error_code,
+                response.member_epoch,
+                response.assignment.map(|it| partitions(names, &it.topic_partitions)),
+            )
         }
         ApiKey::ShareGroupHeartbeat => {
             let response = parse::<ShareGroupHeartbeatRequest>(version, frame)?;
-            (response.error_code, response.member_epoch, response.assignment)
+            (
+                response.error_code,
+                response.member_epoch,
+                response.assignment.map(|it| partitions(names, &it.topic_partitions)),
+            )
+        }
+        ApiKey::StreamsGroupHeartbeat => {
+            let it = parse::<StreamsGroupHeartbeatRequest>(version, frame)?;
+            (it.error_code, it.member_epoch, tasks([it.active_tasks, it.standby_tasks, it.warmup_tasks]))
         }
         ApiKey::ShareFetch => return Some(acquired(names, &parse::<ShareFetchRequest>(version, frame)?)),
         ApiKey::ShareAcknowledge => {
@@ -71,12 +89,23 @@ pub(super) fn response(names: &TopicNames, key: ApiKey, version: i16, frame: &By
     let name = key.name();
     Some(match (code, assignment) {
         (0, None) => background_summary(format!("answers {name}: member epoch {epoch}")),
-        (0, Some(assignment)) => {
-            let assigned = partitions(names, &assignment.topic_partitions);
-            summary(format!("answers {name}: member epoch {epoch}, assignment of {assigned}"))
-        }
+        (0, Some(assigned)) => summary(format!("answers {name}: member epoch {epoch}, assignment of {assigned}")),
         (code, _) => super::membership_error(key, code),
     })
+}
+
+/// Names the active, standby and warm-up tasks in a heartbeat. Returns `None` if they are unchanged.
+fn tasks(lists: [Option<Vec<TaskIds>>; 3]) -> Option<String> {
+    let [active, standby, warmup] = lists.map(|list| {
+        let mut tasks = Vec::new();
+        for TaskIds { subtopology_id, partitions } in list? {
+            tasks.extend(
+                partitions.into_iter().map(|partition| TaskId { subtopology: subtopology_id.clone(), partition }),
+            );
+        }
+        Some(tasks)
+    });
+    Some(Tasks { active: active?, standby: standby?, warmup: warmup? }.to_string())
 }
 
 /// Summarizes a heartbeat request. `owned` lists the member's partitions, which it reports only when they change.

@@ -81,6 +81,7 @@ pub(super) fn request(
         ApiKey::ApiVersions => background_summary("ApiVersions".into()),
         ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ShareGroupHeartbeat
+        | ApiKey::StreamsGroupHeartbeat
         | ApiKey::ShareFetch
         | ApiKey::ShareAcknowledge => super::groups::request(names, key, &body)?,
         ApiKey::SaslHandshake | ApiKey::CreateAcls => super::security::request(key, &body)?,

@@ -79,6 +79,7 @@ pub(super) fn response(
         ApiKey::ApiVersions => background_summary("answers ApiVersions".into()),
         ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ShareGroupHeartbeat
+        | ApiKey::StreamsGroupHeartbeat
         | ApiKey::ShareFetch
         | ApiKey::ShareAcknowledge => super::groups::response(names, key, version, frame)?,
         ApiKey::SaslHandshake
