@@ -103,6 +103,8 @@ struct Options {
     /// Whether to test only the APIs that Kafka Lab implements (`--built`), skipping those that only Apache Kafka
     /// supports.
     built: bool,
+    /// Whether differences are minimized. `--no-shrink` saves that time.
+    shrinks: bool,
     /// Whether the report also lists the number of requests per API and the number of occurrences of each kind of
     /// difference.
     verbose: bool,
@@ -153,8 +155,7 @@ fn compare_requests(options: &Options, apis: &pair::Apis, libs: &Path, binary: &
             let (kafka, ours) = (&kafka.bootstrap, &ours.bootstrap);
             move || -> Result<()> {
                 let mut worker = Worker::new(number, apis, served, report, kafka, ours)?;
-                worker.only = options.api.clone();
-                worker.groups = options.groups;
+                options.apply(&mut worker);
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
                     if seed >= end {
@@ -195,7 +196,7 @@ fn compare_acls(options: &Options, apis: &pair::Apis, libs: &Path, binary: &Path
         let nodes = Nodes::start(libs, binary, &|addresses, _| acls::properties(addresses, allow_if_no_acl))?;
         let served = served_by_both(apis, &nodes)?;
         let mut worker = Worker::new(0, apis, &served, &report, &nodes.kafka.plaintext, &nodes.lab.plaintext)?;
-        (worker.only, worker.groups) = (options.api.clone(), options.groups);
+        options.apply(&mut worker);
         worker.secure(&nodes);
         seeds.try_for_each(|seed| worker.seed(seed).with_context(|| format!("seed {seed}")))
     });
@@ -210,6 +211,7 @@ fn compare_storage(options: &Options, apis: &pair::Apis, binary: &Path) -> Resul
     let nodes = Nodes::start(&libs, binary, &properties)?;
     let served = served_by_both(apis, &nodes)?;
     let mut worker = Worker::new(0, apis, &served, &report, &nodes.kafka.plaintext, &nodes.lab.plaintext)?;
+    options.apply(&mut worker);
     worker.use_storage(&nodes, root.path())?;
     let mut seeds = options.start..options.start + options.seeds;
     let failed = seeds.try_for_each(|seed| worker.seed(seed).with_context(|| format!("seed {seed}")));
@@ -254,6 +256,10 @@ fn start_pair(libs: &Path, binary: &Path) -> Result<(Peer, LabCluster)> {
 }
 
 impl Options {
+    fn apply(&self, worker: &mut Worker) {
+        (worker.only, worker.groups, worker.shrinks) = (self.api.clone(), self.groups, self.shrinks);
+    }
+
     fn parse(args: &[String]) -> Result<Self> {
         let mut options = Self {
             seeds: 100,
@@ -267,6 +273,7 @@ impl Options {
             operations: false,
             binary: None,
             built: false,
+            shrinks: true,
             verbose: false,
             record: None,
         };
@@ -283,13 +290,14 @@ impl Options {
                 "--acls" => options.acls = true,
                 "--storage" => options.storage = true,
                 "--operations" => options.operations = true,
+                "--no-shrink" => options.shrinks = false,
                 "--built" => options.built = true,
                 "--record" => options.record = Some(Origin::now()?),
                 "--json" => options.json = true,
                 "--verbose" => options.verbose = true,
                 other => bail!(
                     "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
-                     --groups, --acls, --storage, --operations, --built, --record, --verbose and --json"
+                     --groups, --acls, --storage, --operations, --built, --no-shrink, --record, --verbose and --json"
                 ),
             }
         }

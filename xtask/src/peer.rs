@@ -30,7 +30,7 @@ pub fn connector_jars() -> Result<Option<PathBuf>> {
 
 /// Like [`jars`], for a broker with `LocalTieredStorage`, the remote storage plug-in of Kafka's own tests.
 pub fn tiered_jars() -> Result<Option<PathBuf>> {
-    fetch("tiered", VERSION, &["kafka_2.13", "kafka-storage:test"])
+    fetch("tiered", VERSION, &["kafka_2.13", "kafka-storage:test-fixtures"])
 }
 
 /// Returns the directory of the broker jars of the Apache Kafka release `version`. Like [`jars`], it fetches them with

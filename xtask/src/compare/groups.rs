@@ -84,6 +84,11 @@ pub fn read_dead_letters(pair: &Pair) -> Request {
     pair.request(1, 11, &json!({ "Topics": topics }))
 }
 
+/// Whether the response to `request` depends on dead letters, which a broker may still be writing.
+pub fn may_lag(pair: &Pair, request: &Request) -> bool {
+    request.key == 90 || *request == read_dead_letters(pair)
+}
+
 pub fn topic_id(n: usize) -> String {
     String::from_utf8_lossy(&names::topic_id(n)).into_owned()
 }

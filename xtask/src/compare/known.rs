@@ -73,6 +73,8 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
             any(fields, &request.body, &|kind, value| matches!(kind, Kind::Records) && *value == Value::Null)
         }
         "transactional" => *request.body.get(fields, "TransactionalId") != Value::Null,
+        "owned-tasks" => *request.body.get(fields, "ActiveTasks") != Value::Null,
+        "topology" => *request.body.get(fields, "Topology") != Value::Null,
         "nothing-once" => any(fields, &request.body, &|_, value| has_only_duplicates(value)),
         "said-twice" => any(fields, &request.body, &|_, value| has_duplicates(value)),
         "transaction-twice" => has_duplicates(request.body.get(fields, "Transactions")),

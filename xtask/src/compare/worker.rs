@@ -38,6 +38,8 @@ pub struct Worker<'a> {
     pub only: Option<String>,
     /// Whether every round is of the kind [`RoundKind::Groups`] or [`RoundKind::Streams`].
     pub groups: bool,
+    /// Whether a difference that repeats is also minimized.
+    pub shrinks: bool,
     /// Whether SASL users send the generated requests, under generated ACLs.
     is_secured: bool,
     /// Whether the nodes have two log directories and a remote store.
@@ -85,6 +87,7 @@ impl<'a> Worker<'a> {
             round: 1000 + number as u64,
             only: None,
             groups: false,
+            shrinks: true,
             is_secured: false,
             has_storage: false,
         })
@@ -264,8 +267,9 @@ impl<'a> Worker<'a> {
         let began = Instant::now();
         let api = &self.pair.apis[&request.key];
         let mut outcome = self.pair.exchange(request)?;
-        while self.has_storage
-            && storage::only_reads(request)
+        let may_lag =
+            if self.has_storage { storage::only_reads(request) } else { groups::may_lag(&self.pair, request) };
+        while may_lag
             && began.elapsed() < storage::SETTLES_WITHIN
             && !self.report.unknown(api, request, &outcome.differences).is_empty()
         {
@@ -312,6 +316,9 @@ impl<'a> Worker<'a> {
                 None => return Ok(None),
             },
         };
+        if !self.shrinks {
+            return Ok(Some(best));
+        }
         // Remove preceding requests in halves, quarters, and so on.
         let mut left = ROUNDS;
         let mut size = best.0.len().div_ceil(2);
