@@ -138,7 +138,7 @@ enum Cluster {
 impl Cluster {
     /// Creates a simulated cluster with this many `brokers`, or uses the real brokers listed in the environment
     /// variable `KAFKA_PEER` if it is set. Returns `None` if that variable lists a different number of brokers.
-    fn new(brokers: usize, disks: usize) -> Option<Self> {
+    fn new(brokers: usize, disks: usize, is_tiered: bool) -> Option<Self> {
         if let Ok(addresses) = std::env::var("KAFKA_PEER") {
             if std::env::var("KAFKA_PEER_DISKS").map_or(Ok(1), |count| count.parse()) != Ok(disks) {
                 return None;
@@ -231,7 +231,7 @@ fn run(text: &str) -> Option<String> {
     let disks = text.lines().find_map(|line| line.strip_prefix("# disks ")).map_or(1, |n| n.parse().expect("a number"));
     let mut asker = TestClient {
         brokers,
-        cluster: Cluster::new(brokers, disks)?,
+        cluster: Cluster::new(brokers, disks, text.contains("remote.log.storage.system.enable=true"))?,
         server: NodeId(1),
         who: Principal::Friend,
         last: String::new(),
