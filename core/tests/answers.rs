@@ -231,7 +231,7 @@ fn run(text: &str) -> Option<String> {
     let disks = text.lines().find_map(|line| line.strip_prefix("# disks ")).map_or(1, |n| n.parse().expect("a number"));
     let mut asker = TestClient {
         brokers,
-        cluster: Cluster::new(brokers, disks, text.contains("remote.log.storage.system.enable=true"))?,
+        cluster: Cluster::new(brokers, disks, text.lines().any(|line| line == "tiered"))?,
         server: NodeId(1),
         who: Principal::Friend,
         last: String::new(),
