@@ -289,6 +289,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
+        "A remote read that outlasts remote.fetch.max.wait.ms serves the next fetch, and local records do not wait for a store that is known to be slow. Kafka discards the read, and holds the whole response back.",
+    ),
+    choice(
+        Area::Replication,
         "If a segment's first batch has no timestamp, segment.ms counts from the creation of its file, or after a restart from its last write. Kafka counts from when it opened the segment.",
     ),
     choice(
@@ -459,7 +463,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Missing,
         "Plug-ins for streams groups (KIP-1071): `sticky` is the only task assignor, and topology descriptions are not stored. Where Kafka's hash maps decide the assignor's ties or the order of a list, the lab uses the sorted order.",
     ),
-    not_built(Area::Missing, "Tiered storage."),
+    not_built(
+        Area::Missing,
+        "Plug-ins for tiered storage (KIP-405). The remote tier is a directory or an S3-compatible store, and its metadata is always in __remote_log_metadata.",
+    ),
     not_built(
         Area::Missing,
         "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",

@@ -189,23 +189,21 @@ impl Broker {
         // (KIP-207).
         let unsettled = from_client && epoch_start > partition.high_watermark();
         let not_yet = if version >= 5 { ErrorCode::OffsetNotAvailable } else { ErrorCode::LeaderNotAvailable };
-        let at = |offset: i64, leader_epoch: i32| {
-            Ok(Lookup::Done(Some(TimestampOffset { timestamp: -1, offset, leader_epoch })))
-        };
+        let at = |offset: i64, leader_epoch: i32| Some(TimestampOffset { timestamp: -1, offset, leader_epoch });
         let with_epoch = |offset: i64| at(offset, log.epochs().epoch_at(offset).unwrap_or(-1));
         let broken = |error: LookupError| ErrorCode::from_code(error.code());
         let (start, local_start, highest_remote) =
             (log.log_start_offset(), log.local_log_start_offset(), log.highest_remote_offset());
         let found = match requested.timestamp {
             LATEST if unsettled => return Err(not_yet),
-            LATEST => return at(readable, partition.leader_epoch()),
-            EARLIEST => return with_epoch(start),
-            EARLIEST_LOCAL => return with_epoch(local_start),
+            LATEST => return Ok(Lookup::Done(at(readable, partition.leader_epoch()))),
+            EARLIEST => return Ok(Lookup::Done(with_epoch(start))),
+            EARLIEST_LOCAL => return Ok(Lookup::Done(with_epoch(local_start))),
             LATEST_TIERED | EARLIEST_PENDING_UPLOAD if log.config().tiering.is_none() => return Ok(Lookup::Done(None)),
-            LATEST_TIERED => return with_epoch(highest_remote),
+            LATEST_TIERED => with_epoch(highest_remote),
             // The broker has not loaded the list of remote segments yet.
             EARLIEST_PENDING_UPLOAD if highest_remote < 0 && start < local_start => return Ok(Lookup::Done(None)),
-            EARLIEST_PENDING_UPLOAD => return with_epoch(start.max(highest_remote + 1)),
+            EARLIEST_PENDING_UPLOAD => with_epoch(start.max(highest_remote + 1)),
             // As in Kafka, only the local segments are searched.
             MAX_TIMESTAMP => log.offset_of_max_timestamp(ctx.disk).map_err(broken)?,
             ..0 => unreachable!("the version check rejects other negative timestamps"),
