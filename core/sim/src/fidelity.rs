@@ -150,7 +150,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     not_built(
         Area::Controller,
-        "Supported features are metadata.version (4.3 only), kraft.version, eligible.leader.replicas.version, transaction.version, group.version and share.version.",
+        "Supported features are metadata.version (from 4.3-IV0), kraft.version, eligible.leader.replicas.version, transaction.version, group.version, share.version and streams.version.",
     ),
     not_built(
         Area::Controller,
@@ -282,6 +282,22 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     choice(
         Area::Broker,
         "The start offset that DescribeShareGroupOffsets reports can be ahead of Kafka's, with the same lag.",
+    ),
+    choice(
+        Area::Broker,
+        "A share group's dead letter has only headers if the original record is too large for the dead-letter topic, or exists only in remote storage.",
+    ),
+    not_built(
+        Area::Broker,
+        "max.decompressed.message.bytes is checked only when records are produced. Kafka also applies it during compaction and lookups by timestamp.",
+    ),
+    not_built(
+        Area::Controller,
+        "Only real controllers register themselves in the metadata log. Simulated ones do not.",
+    ),
+    choice(
+        Area::Broker,
+        "An OAUTHBEARER listener with a JWKS starts without an expected audience or issuer, as in Kafka 4.3. Kafka 4.4 requires them, or a setting that waives each.",
     ),
     not_built(
         Area::Replication,
