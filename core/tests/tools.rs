@@ -82,8 +82,13 @@ fn simulate(text: &str) -> String {
     print(text, |line| {
         if let Some(words) = line.strip_prefix("application T") {
             let node = NodeId(1200 + words[..1].parse::<i32>().expect("T1 or T2"));
-            world.act(&if words.ends_with("starts") { Action::Start { node } } else { Action::Stop { node } }).unwrap();
-            world.run_for(30_000);
+            let (action, wait_ms) = if words.ends_with("starts") {
+                (Action::Start { node }, 20_000)
+            } else {
+                (Action::Stop { node }, 1000)
+            };
+            world.act(&action).unwrap();
+            world.run_for(wait_ms);
             return String::new();
         }
         world.act(&Action::Type { line: line.into() }).expect("a tool");
