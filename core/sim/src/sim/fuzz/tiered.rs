@@ -15,7 +15,7 @@ use crate::sim::{World, check::Exemption};
 
 const TOPIC: &str = "orders";
 /// The load of each producer while the fuzzer waits for segments to fill, in records per second.
-const RATE: u32 = 6;
+const RATE: u32 = 3;
 /// The time for which producers are observed during an outage. An equal time before lets copies begin and fail.
 const OUTAGE_MS: u64 = 4000;
 
@@ -27,10 +27,24 @@ impl Generator {
         if self.rng.bool() {
             self.remove(|key| key.starts_with("retention."));
         }
+        // Each segment costs a dozen requests, so the rest of the cluster is kept small.
+        self.remove(|key| ["controllers", "partitions", "metadata.max.idle.interval.ms"].contains(&key));
+        self.option(100, "controllers", &["1"]);
+        self.option(100, "partitions", &["1", "1", "2"]);
+        self.option(100, "metadata.max.idle.interval.ms", &["0"]);
+        self.replace("offsets.topic.num.partitions", &["1", "1", "2"]);
+        for removal in ["P3", "P4", "E", "F"].map(|name| format!(",without={name}")) {
+            if !self.text.contains(&removal) {
+                self.text.push_str(&removal);
+            }
+        }
+        if self.rng.u8(..4) > 0 || self.text.contains("internal.segment.bytes=300,") {
+            self.remove(|key| key == "internal.segment.bytes");
+        }
         self.option(100, "remote-storage", &["1", "20", "50", "200"]);
         self.option(30, "remote.log.manager.task.interval.ms", &["100", "3000"]);
         self.replace("log.retention.check.interval.ms", &["300", "1000"]);
-        self.replace("segment.ms", &["700", "2000", "5000"]);
+        self.replace("segment.ms", &["1500", "3000"]);
         self.option(100, "remote.storage.enable", &["true"]);
         match self.rng.bool() {
             true => self.option(100, "local.retention.ms", &["1", "1000", "3000"]),
@@ -123,7 +137,7 @@ impl Fuzz {
         for (stopped, started) in [(&stale[..], &[][..]), (&others, &stale), (&[], &others)] {
             stopped.iter().for_each(|&node| _ = self.act(Action::Stop { node }));
             started.iter().for_each(|&node| _ = self.act(Action::Start { node }));
-            self.produce_for(6000)?;
+            self.produce_for(5000)?;
         }
         self.rewind_consumers(partition);
         Some(state.replicas.iter().map(|&node| Action::Start { node }).chain([unclean("false")]).collect())
