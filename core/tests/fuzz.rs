@@ -29,6 +29,11 @@ fn invariants_hold_under_storage_faults() {
 }
 
 #[test]
+fn invariants_hold_with_tiered_storage() {
+    assert_busy_and_correct(0, fuzz::ANY_TIERED);
+}
+
+#[test]
 fn invariants_hold_in_a_secured_cluster() {
     assert_busy_and_correct(0, fuzz::ANY_SECURITY);
 }

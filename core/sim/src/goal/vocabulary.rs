@@ -67,6 +67,7 @@ mod tests {
         include_str!("../../../testdata/sim/goals-pipelines.txt"),
         include_str!("../../../testdata/sim/goals-processing.txt"),
         include_str!("../../../testdata/sim/goals-records.txt"),
+        include_str!("../../../testdata/sim/goals-remote-storage.txt"),
         include_str!("../../../testdata/sim/goals-security.txt"),
         include_str!("../../../testdata/sim/goals-share-groups.txt"),
         include_str!("../../../testdata/sim/goals-transactions.txt"),
