@@ -68,8 +68,11 @@ impl HighWatermark {
                 found.add("high watermark within the log", detail);
             }
             let Some(before) = before else { continue };
+            // A tiered replica that diverged before its local log also drops the earlier records, and reads them again.
+            let starts_over = p.log.has_remote_tier() && log_end == p.log.log_start_offset();
+            let lost_from = if starts_over { before.log_end } else { log_end };
             if log_end < before.high_watermark
-                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, log_end))
+                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, lost_from))
             {
                 let detail =
                     format!("{} on {id}: the log ends at {log_end}, {} was committed", p.name, before.high_watermark);
