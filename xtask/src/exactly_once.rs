@@ -7,6 +7,7 @@ mod copier;
 mod faults;
 mod instance;
 mod records;
+mod smoke;
 mod streams;
 
 use std::{
@@ -36,11 +37,12 @@ cargo xtask exactly-once [OPTIONS]
 
 /// The exactly-once tests, as (name, function). Each runs a transactional application on its own cluster while nodes
 /// are killed.
-const TRIALS: [(&str, Trial); 4] = [
+const TRIALS: [(&str, Trial); 5] = [
     ("copier", copier::by_partition),
     ("copiers in a group", copier::in_a_group),
     ("streams word count", streams::word_count),
     ("streams join", streams::join),
+    ("streams smoke test", smoke::smoke_test),
 ];
 
 const MONEY: &str = "money";
@@ -124,8 +126,10 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
     let (java, origin) = (Java::prepare()?, Origin::now()?);
     let (mut rows, mut wrong) = (Vec::new(), Vec::new());
     for (name, trial) in trials {
-        let cluster =
-            if options.kafka { Cluster::kafka()?.context("Apache Kafka needs Java")? } else { Cluster::ours(binary)? };
+        let cluster = match options.kafka {
+            true => Cluster::kafka_with(&smoke::BROKER_SETTINGS)?.context("Apache Kafka needs Java")?,
+            false => Cluster::ours_with(binary, &smoke::BROKER_SETTINGS)?,
+        };
         print_status(&format!("exactly-once: {name} on {}", cluster.bootstrap()));
         let faults = FaultInjector::new(Duration::from_secs(options.seconds));
         let mut stage = Stage { cluster, binary, java: java.clone(), faults };

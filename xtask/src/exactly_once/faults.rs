@@ -15,6 +15,7 @@ const DOWN: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(12), Du
 const UP: Duration = Duration::from_secs(6);
 
 pub struct FaultInjector {
+    lasting: Duration,
     until: Instant,
     next: Instant,
     down: Option<usize>,
@@ -26,7 +27,12 @@ pub struct FaultInjector {
 impl FaultInjector {
     pub fn new(lasting: Duration) -> Self {
         let now = Instant::now();
-        Self { until: now + lasting, next: now + UP, down: None, nodes: 0, applications: 0 }
+        Self { lasting, until: now + lasting, next: now + UP, down: None, nodes: 0, applications: 0 }
+    }
+
+    /// Restarts the fault period, for a trial that has waited for its applications.
+    pub fn restart(&mut self) {
+        *self = Self::new(self.lasting);
     }
 
     pub fn is_finished(&self) -> bool {

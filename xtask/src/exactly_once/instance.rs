@@ -2,7 +2,7 @@
 
 use std::{
     fs::{self, OpenOptions},
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
 
@@ -33,6 +33,11 @@ impl Java {
             .status()?;
         ensure!(compiled.success(), "javac: {compiled}");
         Ok(Self { class_path: format!("{jars}:{}", classes.display()), folder })
+    }
+
+    /// Returns a launcher for the jars in `libs` instead of the broker's.
+    pub fn with_jars(&self, libs: &Path) -> Self {
+        Self { class_path: libs.join("*").display().to_string(), folder: self.folder.clone() }
     }
 
     pub fn command(&self, class: &str, args: &[&str]) -> Command {
