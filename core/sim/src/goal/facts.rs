@@ -309,6 +309,12 @@ events! { event, known;
         reader: client(event, known),
         records: *records,
     }
+    "TasksAssigned": EventKind::Pipeline(PipelineEvent::TasksAssigned { group, active, standby }) => {
+        group: group.as_str(),
+        member: client(event, known),
+        active: active.len(),
+        standby: standby.len(),
+    }
     "Configured": EventKind::Pipeline(PipelineEvent::Configured { key, value }) => {
         node: event.node,
         key: key.as_str(),
