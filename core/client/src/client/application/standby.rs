@@ -32,10 +32,10 @@ impl Application {
         let Standbys { stores, consumer } = &mut self.standbys;
         // A promoted task keeps its replica until it has fetched its committed offsets, and so can take the replica over.
         let promoted = tasks.active.iter().filter(|task| stores.contains_key(&task.partition));
-        let wanted = tasks.standby.iter().chain(&tasks.warmup).chain(promoted).filter(has_store);
-        let wanted: Vec<i32> = wanted.map(|task| task.partition).collect();
-        stores.retain(|task, _| wanted.contains(task));
-        wanted.into_iter().for_each(|task| _ = stores.entry(task).or_default());
+        let assigned = tasks.standby.iter().chain(&tasks.warmup).chain(promoted).filter(has_store);
+        let assigned: Vec<i32> = assigned.map(|task| task.partition).collect();
+        stores.retain(|task, _| assigned.contains(task));
+        assigned.into_iter().for_each(|task| _ = stores.entry(task).or_default());
         if stores.is_empty() && consumer.is_none() {
             return;
         }
