@@ -1,0 +1,378 @@
+//! Copies and deletions of remote segments (`RemoteLogManager.copyLogSegment`, `deleteRemoteLogSegment`).
+//!
+//! Both record their start in `__remote_log_metadata`, then use the store, and then record their end. A record counts
+//! only once this broker has read it back, so every object in the store is listed, whenever a broker crashes.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use lab_common::{
+    bug,
+    id::{NodeId, Token, TopicPartition, Uuid},
+};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
+    remote::{RemoteRequest, RemoteResult},
+    seam::{Ctx, Part, Time},
+    trace::TieredChange,
+    view::RemoteSegmentState::{self, CopyFinished, CopyStarted, DeleteStarted},
+};
+use lab_storage::log::{ClosedSegment, remote_index::checksum};
+
+use super::{
+    RemoteSegment,
+    catalog::{self, Catalog},
+    segment::Object,
+};
+use crate::replica::{PartitionKey, partition::Partition, partitions::Partitions, throttle::ReplicationQuota};
+
+/// The delay before a record is written again after a failure.
+const RETRY_MS: u64 = 500;
+/// The delay before a record is written again that was acknowledged, but has not been read back.
+const RESEND_MS: u64 = 10_000;
+/// The time after which a task stops waiting for its record (`remote.log.metadata.consume.wait.ms`).
+const RECORD_WAIT_MS: u64 = 120_000;
+/// The interval at which the copy quota is checked while it is exceeded.
+const THROTTLE_MS: u64 = 100;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Tasks {
+    node: NodeId,
+    rng: fastrand::Rng,
+    running: Vec<Task>,
+    /// The partitions that may have a segment to copy.
+    pub to_copy: VecDeque<PartitionKey>,
+    /// The partitions that may have a segment to delete.
+    pub to_delete: VecDeque<PartitionKey>,
+    pub max_copies: usize,
+    pub max_deletions: usize,
+    pub quota: ReplicationQuota,
+    throttled_until: Time,
+}
+
+#[derive(Clone, Debug)]
+struct Task {
+    segment: RemoteSegment,
+    /// The reason for a deletion, or `None` for a copy.
+    deletes: Option<&'static str>,
+    step: Step,
+}
+
+#[derive(Clone, Debug)]
+enum Step {
+    /// The task waits until the segment has `state`, or with `None`, until it is no longer listed.
+    Recording {
+        state: Option<RemoteSegmentState>,
+        send_at: Time,
+        until: Time,
+    },
+    Storing {
+        pending: Vec<Token>,
+        error: Option<String>,
+    },
+}
+
+/// A record for `__remote_log_metadata`.
+#[derive(Clone, Debug)]
+pub(crate) struct Outgoing {
+    pub segment: Uuid,
+    /// The partition of the topic.
+    pub partition: i32,
+    pub value: Bytes,
+    pub metadata_offset: i64,
+}
+
+impl Tasks {
+    pub fn new(config: &NodeConfig) -> Self {
+        // Segment IDs must differ between brokers and between their incarnations.
+        let incarnation = u128::from_be_bytes(config.incarnation_id.0);
+        let seed = config.seed ^ (incarnation >> 64) as u64 ^ incarnation as u64;
+        Self {
+            node: config.node_id,
+            rng: fastrand::Rng::with_seed(lab_common::hash::child_seed(seed, config.node_id.0 as u64)),
+            running: Vec::new(),
+            to_copy: VecDeque::new(),
+            to_delete: VecDeque::new(),
+            max_copies: 1,
+            max_deletions: 1,
+            quota: ReplicationQuota::with_window(config, "remote.log.manager.copy"),
+            throttled_until: Time::MAX,
+        }
+    }
+
+    /// Returns the next partition for which a copy may start now.
+    pub fn next_to_copy(&mut self, now: Time) -> Option<PartitionKey> {
+        self.throttled_until = Time::MAX;
+        while !self.to_copy.is_empty() && self.count(false) < self.max_copies {
+            if self.quota.measure(now) {
+                self.throttled_until = now.plus_ms(THROTTLE_MS);
+                break;
+            }
+            if let Some(key) = self.to_copy.pop_front().filter(|key| !self.is_running(*key, false)) {
+                return Some(key);
+            }
+        }
+        None
+    }
+
+    /// Returns the next partition for which a deletion may start now.
+    pub fn next_to_delete(&mut self) -> Option<PartitionKey> {
+        while self.count(true) < self.max_deletions {
+            let key = self.to_delete.pop_front()?;
+            if !self.is_running(key, true) {
+                return Some(key);
+            }
+        }
+        None
+    }
+
+    pub fn is_working_on(&self, id: Uuid) -> bool {
+        self.running.iter().any(|task| task.segment.id == id)
+    }
+
+    pub fn start_copy(
+        &mut self,
+        ctx: &mut Ctx,
+        partition: &mut Partition,
+        closed: ClosedSegment,
+        metadata_offset: i64,
+    ) {
+        let ClosedSegment { start_offset, end_offset, size, max_timestamp, epochs, has_aborted } = closed;
+        self.quota.record(size as usize, ctx.now.mono);
+        partition.tiered_mut().copies += 1;
+        ctx.out
+            .trace(|| TieredChange::CopyStarted { start_offset, end_offset, bytes: size.into() }.of(&partition.name));
+        let segment = RemoteSegment {
+            id: Uuid::random(&mut self.rng),
+            partition: partition.key,
+            topic: partition.name.topic.clone(),
+            start_offset,
+            end_offset,
+            epochs,
+            size,
+            max_timestamp,
+            state: CopyStarted,
+            has_aborted,
+            checksums: None,
+            metadata_offset,
+        };
+        self.running.push(Task { segment, deletes: None, step: recording(ctx, Some(CopyStarted)) });
+    }
+
+    pub fn start_deletion(&mut self, ctx: &Ctx, segment: RemoteSegment, reason: &'static str) {
+        self.running.push(Task { segment, deletes: Some(reason), step: recording(ctx, Some(DeleteStarted)) });
+    }
+
+    /// Notes the result of a put or a delete.
+    pub fn complete(&mut self, token: Token, result: &RemoteResult) {
+        for task in &mut self.running {
+            if let Step::Storing { pending, error } = &mut task.step
+                && pending.contains(&token)
+            {
+                pending.retain(|other| *other != token);
+                *error = error.take().or(result.as_ref().err().map(ToString::to_string));
+            }
+        }
+    }
+
+    /// Takes each task as far as the catalog and the store allow. A partition's next task follows a successful one at
+    /// once, and a failed one after `remote.log.manager.task.interval.ms`.
+    pub fn advance(&mut self, ctx: &mut Ctx, catalog: &Catalog, partitions: &mut Partitions) {
+        self.running.retain_mut(|task| {
+            let key = task.segment.partition;
+            let listed = catalog.get(key, task.segment.id).map(|segment| segment.state);
+            let Some(has_succeeded) = task.advance(ctx, listed, partitions.get_mut(&key)) else { return true };
+            if has_succeeded {
+                if task.deletes.is_some() { &mut self.to_delete } else { &mut self.to_copy }.push_back(key);
+            }
+            false
+        });
+    }
+
+    /// Returns the records that are due. The caller reports the outcome of each to [`Self::written`].
+    pub fn take_records(&mut self, ctx: &Ctx, catalog: &Catalog) -> Vec<Outgoing> {
+        let mut due = Vec::new();
+        for Task { segment, step, .. } in &mut self.running {
+            if let Step::Recording { state, send_at, .. } = step
+                && *send_at <= ctx.now.mono
+            {
+                *send_at = Time::MAX;
+                due.push(Outgoing {
+                    segment: segment.id,
+                    partition: catalog.stored_in(segment.partition).unwrap_or(0),
+                    value: catalog::record(segment, *state, self.node, ctx.now.wall_ms),
+                    metadata_offset: segment.metadata_offset,
+                });
+            }
+        }
+        due
+    }
+
+    pub fn written(&mut self, now: Time, segment: Uuid, is_acknowledged: bool) {
+        for task in self.running.iter_mut().filter(|task| task.segment.id == segment) {
+            if let Step::Recording { send_at, .. } = &mut task.step {
+                *send_at = now.plus_ms(if is_acknowledged { RESEND_MS } else { RETRY_MS }).min(*send_at);
+            }
+        }
+    }
+
+    pub fn deadline(&self) -> Time {
+        let of = |task: &Task| match task.step {
+            Step::Recording { send_at, until, .. } => send_at.min(until),
+            Step::Storing { .. } => Time::MAX,
+        };
+        self.running.iter().map(of).fold(self.throttled_until, Time::min)
+    }
+
+    fn count(&self, deletes: bool) -> usize {
+        self.running.iter().filter(|task| task.deletes.is_some() == deletes).count()
+    }
+
+    fn is_running(&self, key: PartitionKey, deletes: bool) -> bool {
+        self.running.iter().any(|task| task.segment.partition == key && task.deletes.is_some() == deletes)
+    }
+}
+
+impl Task {
+    /// Takes the next step if the current one is complete. `listed` is the segment's state in the catalog. Returns
+    /// whether the task succeeded, or `None` if it goes on.
+    fn advance(
+        &mut self,
+        ctx: &mut Ctx,
+        listed: Option<RemoteSegmentState>,
+        partition: Option<&mut Partition>,
+    ) -> Option<bool> {
+        match &mut self.step {
+            Step::Storing { pending, .. } if !pending.is_empty() => None,
+            Step::Storing { error, .. } => {
+                let error = error.take();
+                self.stored(ctx, listed, error, partition)
+            }
+            Step::Recording { state, until, .. } => {
+                let is_recorded = match state {
+                    Some(CopyStarted) => listed.is_some(),
+                    Some(state) => listed.is_none_or(|listed| listed as u8 >= *state as u8),
+                    None => listed.is_none(),
+                };
+                if is_recorded {
+                    let state = *state;
+                    return self.recorded(ctx, state, listed, partition);
+                }
+                if ctx.now.mono < *until {
+                    return None;
+                }
+                self.fail(ctx, partition, "__remote_log_metadata cannot be written or read");
+                Some(false)
+            }
+        }
+    }
+
+    fn recorded(
+        &mut self,
+        ctx: &mut Ctx,
+        state: Option<RemoteSegmentState>,
+        listed: Option<RemoteSegmentState>,
+        partition: Option<&mut Partition>,
+    ) -> Option<bool> {
+        let RemoteSegment { start_offset, end_offset, size, .. } = self.segment;
+        let name = TopicPartition::new(self.segment.topic.as_str(), self.segment.partition.partition);
+        match (state, self.deletes) {
+            (Some(CopyStarted), _) if listed == state => {
+                self.step = self.upload(ctx, partition.as_deref());
+                // An upload that cannot start has no completion to wait for.
+                return self.advance(ctx, listed, partition);
+            }
+            (Some(CopyFinished), _) if listed == state => {
+                ctx.out.trace(|| TieredChange::CopyFinished { start_offset, end_offset, bytes: size.into() }.of(&name));
+                if let Some(partition) = partition {
+                    partition.tiered_mut().copied_bytes += u64::from(size);
+                    partition.remote_succeeded("copy");
+                }
+                return Some(true);
+            }
+            (Some(DeleteStarted), Some(_)) => {
+                partition.into_iter().for_each(|partition| partition.tiered_mut().deletes += 1);
+                self.step = Step::Storing { pending: self.delete_objects(ctx), error: None };
+            }
+            (None, Some(reason)) => {
+                ctx.out.trace(|| {
+                    TieredChange::RemoteDeleted { start_offset, end_offset, reason: reason.into() }.of(&name)
+                });
+                partition.into_iter().for_each(|partition| partition.remote_succeeded("delete"));
+                return Some(true);
+            }
+            // The copy has failed, or a newer leader is deleting it.
+            _ => return Some(false),
+        }
+        None
+    }
+
+    fn stored(
+        &mut self,
+        ctx: &mut Ctx,
+        listed: Option<RemoteSegmentState>,
+        error: Option<String>,
+        partition: Option<&mut Partition>,
+    ) -> Option<bool> {
+        bug!(CopyFinishedDespiteFailure => error = error.clone().filter(|_| self.deletes.is_some()));
+        if let Some(error) = &error {
+            self.fail(ctx, partition, error);
+        }
+        let state = match (self.deletes, error) {
+            (Some(_), Some(_)) => return Some(false),
+            (Some(_), None) => None,
+            (None, _) if listed != Some(CopyStarted) => {
+                // A newer leader has given up on this copy, and may have been faster than the puts.
+                self.delete_objects(ctx);
+                return Some(false);
+            }
+            (None, Some(_)) => Some(DeleteStarted),
+            (None, None) => Some(CopyFinished),
+        };
+        self.step = recording(ctx, state);
+        None
+    }
+
+    /// Starts to put the segment's objects.
+    fn upload(&mut self, ctx: &mut Ctx, partition: Option<&Partition>) -> Step {
+        let RemoteSegment { start_offset, end_offset, size, max_timestamp, has_aborted, .. } = self.segment;
+        let epochs = self.segment.epochs.clone();
+        let closed = ClosedSegment { start_offset, end_offset, size, max_timestamp, epochs, has_aborted };
+        let log = partition.filter(|partition| partition.offline.is_none()).map(|partition| &partition.log);
+        let data = match log.map_or(Ok(None), |log| log.segment_data(ctx.disk, &closed)) {
+            Ok(Some(data)) => data,
+            Ok(None) => return Step::Storing { pending: Vec::new(), error: Some("the local segment is gone".into()) },
+            Err(error) => return Step::Storing { pending: Vec::new(), error: Some(error.to_string()) },
+        };
+        let indexes =
+            [data.offset_index, data.time_index, data.transaction_index, data.producer_snapshot, data.leader_epochs];
+        self.segment.checksums = Some(indexes.each_ref().map(|bytes| checksum(bytes)));
+        let put = |object: Object| {
+            let part =
+                indexes.get(object as usize).map_or_else(|| data.log.clone(), |bytes| Part::Bytes(bytes.clone()));
+            ctx.out.remote(RemoteRequest::Put { key: self.segment.key(object.extension()), parts: vec![part] })
+        };
+        Step::Storing { pending: self.segment.objects().map(put).collect(), error: None }
+    }
+
+    fn delete_objects(&self, ctx: &mut Ctx) -> Vec<Token> {
+        let delete =
+            |object: Object| ctx.out.remote(RemoteRequest::Delete { key: self.segment.key(object.extension()) });
+        self.segment.objects().map(delete).collect()
+    }
+
+    fn fail(&self, ctx: &mut Ctx, partition: Option<&mut Partition>, error: &str) {
+        let operation = if self.deletes.is_some() { "delete" } else { "copy" };
+        match partition {
+            Some(partition) => partition.remote_failed(ctx, operation, error),
+            None => {
+                let name = TopicPartition::new(self.segment.topic.as_str(), self.segment.partition.partition);
+                ctx.out.note(|| TieredChange::Failed { operation: operation.into(), error: error.into() }.of(&name));
+            }
+        }
+    }
+}
+
+fn recording(ctx: &Ctx, state: Option<RemoteSegmentState>) -> Step {
+    Step::Recording { state, send_at: ctx.now.mono, until: ctx.now.mono.plus_ms(RECORD_WAIT_MS) }
+}
