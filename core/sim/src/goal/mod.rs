@@ -17,6 +17,7 @@
 //! and `eval`.
 
 mod eval;
+mod events;
 mod evidence;
 mod expr;
 mod facts;

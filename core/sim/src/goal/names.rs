@@ -3,8 +3,8 @@
 
 use super::{
     GoalError,
+    events::EVENTS,
     expr::{Arg, Condition, Expr, Node},
-    facts::EVENTS,
     functions::{FUNCTIONS, ReturnKind, function_of},
     properties::{Kind, UNSUPPORTED_NAMES, property, property_names},
 };

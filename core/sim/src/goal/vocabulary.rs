@@ -1,7 +1,7 @@
 //! The names of the goal language, for `kafka-lab lesson words` and `docs/reference/goals.md`.
 
 use super::{
-    facts::EVENTS,
+    events::EVENTS,
     functions::FUNCTIONS,
     properties::{Kind, property_signatures},
 };
