@@ -36,7 +36,7 @@ pub(crate) struct ObjectCache {
     entries: BTreeMap<EntryId, Entry>,
     bytes: usize,
     /// The reads in progress, oldest first.
-    loading: Vec<(Token, Time, Wanted)>,
+    loading: Vec<(Token, Time, Missing)>,
     /// The reads that failed during the current input. The requests that wait for them fail, and later ones try again.
     failed: Vec<(Token, EntryId)>,
     next_sweep: Time,
@@ -54,9 +54,9 @@ struct Entry {
     waited: Option<(Time, Time)>,
 }
 
-/// A missing entry, and the checks that it must pass.
+/// An entry to read from the store, and the checks that it must pass.
 #[derive(Clone, Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct Missing {
     id: EntryId,
     pub partition: PartitionKey,
     key: String,
@@ -69,7 +69,7 @@ pub(crate) struct Wanted {
 #[derive(Debug, Default)]
 pub(crate) struct Access {
     used: Vec<EntryId>,
-    wanted: Vec<Wanted>,
+    missing: Vec<Missing>,
 }
 
 /// The reason why an attempt to read has no result.
@@ -84,7 +84,7 @@ pub(crate) enum Stop {
     OutOfRange,
 }
 
-impl Wanted {
+impl Missing {
     /// Whether only a follower that starts from remote storage needs the object.
     pub fn is_for_follower(&self) -> bool {
         [Object::ProducerSnapshot as u32, Object::LeaderEpochs as u32].contains(&self.id.1)
@@ -108,7 +108,7 @@ impl ObjectCache {
         let checksum = segment.checksums.map(|all| all[object as usize]);
         self.get((segment.id, object as u32), access, |id| {
             let key = segment.key(object.extension());
-            Wanted { id, partition: segment.partition, key, position: 0, len: INDEX_MAX_BYTES, checksum }
+            Missing { id, partition: segment.partition, key, position: 0, len: INDEX_MAX_BYTES, checksum }
         })
     }
 
@@ -129,7 +129,7 @@ impl ObjectCache {
                 let from = block * BLOCK_BYTES;
                 let bytes = self.get((segment.id, FIRST_BLOCK + block as u32), access, |id| {
                     let (key, len) = (segment.key(Object::Log.extension()), BLOCK_BYTES.min(size - from) as u32);
-                    Wanted { id, partition: segment.partition, key, position: from, len, checksum: None }
+                    Missing { id, partition: segment.partition, key, position: from, len, checksum: None }
                 })?;
                 Ok(bytes.slice(position.saturating_sub(from) as usize..bytes.len().min((end - from) as usize)))
             })
@@ -141,7 +141,7 @@ impl ObjectCache {
         Ok(if parts.len() == 1 { parts.remove(0) } else { parts.concat().into() })
     }
 
-    fn get(&self, id: EntryId, access: &mut Access, wanted: impl FnOnce(EntryId) -> Wanted) -> Result<Bytes, Stop> {
+    fn get(&self, id: EntryId, access: &mut Access, missing: impl FnOnce(EntryId) -> Missing) -> Result<Bytes, Stop> {
         if let Some(entry) = self.entries.get(&id) {
             if access.used.last() != Some(&id) {
                 access.used.push(id);
@@ -151,7 +151,7 @@ impl ObjectCache {
         if self.failed.iter().any(|(_, failed)| *failed == id) {
             return Err(Stop::Failed);
         }
-        access.wanted.push(wanted(id));
+        access.missing.push(missing(id));
         Err(Stop::Pending)
     }
 
@@ -164,13 +164,13 @@ impl ObjectCache {
         }
         self.is_degraded |= self.loading.first().is_some_and(|(_, since, _)| now.ms_since(*since) >= self.slow_ms);
         let mut tokens = Vec::new();
-        for wanted in &access.wanted {
-            if let Some((token, ..)) = self.loading.iter().find(|(.., other)| other.id == wanted.id) {
+        for missing in &access.missing {
+            if let Some((token, ..)) = self.loading.iter().find(|(.., other)| other.id == missing.id) {
                 tokens.push(*token);
             } else if self.loading.len() < self.max_loading {
-                let Wanted { position, len, .. } = *wanted;
-                let token = ctx.out.remote(RemoteRequest::Get { key: wanted.key.clone(), position, len });
-                self.loading.push((token, now, wanted.clone()));
+                let Missing { position, len, .. } = *missing;
+                let token = ctx.out.remote(RemoteRequest::Get { key: missing.key.clone(), position, len });
+                self.loading.push((token, now, missing.clone()));
                 tokens.push(token);
             }
         }
@@ -182,18 +182,18 @@ impl ObjectCache {
     }
 
     pub fn loading_for(&self, key: PartitionKey) -> usize {
-        self.loading.iter().filter(|(.., wanted)| wanted.partition == key).count()
+        self.loading.iter().filter(|(.., missing)| missing.partition == key).count()
     }
 
-    /// Stores the result of a read. Returns what was wanted, and the reason if the read failed.
-    pub fn complete(&mut self, now: Time, token: Token, result: RemoteResult) -> Option<(Wanted, Option<String>)> {
-        let (_, since, wanted) = self.loading.remove(self.loading.iter().position(|(other, ..)| *other == token)?);
+    /// Stores the result of a read. Returns its entry, and the reason if the read failed.
+    pub fn complete(&mut self, now: Time, token: Token, result: RemoteResult) -> Option<(Missing, Option<String>)> {
+        let (_, since, missing) = self.loading.remove(self.loading.iter().position(|(other, ..)| *other == token)?);
         self.is_degraded = result.is_err() || now.ms_since(since) >= self.slow_ms;
-        let bytes = match wanted.check(result) {
+        let bytes = match missing.check(result) {
             Ok(bytes) => bytes,
             Err(why) => {
-                self.failed.push((token, wanted.id));
-                return Some((wanted, Some(why)));
+                self.failed.push((token, missing.id));
+                return Some((missing, Some(why)));
             }
         };
         self.bytes += bytes.len() + ENTRY_BYTES;
@@ -202,8 +202,8 @@ impl ObjectCache {
         {
             self.remove(oldest);
         }
-        self.entries.insert(wanted.id, Entry { bytes, used: now, waited: Some((since, now)) });
-        Some((wanted, None))
+        self.entries.insert(missing.id, Entry { bytes, used: now, waited: Some((since, now)) });
+        Some((missing, None))
     }
 
     /// Whether an attempt that waits for `tokens` should be repeated, because all have arrived or one has failed.
@@ -230,7 +230,7 @@ impl ObjectCache {
         }
         self.next_sweep = now.plus_ms(BLOCK_TTL_MS);
         // An attempt that waits for one entry needs the others of that segment again.
-        let is_awaited = |segment: Uuid| self.loading.iter().any(|(.., wanted)| wanted.id.0 == segment);
+        let is_awaited = |segment: Uuid| self.loading.iter().any(|(.., missing)| missing.id.0 == segment);
         self.entries.retain(|&(segment, number), entry| {
             let ttl_ms = if number < FIRST_BLOCK { INDEX_TTL_MS } else { BLOCK_TTL_MS };
             now.ms_since(entry.used) < ttl_ms || is_awaited(segment)

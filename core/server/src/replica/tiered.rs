@@ -38,11 +38,11 @@ impl ReplicaManager {
     pub(crate) fn remote_done(&mut self, ctx: &mut Ctx, image: &MetadataImage, token: Token, result: RemoteResult) {
         let Some(remote) = &mut self.remote else { return };
         remote.tasks.complete(token, &result);
-        let Some((wanted, error)) = remote.cache.complete(ctx.now.mono, token, result) else { return };
-        if let Some(partition) = self.partitions.get_mut(&wanted.partition) {
-            partition.tiered_mut().pending_reads = remote.cache.loading_for(wanted.partition) as u64;
+        let Some((missing, error)) = remote.cache.complete(ctx.now.mono, token, result) else { return };
+        if let Some(partition) = self.partitions.get_mut(&missing.partition) {
+            partition.tiered_mut().pending_reads = remote.cache.loading_for(missing.partition) as u64;
             if let Some(error) = error {
-                partition.remote_failed(ctx, if wanted.is_for_follower() { "rebuild" } else { "read" }, &error);
+                partition.remote_failed(ctx, if missing.is_for_follower() { "rebuild" } else { "read" }, &error);
             }
         }
         self.resume_remote_fetches(ctx, image);

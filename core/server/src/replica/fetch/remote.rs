@@ -107,12 +107,9 @@ impl ReplicaManager {
         if (is_pending || !has_records) && !is_urgent && ctx.now.mono < fetch.deadline {
             return self.purgatory.park_fetch(fetch);
         }
-        if bug!(RemoteFetchBlocksLocal)
-            && slices.iter().any(|it| it.remote.as_ref().is_some_and(|read| read.stop.is_some()))
-        {
-            slices
-                .iter_mut()
-                .for_each(|slice| (slice.bytes, slice.data.records) = (0, Records::Bytes(Default::default())));
+        let failed = ErrorCode::UnknownServerError.code();
+        if bug!(RemoteFetchBlocksLocal) && slices.iter().any(|slice| slice.data.error_code == failed) {
+            slices.iter_mut().for_each(|slice| slice.data.error_code = failed);
         }
         for (planned, slice) in fetch.plan.partitions.iter().zip(&slices) {
             if let (Ok(key), Some(read)) = (planned.key, &slice.remote) {
