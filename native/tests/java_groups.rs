@@ -63,6 +63,11 @@ fn rejected_records_reach_the_dead_letter_topic_although_the_leader_is_killed() 
         "kafka-configs --alter --entity-type groups --entity-name workers --add-config \
          errors.deadletterqueue.topic.name=dlq.jobs,errors.deadletterqueue.copy.record.enable=true",
     );
+    // Another group creates the internal topics, which need all three brokers.
+    tool(
+        "kafka-configs --alter --entity-type groups --entity-name first --add-config share.auto.offset.reset=earliest",
+    );
+    assert_eq!(tool("kafka-console-share-consumer --topic jobs --group first --max-messages 1"), "0\n");
     cluster.control(&["stop", &other]);
     until("the dead-letter topic to go offline", || cluster.partition("dlq.jobs").filter(|(leader, _)| *leader == -1));
     let mut consumer = Consumer::start(&kafka, "reject", &cluster);
