@@ -162,6 +162,8 @@ mod tests {
             Action::Cut { a, b, one_way: true },
             Action::Slow { a, b, ms: 250 },
             Action::Heal,
+            Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::Slow { ms: 20 } },
+            Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::LoseResponses },
             Action::Wire { connection: 3, broker: a, frame: "0012".into() },
             Action::Reset { a, b },
             Action::Type { line: "kafka-topics --list".into() },

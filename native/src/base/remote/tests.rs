@@ -1,3 +1,5 @@
+//! Tests of the object stores, their threads and their settings.
+
 use std::{
     collections::BTreeMap,
     fs::{self, File},

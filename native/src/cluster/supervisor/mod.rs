@@ -126,7 +126,7 @@ struct PendingFrame {
 
 impl Supervisor {
     pub fn new(layout: Layout) -> (Self, Handle) {
-        let remote_storage = tiered::is_enabled(&layout.dir).then(Default::default);
+        let remote_storage = tiered::is_enabled(&layout.file).then(Default::default);
         let (messages, inbox) = mpsc::unbounded_channel();
         let (publish_view, view) = watch::channel(Arc::default());
         let (events, _) = broadcast::channel(64);

@@ -2,7 +2,7 @@
 
 use std::{fs, io, path::Path};
 
-use super::layout::{self, CONFIG_FILE};
+use super::layout::{self, CONFIG_FILE, ClusterFile};
 use crate::base::{
     properties,
     remote::{CLASS, ENABLE, LOCAL_CLASS, LOCAL_ROOT},
@@ -14,7 +14,7 @@ const DIRECTORY: &str = "remote-storage";
 /// Returns the settings that enable tiered storage, followed by the user's `config`. A key that
 /// `config` or the cluster in `existing` already sets keeps its value.
 pub(crate) fn settings(config: &[(String, String)], existing: Option<&Path>) -> Vec<(String, String)> {
-    let stored = existing.and_then(stored_settings).unwrap_or_default();
+    let stored = existing.and_then(|dir| stored_settings(&layout::read(dir).ok()??)).unwrap_or_default();
     let is_set = |key: &str| config.iter().chain(&stored).any(|(set, _)| set == key);
     let mut settings = vec![
         // With Kafka's intervals of 30 s and 5 min, an experiment would seem to do nothing.
@@ -31,15 +31,15 @@ pub(crate) fn settings(config: &[(String, String)], existing: Option<&Path>) -> 
     settings.into_iter().map(|(key, value)| (key.to_owned(), value)).chain(config.iter().cloned()).collect()
 }
 
-/// Whether the brokers of the cluster in `dir` have tiered storage.
-pub(super) fn is_enabled(dir: &Path) -> bool {
+/// Whether the brokers of `cluster` have tiered storage.
+pub(super) fn is_enabled(cluster: &ClusterFile) -> bool {
     let enables = |(key, value): &(String, String)| key == ENABLE && value.trim().eq_ignore_ascii_case("true");
-    stored_settings(dir).is_some_and(|settings| settings.iter().any(enables))
+    stored_settings(cluster).is_some_and(|settings| settings.iter().any(enables))
 }
 
-/// Returns the `server.properties` of the first broker of the cluster in `dir`.
-fn stored_settings(dir: &Path) -> Option<Vec<(String, String)>> {
-    let path = layout::read(dir).ok()??.brokers().next()?.dir.join(CONFIG_FILE);
+/// Returns the `server.properties` of the first broker of `cluster`.
+fn stored_settings(cluster: &ClusterFile) -> Option<Vec<(String, String)>> {
+    let path = cluster.brokers().next()?.dir.join(CONFIG_FILE);
     properties::load(&fs::read(path).ok()?).ok()
 }
 

@@ -252,8 +252,14 @@ mod tests {
     #[test]
     fn every_seed_draws_a_scenario() {
         for seed in 0..1000 {
-            let families: [fn(&mut Generator); 5] =
-                [|_| {}, Generator::consumer_groups, Generator::share_groups, Generator::storage, Generator::security];
+            let families: [fn(&mut Generator); 6] = [
+                |_| {},
+                Generator::consumer_groups,
+                Generator::share_groups,
+                Generator::storage,
+                Generator::security,
+                Generator::tiered,
+            ];
             let text = generate(seed, families[seed as usize % families.len()]);
             let scenario = Scenario::parse(&text).unwrap_or_else(|why| panic!("{text}: {why}"));
             assert_eq!(scenario.name, text);

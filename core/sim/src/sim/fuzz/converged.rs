@@ -49,7 +49,8 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
             if r.is_leader != (id.0 == p.leader) || r.leader_epoch != p.leader_epoch {
                 return Some(format!("{id} has not applied leader epoch {} of {name}", p.leader_epoch));
             }
-            if r.log_end_offset != h.log_end_offset || r.high_watermark != h.log_end_offset {
+            let is_behind = r.log_end_offset != h.log_end_offset || r.high_watermark != h.log_end_offset;
+            if is_behind && !super::tiered::is_recording_failures(view, name) {
                 let (hw, end) = (r.high_watermark, r.log_end_offset);
                 let there = h.log_end_offset;
                 return Some(format!(

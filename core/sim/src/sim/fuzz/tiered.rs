@@ -188,6 +188,12 @@ pub(super) fn has_lost_metadata(world: &World) -> bool {
     world.exempted.contains(Exemption::LostRemoteMetadata.name())
 }
 
+/// Whether `partition` is always being written, because it records each attempt to copy to a store that is failing.
+pub(super) fn is_recording_failures(view: &ClusterView, partition: &TopicPartition) -> bool {
+    let is_failing = view.remote_storage.as_ref().is_some_and(|store| store.fault != RemoteStorageFault::None);
+    is_failing && partition.topic == "__remote_log_metadata"
+}
+
 fn headline(world: &World, partition: &TopicPartition) -> Option<Headline> {
     world.view().headline().into_iter().find(|it| it.partition.name == *partition)
 }
