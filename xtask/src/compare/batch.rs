@@ -285,16 +285,46 @@ fn damage(bytes: &mut Vec<u8>, all: &[Damage]) {
 /// Describes the record batches in `bytes` as an array of strings, one per batch, for comparing two brokers' responses.
 /// Checksum values and compressed sizes are omitted because they depend on the compressor.
 pub fn describe(mut bytes: &[u8]) -> Value {
-    let mut batches = Vec::new();
+    let (mut batches, mut has_dead_letters) = (Vec::new(), false);
     while !bytes.is_empty() {
         let Some((batch, rest)) = split_batch(bytes) else {
             batches.push(Value::text(&format!("{} bytes of a batch", bytes.len())));
             break;
         };
-        batches.push(Value::Text(describe_batch(batch).into_bytes()));
+        match dead_letters(&batch[61..]) {
+            Some(records) => {
+                has_dead_letters = true;
+                batches.extend(records);
+            }
+            None => batches.push(Value::Text(describe_batch(batch).into_bytes())),
+        }
         bytes = rest;
     }
+    if has_dead_letters {
+        batches.sort_by_key(Value::as_text);
+    }
     Value::Array(batches)
+}
+
+/// Describes each record's key, value and headers, if the uncompressed `records` are dead letters of a share group.
+/// Their order and their division into batches depend on timing.
+fn dead_letters(mut records: &[u8]) -> Option<Vec<Value>> {
+    const HEADER: &[u8] = b"__dlq.errors.";
+    fn split_varint(bytes: &[u8]) -> Option<(usize, &[u8])> {
+        let (number, rest) = bytes.split_at(bytes.iter().take(5).position(|byte| *byte < 0x80)? + 1);
+        Some((number.iter().rev().fold(0, |value, byte| value << 7 | usize::from(byte & 0x7f)) / 2, rest))
+    }
+    records.windows(HEADER.len()).find(|window| *window == HEADER)?;
+    let mut described = Vec::new();
+    while !records.is_empty() {
+        let (length, rest) = split_varint(records)?;
+        let (record, rest) = rest.split_at_checked(length)?;
+        // The attributes, the timestamp delta and the offset delta come first.
+        let content = split_varint(split_varint(record.get(1..)?)?.1)?.1;
+        described.push(Value::text(&content.escape_ascii().to_string()));
+        records = rest;
+    }
+    Some(described)
 }
 
 fn split_batch(bytes: &[u8]) -> Option<(&[u8], &[u8])> {

@@ -4,6 +4,7 @@ use super::{
     diff::Difference,
     request::Request,
     schema::{Api, Field, Kind},
+    streams,
     value::Value,
 };
 
@@ -74,7 +75,8 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
         }
         "transactional" => *request.body.get(fields, "TransactionalId") != Value::Null,
         "owned-tasks" => *request.body.get(fields, "ActiveTasks") != Value::Null,
-        "topology" => *request.body.get(fields, "Topology") != Value::Null,
+        "malformed-topology" => streams::is_malformed(request.body.get(fields, "Topology")),
+        "user-endpoint" => *request.body.get(fields, "UserEndpoint") != Value::Null,
         "nothing-once" => any(fields, &request.body, &|_, value| has_only_duplicates(value)),
         "said-twice" => any(fields, &request.body, &|_, value| has_duplicates(value)),
         "transaction-twice" => has_duplicates(request.body.get(fields, "Transactions")),

@@ -92,7 +92,7 @@ impl Report {
     /// also counts them for the final report.
     pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
         let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
-        let rows: Option<Vec<usize>> = differences.iter().map(row).collect();
+        let rows: Option<Vec<usize>> = self.causes(api, request, differences).iter().map(row).collect();
         let mut counts = self.counts();
         rows.iter().flatten().for_each(|row| *counts.known.entry(*row).or_default() += 1);
         rows.is_some()
@@ -101,7 +101,14 @@ impl Report {
     /// Returns the `differences` between the responses to `request` that are not listed in `known_differences.txt`.
     pub fn unknown(&self, api: &Api, request: &Request, differences: &[Difference]) -> Vec<Difference> {
         let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
-        differences.iter().filter(|one| !is_known(one)).cloned().collect()
+        self.causes(api, request, differences).iter().filter(|one| !is_known(one)).cloned().collect()
+    }
+
+    /// Returns only the difference of the whole response's error code if it is known, because it explains all others.
+    fn causes<'a>(&self, api: &Api, request: &Request, differences: &'a [Difference]) -> &'a [Difference] {
+        let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
+        let error = differences.iter().find(|one| one.path == "ErrorCode").filter(is_known);
+        error.map_or(differences, std::slice::from_ref)
     }
 
     /// Counts a difference between Apache Kafka's and Kafka Lab's responses, and returns whether it is the first of its

@@ -245,13 +245,13 @@ fn fields(rng: &mut Rng, key: i16) -> Json {
 /// Generates a fetch of the tiered topic, sometimes together with a local partition.
 fn fetch(rng: &mut Rng, end: i64) -> Json {
     let mut topic = |n: usize, end: i64| {
-        let partition = json!({ "FetchOffset": rng.i64(0..=end + 1), "LastFetchedEpoch": pick(rng, &[-1, -1, -1, 0, 1]),
+        let partition = json!({ "FetchOffset": rng.i64(0..=end + 1), "LastFetchedEpoch": pick(rng, &[-1, -1, -1, 0]),
             "PartitionMaxBytes": pick(rng, &[1 << 20, 1 << 20, 1 << 20, 150, 75, 1]) });
         json!({ "Topic": of_round(TOPICS[n]), "TopicId": topic_id(n), "Partitions": [partition] })
     };
     let (tiered, local) = (topic(TIERED, end), topic(0, 5));
     let topics = pick(rng, &[&[&tiered][..], &[&tiered], &[&tiered, &local], &[&local, &tiered]]).to_vec();
-    json!({ "Topics": topics, "IsolationLevel": rng.u8(..2), "MaxBytes": pick(rng, &[1 << 20, 1 << 20, 200, 1]),
+    json!({ "Topics": topics, "IsolationLevel": rng.u8(..2), "MaxBytes": pick(rng, &[1 << 22, 1 << 22, 200, 1]),
         "ReplicaId": pick(rng, &[-1, -1, -1, -1, -2]) })
 }
 
@@ -297,8 +297,24 @@ fn is_comparable(pair: &Pair, request: &Request) -> bool {
     let field = |name| request.body.get(&pair.apis[&request.key].request.fields, name);
     let are_own = |topics: &Value| topics.items().iter().all(|it| !member(it, 0).as_text().starts_with("__"));
     match request.key {
-        // A repeated request would advance a fetch session.
-        FETCH => field("SessionEpoch").int() == -1 && field("SessionId").int() == 0,
+        FETCH => {
+            let partitions = field("Topics").items().iter().flat_map(|topic| member(topic, 2).items());
+            // A repeated request would advance a fetch session.
+            let has_session = field("SessionEpoch").int() != -1 || field("SessionId").int() != 0;
+            // Kafka ignores a last fetched epoch that it does not know, if the offset is remote.
+            let has_known_epochs = partitions.clone().all(|partition| member(partition, 3).int() <= 0);
+            // Kafka reserves a remote partition's whole limit, so the request's limit must leave room for the next one.
+            let limits: Vec<i64> = partitions.map(|partition| member(partition, 5).int()).collect();
+            let is_tiered = |topic: &Value| member(topic, 0).as_text() == of_round(TOPICS[TIERED]);
+            let has_room = match &limits[..] {
+                [] | [_] => true,
+                [_, _] if field("Topics").items().iter().position(is_tiered) == Some(1) => true,
+                limits => {
+                    limits.iter().all(|limit| *limit > 100) && limits.iter().sum::<i64>() <= field("MaxBytes").int()
+                }
+            };
+            !has_session && has_known_epochs && has_room
+        }
         19 => *field("validateOnly") == Value::Bool(true),
         21 => are_own(field("Topics")),
         ALTER_DIRS => field("Dirs").items().iter().all(|dir| are_own(member(dir, 1))),

@@ -159,6 +159,27 @@ pub fn creates_only_own_topics(api: &Api, request: &Request) -> bool {
     })
 }
 
+/// Whether a heartbeat's `topology` repeats a subtopology ID, has a negative epoch or count, or has a copartition group
+/// that refers to no topic.
+pub fn is_malformed(topology: &Value) -> bool {
+    let all = member(topology, 1).items();
+    let is_repeated = |(at, it): (usize, &Value)| all[..at].iter().any(|other| member(other, 0) == member(it, 0));
+    let has_negative_count = |it: &Value| {
+        let mut topics = [3, 5].into_iter().flat_map(|at| member(it, at).items());
+        topics.any(|topic| member(topic, 1).int() < 0 || member(topic, 2).int() < 0)
+    };
+    let has_wrong_index = |it: &Value| {
+        let is_wrong = |group: &Value, (indexes, topics): (usize, usize)| {
+            let range = 0..member(it, topics).items().len() as i64;
+            member(group, indexes).items().iter().any(|index| !range.contains(&index.int()))
+        };
+        member(it, 6).items().iter().any(|group| [(0, 1), (1, 2), (2, 5)].into_iter().any(|at| is_wrong(group, at)))
+    };
+    member(topology, 0).int() < 0
+        || all.iter().enumerate().any(is_repeated)
+        || all.iter().any(|it| has_negative_count(it) || has_wrong_index(it))
+}
+
 /// Whether a heartbeat's `response` reports that internal topics are being created.
 pub fn awaits_topics(api: &Api, response: &Value) -> bool {
     const MISSING_INTERNAL_TOPICS: i64 = 3;

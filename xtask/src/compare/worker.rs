@@ -227,7 +227,8 @@ impl<'a> Worker<'a> {
             if counts && !outcome.differences.is_empty() {
                 self.report.explained(api, request, &outcome.differences);
             }
-            if known::causes_divergence(api, request) {
+            // If only one side has failed, only the other has changed its state.
+            if known::causes_divergence(api, request) || outcome.differences.iter().any(|it| it.path == "ErrorCode") {
                 break;
             }
         }
