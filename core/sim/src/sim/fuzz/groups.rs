@@ -70,9 +70,10 @@ impl Generator {
 
     /// Gives both share groups one dead-letter topic (KIP-1191), which the brokers may have to create.
     fn dead_letter_queue(&mut self) {
-        self.text.push_str(match self.rng.u8(..4) {
-            0 => ",errors.deadletterqueue.auto.create.topics.enable=true",
-            _ => ",topic dlq.jobs partitions=2 rf=3 errors.deadletterqueue.group.enable=true",
+        let rf = (1..3).find(|n| self.text.contains(&format!(",brokers={n}"))).unwrap_or(3);
+        self.text.push_str(&match self.rng.u8(..4) {
+            0 => ",errors.deadletterqueue.auto.create.topics.enable=true".to_owned(),
+            _ => format!(",topic dlq.jobs partitions=2 rf={rf} errors.deadletterqueue.group.enable=true"),
         });
         for group in ["billing", "audit"] {
             let copies = self.rng.u8(..4) > 0;
