@@ -149,12 +149,12 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
     print!("{table}");
     if options.record {
         let (title, flag) = if options.kafka { ("Apache Kafka", " --kafka") } else { ("Kafka Lab", "") };
-        origin.record(
-            "exactly-once",
-            title,
-            &format!("exactly-once --record{flag} --seconds {}", options.seconds),
-            &table,
-        )?;
+        // Some of the trials get a section of their own, so that the results of the others remain.
+        let names: Vec<&str> = trials.iter().map(|(name, _)| *name).collect();
+        let title = if trials.len() < TRIALS.len() { format!("{title}: {}", names.join(", ")) } else { title.into() };
+        let only: String = options.only.iter().flat_map(|name| [" --only ", name]).collect();
+        let command = format!("exactly-once --record{flag}{only} --seconds {}", options.seconds);
+        origin.record("exactly-once", &title, &command, &table)?;
     }
     ensure!(wrong.is_empty(), "exactly-once violations:\n  {}", wrong.join("\n  "));
     Ok(())
