@@ -10,7 +10,9 @@ impl<'a> Tier<'a> {
     /// predecessor deleted segments just before it failed (`RemoteLogManager.findLogStartOffset`).
     pub fn first_offset(self) -> i64 {
         let (start, local_start) = (self.log.log_start_offset(), self.log.local_log_start_offset());
-        if start == local_start || self.find(start).is_some() {
+        // A crash can undo a move of the log start offset, but not the removal of the epochs before it.
+        let start = self.log.epochs().entries().first().map_or(start, |(_, known_from)| start.max(*known_from));
+        if start >= local_start || self.find(start).is_some() {
             return start;
         }
         let later = self.segments.iter().map(|segment| segment.start_offset).filter(|offset| *offset > start);

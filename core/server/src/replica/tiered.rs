@@ -95,7 +95,7 @@ impl ReplicaManager {
             let highest = Tier { log: &partition.log, segments }.highest_offset();
             must_flush = partition.log.set_highest_remote_offset(ctx.disk, highest)?;
             if partition.leadership().is_some() && remote.catalog.is_complete() {
-                let first = Tier { log: &partition.log, segments }.first_offset();
+                let first = Tier { log: &partition.log, segments }.first_offset().min(partition.high_watermark());
                 partition.log.increment_log_start_offset(ctx.disk, first)?;
             }
             if partition.leadership().is_some() && applies_retention {
@@ -126,8 +126,12 @@ impl ReplicaManager {
             known.is_some_and(|known| partition.check_leader(known.leader_epoch).is_ok())
         };
         while let Some(key) = remote.tasks.next_to_copy(ctx.now.mono) {
-            let partition = self.partitions.get_mut(&key).filter(|it| leads(it) && remote.catalog.of(key).is_some());
-            let Some(partition) = partition else { continue };
+            let partition = self.partitions.get_mut(&key).filter(|partition| leads(partition));
+            let (Some(partition), Some(segments)) = (partition, remote.catalog.of(key)) else { continue };
+            // A full disk can keep the log from noting a copy, which must not be repeated for that reason.
+            if (Tier { log: &partition.log, segments }).highest_offset() > partition.log.highest_remote_offset() {
+                continue;
+            }
             if let Some(closed) =
                 partition.log.segment_to_copy(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
             {
