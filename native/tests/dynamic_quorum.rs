@@ -93,6 +93,10 @@ fn the_only_controller_is_replaced_while_the_cluster_runs() {
     drop((old_node, new_node));
     let _restarted = start(&new);
     until("a new topic", || tool("kafka-topics", &["--create", "--if-not-exists", "--topic", "t"]).ok());
+    // The removed controller stays registered until it is unregistered.
+    let unregister = || tool("kafka-cluster", &["unregister-controller", "--id", "1"]);
+    assert_eq!(unregister().unwrap().trim(), "Controller 1 is no longer registered.");
+    assert!(unregister().unwrap_err().contains("not currently registered"));
     assert_eq!(until("a quorum", voters), [false, true]);
 }
 

@@ -98,6 +98,15 @@ impl World {
             // Sends the node's supported versions, given as `NAME=lowest-highest`. An unsupported ApiVersions version
             // gets an error.
             "versions" => self.respond_with_versions(node, &words),
+            "cluster" => self.client.set_cluster_id(Some(words.0[0].to_owned())),
+            // The node is not the one that the client expects.
+            "mistaken" => {
+                let (id, version) = self.requests.get_mut(&node).unwrap().pop_front().expect("it was asked");
+                let response =
+                    ApiVersionsResponse { error_code: ErrorCode::RebootstrapRequired.code(), ..Default::default() };
+                self.receive(node, response_parts::<ApiVersionsRequest>(version, id, &response));
+                output.push(format!("must bootstrap again: {}", self.client.take_rebootstrap()));
+            }
             "after" => {
                 let until = self.now.plus_ms(words.0[0].parse().unwrap());
                 while let Some(at) = self.client.deadline().filter(|&at| at <= until) {
@@ -177,7 +186,8 @@ impl World {
                 let (head, _) = parse_request(&bytes).expect("a request");
                 let (name, version, id) = (head.api_key.name(), head.api_version, head.correlation_id);
                 self.requests.get_mut(&NodeId(node)).unwrap().push_back((id, version));
-                Some(format!("sends {name} {version} to {node}, correlation id {id}"))
+                let names_cluster = if bytes.windows(4).any(|it| it == b"prod") { ", expecting prod" } else { "" };
+                Some(format!("sends {name} {version} to {node}, correlation id {id}{names_cluster}"))
             }
             other => panic!("a client has no business with {other:?}"),
         }
