@@ -87,10 +87,10 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
             cx.pick([(0.0, 0.32), (0.335, 0.785), (0.8, 1.0)], [(0.0, 0.3), (0.31, 0.75), (0.76, 1.0)])[index];
         Rect { x: cx.width * from, w: cx.width * (to - from), ..layout.clients }
     });
-    consumer(cx, canvas, log, consumer_card);
+    let reader = consumer(cx, canvas, log, consumer_card);
     policy(cx, canvas, log, policy_card);
     producer(cx, canvas, producer_card);
-    traffic(cx, canvas, &layout, NodeId(partition.leader));
+    traffic(cx, canvas, &layout, NodeId(partition.leader), reader);
     layout.clients.bottom()
 }
 
@@ -208,8 +208,8 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
     }
 }
 
-/// Draws the records that travel to and from the leader, and those with which a follower catches up.
-fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId) {
+/// Draws the records that travel to the leader and on to `reader`, and those with which a follower catches up.
+fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId, reader: Option<NodeId>) {
     let Some(row) = layout.row(leader) else { return };
     let (x, y, below) = (row.x * 0.35, row.center().1, layout.clients.y);
     let out = Wire::through(&[(row.x, y), (x, y), (x, below - 2.0)]);
@@ -219,6 +219,7 @@ fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId) {
         let records = cargo(&cx.cargo(flight), flight.payload.count, (26.0, 26.0));
         match (flight.hop, layout.row(flight.frame.to)) {
             (Hop::Produce, _) => canvas.fly_bare(cx, flight, &feed, records),
+            (Hop::Consume, _) if reader != Some(flight.frame.to) => {}
             (Hop::Consume, _) => canvas.fly_bare(
                 cx,
                 flight,
@@ -235,17 +236,15 @@ fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId) {
     }
 }
 
-fn consumer(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
+/// Draws one of the topic's consumers, and returns its ID.
+fn consumer(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) -> Option<NodeId> {
     let consumers = widgets::consumers_of(cx, &log.name.topic);
     let position = |id: NodeId| {
         let positions = cx.view.consumers().filter(|it| it.id == id).flat_map(|it| &it.positions);
         positions.filter(|it| it.name == log.name && it.position >= 0).map(|it| it.position).next()
     };
     // The consumer that is furthest behind is the one that needs the remote tier.
-    let Some(view) = consumers.iter().min_by_key(|it| (!cx.is_lit(&format!("consumer:{}", it.name)), position(it.id)))
-    else {
-        return;
-    };
+    let view = consumers.iter().min_by_key(|it| (!cx.is_lit(&format!("consumer:{}", it.name)), position(it.id)))?;
     let (name, position) = (format!("Consumer {}", view.name), position(view.id));
     let state = widgets::consumer_state(view).map(String::from).or(position.map(|it| format!("Position {it}")));
     let reads = log.tiered.as_ref().filter(|tier| tier.remote_reads > 0);
@@ -262,6 +261,7 @@ fn consumer(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
     let class = classes!("sc-card", "tr-client", widgets::consumer_class(view));
     let card = Card::new(format!("consumer:{}", view.name), card, class);
     canvas.card(cx, card.named(name, state.unwrap_or_default()).of_node(view.id), content);
+    Some(view.id)
 }
 
 fn policy(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {

@@ -23,8 +23,8 @@ pub(super) fn topic(cx: &Cx<'_>, group: &str) -> Option<String> {
     cx.view.share_partitions(group).into_iter().find_map(|partition| partition.dead_letter_topic)
 }
 
-/// Draws the newest records of `topic` in `area`, and a wire to it from the partitions that end at the height `from`.
-pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, topic: &str, from: f64, area: Rect) {
+/// Draws the newest records of `topic` in `area`, and a wire to it from the partitions above.
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, topic: &str, area: Rect) {
     let gap = cx.pick(26.0, 12.0);
     let card = Rect { y: area.y + gap, h: area.h - gap, ..area };
     let partitions = cx.partitions_of(topic);
@@ -49,5 +49,5 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, topic: &str, from: f64, are
     let class = classes!("sc-card", "sc-dead-letters", partitions.is_empty().then_some("is-absent"));
     canvas.card(cx, Card::new("dead-letters", card, class).named(format!("Dead-letter topic {topic}"), state), content);
     let x = cx.pick(60.0, 30.0);
-    canvas.wire(&Wire::through(&[(x, from), (x, card.y - 2.0)]), Line::Failure);
+    canvas.wire(&Wire::through(&[(x, area.y), (x, card.y - 2.0)]), Line::Failure);
 }

@@ -118,23 +118,26 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let mut boxes: Vec<GroupBox<'_>> = summaries.iter().map(|summary| GroupBox::new(cx, summary, &views)).collect();
     let is_share = boxes[column::focus(cx, &boxes)].summary.group_type == GroupType::Share;
     let dead_letters = dead_letters::topic(cx, &boxes[column::focus(cx, &boxes)].summary.id);
-    let (top, footer, gap) = match (is_share, &dead_letters) {
-        (true, Some(_)) => cx.pick((44.0, 144.0, 6.0), (52.0, 104.0, 4.0)),
-        (true, None) => cx.pick((44.0, 0.0, 6.0), (52.0, 0.0, 4.0)),
-        (false, _) => cx.pick((62.0, 30.0, 6.0), (32.0, 0.0, 4.0)),
+    let below = if dead_letters.is_some() { cx.pick(144.0, 104.0) } else { 0.0 };
+    let (top, legend, gap) = if is_share {
+        cx.pick((44.0, 0.0, 6.0), (52.0, 0.0, 4.0))
+    } else {
+        cx.pick((62.0, 30.0, 6.0), (32.0, 0.0, 4.0))
     };
-    let (number, space) = (partitions.len(), cx.height - top - footer);
+    let (number, space) = (partitions.len(), cx.height - top - legend);
     let (least, usual, most) =
         if is_share { (share::ROW + 8.0, 180.0, 180.0) } else { (cx.pick(60.0, 54.0), 110.0, 150.0) };
     // The members of a share group need height however few partitions they share.
     let members = if is_share { boxes.iter().map(|group| group.members.len()).sum() } else { 0 };
-    let preferred = space.clamp(number as f64 * least, number as f64 * usual).max(space.min(members as f64 * 190.0));
+    let preferred = space
+        .clamp(number as f64 * least + below, number as f64 * usual + below)
+        .max(space.min(members as f64 * 190.0));
     let has_labels = cx.width >= 900.0 && summaries.iter().any(|group| !group.group_type.is_classic());
     let (group_width, wire_width) =
         cx.pick((if has_labels { 296.0 } else { 236.0 }, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
     let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, preferred.max(300.0)));
-    let height = area.h.min(number as f64 * most);
-    let rows = rect(0.0, top + (area.h - height) / 2.0, cx.width - group_width - wire_width, height);
+    let height = (area.h - below).min(number as f64 * most);
+    let rows = rect(0.0, top + (area.h - below - height) / 2.0, cx.width - group_width - wire_width, height);
     let focus = &boxes[column::focus(cx, &boxes)];
     let mut unowned = 0;
     for (index, name) in partitions.iter().enumerate() {
@@ -156,11 +159,11 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     column::coordinator(cx, canvas, focus, area);
     draw_header(cx, canvas, focus, unowned, rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0)));
     if let Some(topic) = &dead_letters {
-        dead_letters::draw(cx, canvas, topic, rows.bottom(), rect(0.0, area.bottom(), cx.width, footer));
-    } else if footer > 0.0 {
+        dead_letters::draw(cx, canvas, topic, Rect { y: rows.bottom(), h: below, ..rows });
+    } else if legend > 0.0 {
         draw_legend(cx, canvas, focus, boxes.len() > 1, area.bottom() + 8.0);
     }
-    area.bottom() + footer
+    area.bottom() + legend
 }
 
 /// Draws a share group's record states, or another group's phases. `unowned` partitions have no reader.

@@ -32,10 +32,10 @@ impl State {
         match self {
             Self::Active => ("Active", "Active", "is-active", "active-segment"),
             Self::Closed => ("Closed", "Closed", "", "segment"),
-            Self::Waiting => ("Not uploaded", "Waits", "is-waiting", "backlog"),
-            Self::Uploaded => ("Uploaded", "Copied", "", "segment"),
+            Self::Waiting => ("Not uploaded", "Local", "is-waiting", "backlog"),
+            Self::Uploaded => ("Uploaded", "Both", "", "segment"),
             Self::Uploading => ("Uploading", "Upload", "is-unfinished", "segment"),
-            Self::OnlyRemote => ("Only here", "Only", "", "segment"),
+            Self::OnlyRemote => ("Only here", "Remote", "", "segment"),
             Self::AlsoLocal => ("Also on disk", "Both", "", "segment"),
             Self::Deleting => ("Deleting", "Delete", "is-unfinished", "segment"),
         }
