@@ -265,6 +265,7 @@ impl Fuzz {
             ANY_DISKS => Some(Self::inject_directory_fault),
             ANY_STORAGE => Some(Self::inject_storage_fault),
             ANY_TIERED => Some(Self::inject_tiered_fault),
+            ANY_STREAMS_GROUPS => Some(Self::crash_application),
             ANY_SECURITY => Some(Self::inject_security_fault),
             _ => None,
         };

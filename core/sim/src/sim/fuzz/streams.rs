@@ -1,8 +1,9 @@
 //! Adds applications in streams groups (KIP-1071) to a generated cluster, and checks that their tasks converge.
 
-use lab_runtime::view::{ClusterView, GroupType, ProcessState, TaskId};
+use lab_common::random;
+use lab_runtime::view::{Action, ClusterView, GroupType, ProcessState, TaskId};
 
-use super::any::Generator;
+use super::{Fuzz, any::Generator};
 use crate::sim::Scenario;
 
 const STANDBY_REPLICAS: &str = "streams.num.standby.replicas";
@@ -45,6 +46,19 @@ impl Generator {
             self.option(15, &format!("{name}.group.instance.id"), &[name]);
             self.option(100, &format!("{name}.metadata.max.age.ms"), &["5000", "30000"]);
         }
+    }
+}
+
+impl Fuzz {
+    /// Kills an application, preferably one that is processing records, and returns the action that restarts it. Its
+    /// transaction may stay open, and its old member may share the group with the new one of the same process.
+    pub(super) fn crash_application(&mut self) -> Vec<Action> {
+        let view = self.world.view();
+        let running = view.applications().map(|it| &it.consumer).filter(|it| it.process == ProcessState::Alive);
+        let nodes: Vec<_> = running.flat_map(|it| vec![it.id; if it.unprocessed > 0 { 4 } else { 1 }]).collect();
+        let Some(&node) = nodes.get(random::index(&mut self.rng, nodes.len().max(1))) else { return Vec::new() };
+        self.faults += usize::from(self.act(Action::Kill { node }));
+        vec![Action::Start { node }]
     }
 }
 
