@@ -159,8 +159,19 @@ impl Tasks {
         self.running.push(Task { segment, deletes: None, step: recording(ctx, Some(CopyStarted)) });
     }
 
-    pub fn start_deletion(&mut self, ctx: &Ctx, segment: RemoteSegment, reason: &'static str) {
-        self.running.push(Task { segment, deletes: Some(reason), step: recording(ctx, Some(DeleteStarted)) });
+    pub fn start_deletion(
+        &mut self,
+        ctx: &mut Ctx,
+        partition: Option<&mut Partition>,
+        segment: RemoteSegment,
+        reason: &'static str,
+    ) {
+        let listed = Some(segment.state);
+        let mut task = Task { segment, deletes: Some(reason), step: recording(ctx, Some(DeleteStarted)) };
+        // A deletion that is retried has its first record already.
+        if task.advance(ctx, listed, partition).is_none() {
+            self.running.push(task);
+        }
     }
 
     /// Notes the result of a put or a delete.

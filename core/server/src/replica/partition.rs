@@ -53,6 +53,8 @@ pub struct Partition {
     pub(super) tiered: Option<Box<TieredView>>,
     /// The operations on remote storage whose last attempt failed, such as `copy`.
     pub(super) failing_remote_operations: Vec<&'static str>,
+    /// When the last copy to remote storage started.
+    pub(super) last_copy: Time,
 }
 
 #[derive(Clone, Debug)]
@@ -117,6 +119,7 @@ impl Partition {
             cut: VecDeque::new(),
             tiered: None,
             failing_remote_operations: Vec::new(),
+            last_copy: Time::ZERO,
         }
     }
 

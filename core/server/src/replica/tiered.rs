@@ -25,6 +25,8 @@ use crate::{
 
 /// The number of a partition's newest remote segments that its view lists.
 const SEGMENTS_SHOWN: usize = 64;
+/// The interval between copies while deletions fail too (`remote.log.manager.task.retry.backoff.max.ms`).
+const OUTAGE_RETRY_MS: u64 = 30_000;
 const WITHOUT_REMOTE_STORAGE: &str = "the topic has remote.storage.enable=true, but this broker does not have \
     remote.log.storage.system.enable=true, so it keeps all local segments and cannot read remote ones";
 
@@ -128,6 +130,11 @@ impl ReplicaManager {
         while let Some(key) = remote.tasks.next_to_copy(ctx.now.mono) {
             let partition = self.partitions.get_mut(&key).filter(|partition| leads(partition));
             let (Some(partition), Some(segments)) = (partition, remote.catalog.of(key)) else { continue };
+            // Each failed copy leaves a segment to delete. While that fails too, it shows when the store is back.
+            let is_store_down = ["copy", "delete"].iter().all(|it| partition.failing_remote_operations.contains(it));
+            if is_store_down && ctx.now.mono.ms_since(partition.last_copy) < OUTAGE_RETRY_MS {
+                continue;
+            }
             // A full disk can keep the log from noting a copy, which must not be repeated for that reason.
             if (Tier { log: &partition.log, segments }).highest_offset() > partition.log.highest_remote_offset() {
                 continue;
@@ -135,6 +142,7 @@ impl ReplicaManager {
             if let Some(closed) =
                 partition.log.segment_to_copy(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
             {
+                partition.last_copy = ctx.now.mono;
                 remote.tasks.start_copy(ctx, partition, closed, image.offset());
             }
         }
@@ -155,7 +163,8 @@ impl ReplicaManager {
                 None => None,
             };
             if let Some((segment, reason)) = garbage {
-                remote.tasks.start_deletion(ctx, segment.clone(), reason);
+                let segment = segment.clone();
+                remote.tasks.start_deletion(ctx, self.partitions.get_mut(&key), segment, reason);
             }
         }
     }
