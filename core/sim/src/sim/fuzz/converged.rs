@@ -71,7 +71,9 @@ fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Optio
             return Some(format!("{} is in {} for {:?}", it.transactional_id, it.state, it.partitions));
         }
     }
-    for partition in view.headline().iter().map(|h| &h.partition) {
+    let headline = view.headline();
+    let partitions = headline.iter().map(|h| &h.partition);
+    for partition in partitions.filter(|it| !super::tiered::is_recording_failures(view, &it.name)) {
         for (id, r) in partition.replicas.iter().filter_map(|&id| Some((id, view.replica(id, &partition.name)?))) {
             if r.last_stable_offset != r.log_end_offset && !exemptions.may_hang(r) {
                 return Some(format!("a transaction hangs at offset {} of {} on {id}", r.last_stable_offset, r.name));
