@@ -36,6 +36,16 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a leader has to append much while it is isolated, and its successor to die before the log is truncated",
     ),
     (
+        "StandbyReadsAborted",
+        "sim/streams-applications.txt",
+        "an instance has to crash in a transaction whose changelog records its standby task has read",
+    ),
+    (
+        "StandbyPromotedAsIs",
+        "sim/streams-applications.txt",
+        "a standby task has to be behind its changelog at the moment of its promotion",
+    ),
+    (
         "TruncateByLeaderAlone",
         "sim/interleaved-epochs.txt",
         "two unclean elections have to follow each other, with unreplicated records written in between",
