@@ -208,8 +208,8 @@ impl CopiedSegment {
         let (source, position) = (self.sources[0].0, self.lengths[0]);
         let damaged = || Source(DiskError::Broken(format!("segment {} is damaged at {position}", self.base_offset)));
         let first = BatchHeader::parse(&disk.read_at(source, position, HEADER_LEN).map_err(Source)?);
-        let wanted = first.map_err(|_| damaged())?.total_len().max(max_bytes as usize);
-        let bytes = disk.read_at(source, position, wanted).map_err(Source)?;
+        let read_len = first.map_err(|_| damaged())?.total_len().max(max_bytes as usize);
+        let bytes = disk.read_at(source, position, read_len).map_err(Source)?;
         let (mut len, mut next_offset) = (0, self.next_offset);
         while let Some(header) = BatchHeader::parse(&bytes[len..]).ok().filter(|it| it.total_len() <= bytes.len() - len)
         {
