@@ -175,3 +175,28 @@ async fn the_sandbox_opens_calmly_with_its_tools_one_click_away() {
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
+
+#[tokio::test]
+async fn remote_storage_and_disks_are_operated_by_keyboard() {
+    const BROKER: &str = "lab.view().nodes.find(n => n.id === 1).broker";
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=tiered,disks=2"), 1440, 900).await;
+    page.press_button("Cut off remote storage").await;
+    page.act("wait 8s").await;
+    assert!(text_of(&page, "status", "Cluster health").await.contains("Remote storage is unavailable"));
+    assert!(text_of(&page, "group", "Remote storage").await.contains("Unreachable"));
+    page.press_button("Restore remote storage").await;
+
+    let directory = format!("{BROKER}.replicas.find(r => r.topic === 'orders').directory");
+    let target = 3 - page.eval(&directory).await.as_u64().expect("a directory");
+    page.press_button(&format!("To /disk{target} on broker 1")).await;
+    page.act("wait 3s").await;
+    assert_eq!(page.eval(&directory).await, target);
+
+    page.press_button("Inspect broker 1").await;
+    page.press_button("Fail /disk2").await;
+    page.act("wait 3s").await;
+    assert!(text_of(&page, "group", "Broker 1").await.contains("/disk2 failed"));
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}

@@ -79,7 +79,7 @@ pub(super) fn partition_buttons(lab: &Lab, view: &ClusterView, partition: &Topic
         let targets = broker.replica(partition).into_iter().flat_map(|it| directories::moves(node.id, broker, it));
         moves.extend(targets.map(|(action, path)| (action, format!("To {path} on broker {}", node.id))));
     }
-    html! { <>{ buttons(lab, "Remote storage", faults.collect()) }{ buttons(lab, "Move a replica between disks", moves) }</> }
+    html! { <>{ buttons(lab, "Faults of remote storage", faults.collect()) }{ buttons(lab, "Move a replica between disks", moves) }</> }
 }
 
 /// Renders the buttons that fail the disks of a running broker, or repair and replace those of one that is down.
