@@ -117,9 +117,12 @@ impl<'a> Tier<'a> {
     }
 
     /// Returns the offset up to which remote storage has the local records (`RemoteLogManager.findHighestRemoteOffset`).
+    ///
+    /// It is the end of a segment that the log has completely, because a follower can start only from such a segment.
+    /// After an unclean election, the leader therefore copies again what it shares with a diverged one.
     pub fn highest_offset(self) -> i64 {
         let local_start = self.log.local_log_start_offset();
-        match self.chain(local_start).last() {
+        match self.chain(local_start).filter(|(segment, end)| *end > segment.end_offset).last() {
             Some((_, end)) => end - 1,
             None if self.log.log_start_offset() < local_start => local_start - 1,
             None => self.log.highest_remote_offset().min(local_start - 1),
