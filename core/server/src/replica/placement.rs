@@ -12,7 +12,10 @@ use lab_protocol::{
     wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData},
 };
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
-use lab_storage::{disk::DiskError, log::Log};
+use lab_storage::{
+    disk::{Disk, DiskError},
+    log::Log,
+};
 
 use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
 use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
@@ -36,6 +39,7 @@ impl ReplicaManager {
         // The controller learns of a move's destination only once the copy is on disk
         // (`LogManager.recoverAbandonedFutureLogs`). Unlike in Kafka, the original wins as long as it exists.
         if best.is_none()
+            && !self.awaits_source(ctx.disk, key, assigned)
             && let Some(at) = self.online_dirs().into_iter().find(|at| self.dirs[*at].id == assigned)
             && let Some(future) = self.dirs[at].futures.remove(&key)
         {
@@ -43,6 +47,15 @@ impl ReplicaManager {
             best = Some((at, log.map_err(|error| (at, error))?));
         }
         Ok(best)
+    }
+
+    /// Whether the `assigned` directory has only an emptied future replica of `key`, while its source may be in an
+    /// offline directory. An empty log must not take over: its newer leader epoch would later displace the source.
+    pub(super) fn awaits_source(&self, disk: &dyn Disk, key: PartitionKey, assigned: Uuid) -> bool {
+        let future = self.dirs.iter().find(|dir| dir.id == assigned).and_then(|dir| dir.futures.get(&key));
+        let is_emptied =
+            |path: &String| disk.list(path).is_ok_and(|files| !files.iter().any(|it| it.ends_with(".log")));
+        self.dirs.iter().any(|dir| !dir.is_online()) && future.is_some_and(is_emptied)
     }
 
     /// Claims the logs of partition `key` in all directories, and keeps the most up-to-date one. There are two after a
