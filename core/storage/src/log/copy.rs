@@ -104,7 +104,7 @@ impl LogCopy {
 
     /// Copies the log's other files, and returns everything that the caller must sync. The copy must be complete.
     pub fn sync(&mut self, log: &Log, disk: &mut dyn Disk) -> Result<Vec<SyncTarget>, CopyError> {
-        let small = self.copy_small_files(log, disk)?;
+        let small = self.copy_small_files(log, disk, false)?;
         self.synced_to = Some(log.log_end_offset());
         let files = self.segments.iter().flat_map(|segment| segment.copies).map(SyncTarget::File);
         Ok(files.chain(small.into_iter().map(SyncTarget::Path)).collect())
@@ -114,7 +114,8 @@ impl LogCopy {
     /// the caller must close. After an error, `log` is unchanged.
     pub fn take_over(&mut self, log: &mut Log, disk: &mut dyn Disk, dir: &str) -> Result<Vec<FileId>, CopyError> {
         let synced_to = self.synced_to.expect("only a synced copy takes over");
-        self.copy_small_files(log, disk)?;
+        // A tiered log cannot rebuild its leader epochs and producer snapshots from its local segments.
+        self.copy_small_files(log, disk, log.has_remote_tier())?;
         disk.rename(&self.dir, dir).map_err(Target)?;
         let mut old = Vec::new();
         for (segment, copy) in log.segments.iter_mut().zip(self.segments.drain(..)) {
@@ -180,7 +181,7 @@ impl LogCopy {
     }
 
     /// Makes the files outside `KINDS`, such as snapshots and checkpoints, equal to the log's. Returns their paths.
-    fn copy_small_files(&self, log: &Log, disk: &mut dyn Disk) -> Result<Vec<String>, CopyError> {
+    fn copy_small_files(&self, log: &Log, disk: &mut dyn Disk, durable: bool) -> Result<Vec<String>, CopyError> {
         let is_small = |name: &String| {
             !files::parse(name).is_some_and(|(_, kind)| KINDS.contains(&kind))
                 && !TEMPORARY.iter().any(|ending| name.ends_with(ending))
@@ -195,7 +196,7 @@ impl LogCopy {
         for name in &names {
             let bytes = disk.read(&format!("{}/{name}", log.dir)).map_err(Source)?;
             if disk.read(&path(name)).ok().as_ref() != Some(&bytes) {
-                disk.replace(&path(name), &bytes, false).map_err(Target)?;
+                disk.replace(&path(name), &bytes, durable).map_err(Target)?;
             }
         }
         Ok(names.iter().map(path).collect())
