@@ -55,6 +55,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "log::tests::text_files",
         "a log has to be truncated within one fsync, and power to be lost soon after",
     ),
+    ("MoveIgnoresTruncation", "log::tests::text_files", "a replica has to truncate records that its move has copied"),
     (
         "HeartbeatInVain",
         "group::tests::groups_do_as_it_is_written",

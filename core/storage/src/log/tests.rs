@@ -8,7 +8,7 @@ use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches
 use lab_testkit::CommandArgs;
 
 use super::{
-    AppendError, Appended, Flush, Log, LogConfig, OpenFrom, Recovery, checkpoint,
+    AppendError, Appended, Flush, Log, LogConfig, LogCopy, OpenFrom, Recovery, checkpoint,
     cleaner::{
         OffsetMap,
         tests::{CrashingDisk, clean},
@@ -34,6 +34,8 @@ struct World {
     logs: BTreeMap<String, Log>,
     /// The flush that the script command `flush-begins` started and that `flush-ends` has not completed yet.
     flush: Option<Flush>,
+    /// The copy that the script command `copy` started and that has not taken over yet.
+    copy: Option<LogCopy>,
     now_ms: i64,
 }
 
@@ -97,6 +99,19 @@ impl World {
             "roll" => {
                 let (log, disk) = self.parts();
                 log.roll(disk)?;
+            }
+            "copy" => {
+                let (log, disk) = self.parts();
+                let (mut copy, mut budget) = (LogCopy::start(log, disk, words.0[0].into()).unwrap(), 1 << 20);
+                assert!(copy.advance(log, disk, &mut budget).unwrap());
+                self.copy = Some(copy);
+            }
+            "take-over" => {
+                let (mut copy, mut budget) = (self.copy.take().expect("it began"), 1 << 20);
+                let (log, disk) = self.parts();
+                assert!(copy.advance(log, disk, &mut budget).unwrap());
+                copy.sync(log, disk).unwrap();
+                copy.take_over(log, disk, words.0[0]).unwrap().into_iter().for_each(|file| disk.close(file));
             }
             "clean" => out = self.clean(words)?,
             "retain" => out = self.retain(words)?,
