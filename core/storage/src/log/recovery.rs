@@ -12,7 +12,7 @@ use super::{
     segment::Segment,
     tier::Tier,
 };
-use crate::disk::{Disk, DiskResult};
+use crate::disk::{Disk, DiskError, DiskResult};
 
 /// The checkpointed state of a log, read from the data directory before the log is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,6 +80,14 @@ impl Log {
         let epochs_known = log.epochs.load(disk);
         let (bases, is_tiered) = files::find(disk, dir)?;
         (log.tier, log.epochs.is_durable) = (is_tiered.then_some(Tier::UNKNOWN), is_tiered);
+        // Epochs rebuilt from the local segments would disown the remote ones, which a leader would then delete.
+        if is_tiered && !epochs_known && bases.first().is_some_and(|(base, _)| *base > from.log_start_offset) {
+            let path = log.epochs.path();
+            return Err(DiskError::Broken(format!(
+                "{path} is missing or damaged, and the records in remote storage depend on it; restore it, or remove \
+                 this replica's directory if another replica is in sync"
+            )));
+        }
         let mut recovery = log.open_segments(disk, &bases, &from)?;
         if log.segments.is_empty() {
             log.segments.push(Segment::create(disk, dir, from.log_start_offset.max(0))?);

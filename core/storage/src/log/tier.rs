@@ -205,8 +205,11 @@ impl Log {
     /// Writes the marker from which recovery learns that the log may start before its first segment.
     fn join_remote_tier(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.tier.is_none() {
+            // Recovery relies on the leader epochs once it finds the marker.
+            self.epochs.is_durable = true;
+            self.epochs.store(disk, self.epochs.entries().to_vec())?;
             disk.replace(&files::tier_marker(&self.dir), b"", false)?;
-            (self.tier, self.epochs.is_durable) = (Some(Tier::UNKNOWN), true);
+            self.tier = Some(Tier::UNKNOWN);
         }
         Ok(())
     }
