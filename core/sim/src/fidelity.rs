@@ -255,6 +255,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(Area::Broker, "The uniform and simple assignors balance as Kafka's do, but may choose other members."),
     not_built(Area::Broker, "Custom server-side assignors are not supported."),
+    choice(
+        Area::Broker,
+        "A streams group's topology may have 10,000 subtopologies, topics and copartition groups in total, and 100,000 tasks. Kafka has no such limits.",
+    ),
     not_built(
         Area::Broker,
         "The regular expressions of consumer groups and ListTransactions have RE2/J's syntax, but Unicode classes are rejected, (?i) applies only to ASCII letters, and the error messages differ. A pattern above 16 KiB, of about 4,000 states or nested about 50 deep is rejected too.",

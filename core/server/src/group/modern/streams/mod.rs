@@ -29,6 +29,9 @@ use super::{Kind, ModernGroup, Role, Unit};
 /// The name of the only task assignor.
 pub(super) const STICKY: &str = "sticky";
 
+/// The largest number of tasks in a topology, and in a heartbeat.
+const TASKS_MAX: u64 = 100_000;
+
 /// The stored state that only a streams group has.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StreamsState {
@@ -121,6 +124,12 @@ impl ModernGroup {
 fn inputs(subtopology: &Subtopology) -> impl Iterator<Item = &str> {
     let repartition = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
     subtopology.source_topics.iter().chain(repartition).map(String::as_str)
+}
+
+/// Whether the task counts of these subtopologies exceed [`TASKS_MAX`]. Each task holds a copy of its subtopology's ID,
+/// so it counts once more for every 64 bytes of that.
+fn has_too_many_tasks<'a>(counts: impl Iterator<Item = (&'a str, usize)>) -> bool {
+    counts.map(|(id, count)| count as u64 * (1 + id.len() as u64 / 64)).sum::<u64>() > TASKS_MAX
 }
 
 /// Returns `topology` in the form in which it is stored and compared.

@@ -8,6 +8,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::seam::Ctx;
 
+use super::{TASKS_MAX, has_too_many_tasks};
 use crate::{
     group::{
         Caller, GroupCoordinator, GroupResponse,
@@ -18,6 +19,10 @@ use crate::{
     },
     metadata::image::MetadataImage,
 };
+
+/// The largest number of subtopologies, topics and copartition groups in a topology. Deriving its partition counts can
+/// take quadratic time.
+const TOPOLOGY_ENTRIES_MAX: usize = 10_000;
 
 impl GroupCoordinator {
     pub(crate) fn streams_heartbeat(
@@ -62,10 +67,23 @@ fn check_heartbeat(request: &StreamsGroupHeartbeatRequest) -> Result<(), GroupEr
     }
     let is_uniform = lists.iter().all(|(_, list)| list.is_some() == request.active_tasks.is_some());
     check(is_uniform, "If one task-type is non-null, all must be non-null.")?;
+    let owned = lists.into_iter().filter_map(|(_, list)| list.as_ref()).flatten();
+    if has_too_many_tasks(owned.map(|it| (it.subtopology_id.as_str(), it.partitions.len()))) {
+        return check(false, &format!("The member reports more than {TASKS_MAX} tasks."));
+    }
     check(topology.is_none(), "Topology can only be provided when (re-)joining.")
 }
 
 fn check_topology(topology: &Topology) -> Result<(), GroupError> {
+    let entries = |it: &Subtopology| {
+        let internal = it.repartition_source_topics.len() + it.state_changelog_topics.len();
+        1 + it.source_topics.len() + it.repartition_sink_topics.len() + internal + it.copartition_groups.len()
+    };
+    if topology.subtopologies.iter().map(entries).sum::<usize>() > TOPOLOGY_ENTRIES_MAX {
+        let message =
+            format!("The topology has more than {TOPOLOGY_ENTRIES_MAX} subtopologies, topics and copartition groups.");
+        return Err(GroupError::new(ErrorCode::StreamsInvalidTopology, message));
+    }
     let mut changelogs = topology.subtopologies.iter().flat_map(|it| &it.state_changelog_topics);
     if let Some(topic) = changelogs.find(|topic| topic.partitions != 0) {
         let message = format!(

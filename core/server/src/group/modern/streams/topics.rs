@@ -9,7 +9,7 @@ use lab_protocol::wire::{
     streams_group_heartbeat::{CopartitionGroup, KeyValue, Status, StatusCode, Subtopology, TaskIds, TopicInfo},
 };
 
-use super::{assignor::TaskCount, inputs};
+use super::{TASKS_MAX, assignor::TaskCount, has_too_many_tasks, inputs};
 use crate::{group::modern::GroupError, metadata::image::MetadataImage};
 
 /// The number of topics that a status names.
@@ -62,7 +62,8 @@ impl Configured {
 
     /// Rejects tasks that a member reports although the topology does not have them.
     pub fn check_tasks(&self, TaskIds { subtopology_id: id, partitions }: &TaskIds) -> Result<(), GroupError> {
-        let message = match self.tasks.iter().find(|it| it.subtopology == *id) {
+        let found = self.tasks.binary_search_by(|it| it.subtopology.cmp(id)).ok();
+        let message = match found.map(|at| &self.tasks[at]) {
             None if self.is_ready() => Some(format!("Subtopology {id} does not exist in the topology.")),
             None => None,
             Some(&TaskCount { count, .. }) => partitions.iter().find(|task| !(0..count).contains(task)).map(|task| {
@@ -82,8 +83,13 @@ impl<'a> Counts<'a> {
             return Err(Fault::Topics(status(StatusCode::MissingSourceTopics, detail)));
         }
         self.derive_repartition_topics()?;
+        let repartition: BTreeSet<&str> = self.repartition_topics().map(|topic| topic.name.as_str()).collect();
+        let fixed = self.repartition_topics().filter(|topic| topic.partitions != 0).map(|topic| topic.name.as_str());
+        let fixed: BTreeMap<&str, i32> = fixed.map(|name| (name, self.count(name))).collect();
         for subtopology in self.subtopologies {
-            subtopology.copartition_groups.iter().try_for_each(|group| self.copartition(subtopology, group))?;
+            for group in &subtopology.copartition_groups {
+                self.copartition(subtopology, group, &repartition, &fixed)?;
+            }
         }
         let mut tasks = Vec::new();
         for subtopology in self.subtopologies {
@@ -97,6 +103,9 @@ impl<'a> Counts<'a> {
         let mut configured = Configured { derived: std::mem::take(&mut self.derived), ..Configured::default() };
         configured.missing = self.missing_topics(&configured)?;
         if configured.missing.is_empty() {
+            if has_too_many_tasks(tasks.iter().map(|it| (it.subtopology.as_str(), it.count.max(0) as usize))) {
+                return Err(Fault::Topology(format!("The topology has more than {TASKS_MAX} tasks.")));
+            }
             configured.tasks = tasks;
         } else {
             let names = summary(configured.missing.iter().map(|topic| topic.name.as_str()).collect());
@@ -152,18 +161,22 @@ impl<'a> Counts<'a> {
     }
 
     /// Gives the repartition topics of a join the partition count of its source topics, which must all have the same
-    /// (`CopartitionedTopicsEnforcer`).
-    fn copartition(&mut self, subtopology: &Subtopology, group: &CopartitionGroup) -> Result<(), Fault> {
+    /// (`CopartitionedTopicsEnforcer`). `repartition` has all repartition topics, and `fixed` those with a fixed count.
+    fn copartition(
+        &mut self,
+        subtopology: &Subtopology,
+        group: &CopartitionGroup,
+        repartition: &BTreeSet<&str>,
+        fixed: &BTreeMap<&str, i32>,
+    ) -> Result<(), Fault> {
         let sources = group.source_topics.iter().filter_map(|&at| subtopology.source_topics.get(at as usize));
         let repartitioned = (group.repartition_source_topics.iter())
             .filter_map(|&at| subtopology.repartition_source_topics.get(at as usize).map(|topic| &topic.name));
         let (internal, external): (BTreeMap<&str, i32>, BTreeMap<&str, i32>) = (sources.chain(repartitioned))
             .map(|name| (name.as_str(), self.count(name)))
-            .partition(|(name, _)| self.repartition_topics().any(|topic| topic.name == *name));
-        let fixed = self.repartition_topics().filter(|topic| topic.partitions != 0).map(|topic| topic.name.as_str());
-        let fixed: BTreeMap<&str, i32> = fixed.map(|name| (name, self.count(name))).collect();
+            .partition(|(name, _)| repartition.contains(*name));
         // In a join of only repartition topics, Kafka considers every fixed count of the topology.
-        let (deciding, named) = if external.is_empty() { (&fixed, &internal) } else { (&external, &external) };
+        let (deciding, named) = if external.is_empty() { (fixed, &internal) } else { (&external, &external) };
         let Some(&count) = deciding.values().next().or(internal.values().max()) else { return Ok(()) };
         if !named.is_empty() && deciding.values().any(|other| *other != count) {
             let counts = named.iter().map(|(name, count)| format!("{name}={count}")).collect::<Vec<_>>().join(", ");
