@@ -239,6 +239,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Broker,
         "Metrics are served over HTTP instead of JMX. Nodes also report consumer lag, which Kafka leaves to an exporter. A leader's MaxLag includes its followers' lag. kafka_topic_partition_under_replicated_partition ignores replicas that a reassignment is adding, as the broker's metric does; kafka_exporter counts them.",
     ),
+    not_built(
+        Area::Broker,
+        "Only the size of a request limits its arrays and tagged fields. Kafka rejects an array of more than 1,000,000 elements, and more than 10,000 tagged fields.",
+    ),
     not_built(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
     choice(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
     choice(
@@ -306,6 +310,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     not_built(
         Area::Replication,
         "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect.",
+    ),
+    choice(
+        Area::Replication,
+        "Compaction keeps the header of the last batch that it cleans, even if no record remains. Kafka does so only if the batch ends at the high watermark. Both keep the header of a producer's last batch.",
     ),
     choice(
         Area::Replication,
