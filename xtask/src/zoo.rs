@@ -173,6 +173,23 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     ("SplitRepeatsSequence", "sim/split-batch.txt", "generated batches stay below the size limit"),
     ("SplitBatchRenumbered", "sim/split-batch.txt", "generated batches stay below the size limit"),
+    (
+        "FailedDirectoryUnreported",
+        "sim/log-dirs-invariants.txt",
+        "a leader's directory has to stay failed while its broker runs",
+    ),
+    ("OfflineReplicaRecreated", "sim/log-dirs-invariants.txt", "a broker has to restart while a directory is offline"),
+    (
+        "DirectoryFailureNeverTimesOut",
+        "sim/log-dirs-invariants.txt",
+        "a directory has to fail while the controller is unreachable",
+    ),
+    ("OneMarkerSuffices", "sim/log-dirs-invariants.txt", "one directory has to lose its clean-shutdown marker"),
+    (
+        "LeaderInFailedDirectory",
+        "sim/log-dirs-invariants.txt",
+        "no invariant covers the election of an offline replica",
+    ),
     ("AckBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
     ("FetchBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
 ];
