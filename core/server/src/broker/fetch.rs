@@ -75,13 +75,12 @@ impl Api for FetchRequest {
                 if let Some(client) = broker.conns.client_mut(reply.conn).filter(|_| replica.is_none()) {
                     client.record_fetch(session.id, &partitions);
                 }
-                let by_id = version >= BY_ID_SINCE;
                 let plan = FetchPlan {
                     replica,
                     min_bytes,
                     max_bytes,
                     read_committed,
-                    by_id,
+                    by_id: version >= BY_ID_SINCE,
                     version,
                     partitions,
                     session,

@@ -27,6 +27,7 @@ use super::MarkerPart;
 pub use super::modern::share_offsets::StateCall;
 
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "effects are consumed within the input that causes them")]
 pub enum Effect {
     Answer(Reply, GroupResponse),
     /// The results for some of the groups in a DeleteGroups or OffsetFetch request, with the id of the pending response
@@ -61,6 +62,7 @@ pub enum GroupResponse {
 /// The action that the group coordinator takes once a write to `__consumer_offsets` has reached all in-sync replicas,
 /// or has failed.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "most continuations hold a response")]
 pub enum Continuation {
     /// Do nothing when the write to `__consumer_offsets` completes, because no request is waiting for it.
     Nothing,

@@ -199,9 +199,7 @@ async fn run<M: Viewed>(
     };
     security::enable_tls(&driver, plan.id, plan.tls);
     driver.set_remote_store(plan.remote);
-    for (port, acceptor) in plan.ports {
-        driver.serve_as(port, acceptor);
-    }
+    plan.ports.into_iter().for_each(|(port, acceptor)| driver.serve_as(port, acceptor));
     let requests = Requests::shared();
     driver.set_tap(Some(tap(&requests, None)));
     let _ = tell_started.send(Ok(()));

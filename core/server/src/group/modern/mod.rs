@@ -173,6 +173,7 @@ struct ShareTopics {
 
 /// The content of one record. `None` is a tombstone.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "a change exists only while it is written or replayed")]
 enum Change {
     /// The group epoch and the metadata hash. The tombstone deletes the group.
     Epoch(Option<(i32, i64)>),
