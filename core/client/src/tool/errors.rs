@@ -8,12 +8,8 @@ use super::cluster::ToolError;
 /// The Kafka errors that the command-line tools can print. Each entry is (error code, Java exception class without the
 /// `Exception` suffix, default message).
 const ERRORS: &[(ErrorCode, &str, &str)] = &[
-    (ErrorCode::KafkaStorageError, "KafkaStorage", "Disk error when trying to access log file on the disk."),
-    (
-        ErrorCode::LogDirNotFound,
-        "LogDirNotFound",
-        "The user-specified log directory is not found in the broker config.",
-    ),
+    (KafkaStorageError, "KafkaStorage", "Disk error when trying to access log file on the disk."),
+    (LogDirNotFound, "LogDirNotFound", "The user-specified log directory is not found in the broker config."),
     (UnknownServerError, "UnknownServer", "The server experienced an unexpected error when processing the request."),
     (
         OffsetOutOfRange,

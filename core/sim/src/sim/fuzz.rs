@@ -302,7 +302,7 @@ impl Fuzz {
         let enough = |world: &World| enough(world) || tiered::has_lost_metadata(world);
         self.heal();
         self.cleanup = self.cleanup_commands();
-        self.converge(&enough)?;
+        self.converge(enough)?;
         if enough(&self.world) {
             return Ok(());
         }
@@ -317,7 +317,7 @@ impl Fuzz {
             QUIET_MS - 15_000
         });
         // Members keep committing offsets, so check at a moment when no commit is in flight.
-        self.converge(&enough)?;
+        self.converge(enough)?;
         if !enough(&self.world) {
             self.world.check_converged();
             self.survive_store_outage(enough)?;

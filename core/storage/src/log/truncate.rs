@@ -144,7 +144,7 @@ impl ProducerStates {
             let mut scan = Scan::new(segment.file, position, segment.size, SMALL_WINDOW);
             while let Some((position, header)) = scan.header(disk).map_err(|error| error.into_disk_error(dir))? {
                 let mut records = Bytes::new();
-                if ProducerStates::wants_body(&header) {
+                if Self::wants_body(&header) {
                     let (from, len) = (position + HEADER_LEN as u64, header.total_len() - HEADER_LEN);
                     records = disk.read_at(segment.file, from, len)?;
                 }
