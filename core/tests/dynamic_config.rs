@@ -94,12 +94,27 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
 
 /// The dynamic broker settings that have their own test instead of an entry in `CASES`. Most of those tests are in this
 /// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`. `cordoned.log.dirs` is
-/// tested in `core/testdata/sim/cordon.txt`.
+/// tested in `core/testdata/sim/cordon.txt`, and tiered storage in the scripts `tiered-*.txt` beside it. The recorded
+/// responses in `core/testdata/answers` cover dead letters, streams groups and `max.decompressed.message.bytes`. No test
+/// changes `remote.list.offsets.request.timeout.ms`, which only ListOffsets requests before version 10 use.
 const TESTED_SEPARATELY: &[&str] = &[
     "cordoned.log.dirs",
     "group.consumer.assignment.interval.ms",
     "group.share.assignment.interval.ms",
+    "errors.deadletterqueue.auto.create.topics.enable",
+    "errors.deadletterqueue.topic.name.prefix",
+    "follower.fetch.last.tiered.offset.enable",
+    "group.streams.assignment.interval.ms",
+    "log.local.retention.bytes",
+    "log.local.retention.ms",
     "log.preallocate",
+    "log.remote.copy.lag.bytes",
+    "log.remote.copy.lag.ms",
+    "max.decompressed.message.bytes",
+    "remote.fetch.max.wait.ms",
+    "remote.list.offsets.request.timeout.ms",
+    "remote.log.manager.copy.max.bytes.per.second",
+    "remote.log.manager.fetch.max.bytes.per.second",
     "max.connection.creation.rate",
     "max.connections",
     "max.connections.per.ip",

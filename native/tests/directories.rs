@@ -428,14 +428,14 @@ fn a_directory_keeps_its_formatted_feature_levels_until_they_are_upgraded() {
         Node::formatted_with("offsets.topic.replication.factor=1", &["-f", "group.version=0", "-f", "share.version=0"]);
     let _running = node.start();
     produce(node.port, "t", "one");
-    assert_eq!(group_features(node.port), "0 0 0");
+    assert_eq!(group_features(node.port), "0 0 1");
     let consume =
         "kafka-console-consumer --topic t --from-beginning --max-messages 1 --command-property group.protocol=consumer";
     let mut too_early = lab(&["tool"]);
     too_early.args(consume.split(' ')).args(["--bootstrap-server", &format!("127.0.0.1:{}", node.port)]);
     rejected(too_early, "ERROR");
     tool(node.port, "kafka-features upgrade --feature group.version=1 --feature share.version=1");
-    until("the new levels", || (group_features(node.port) == "1 1 0").then_some(()));
+    until("the new levels", || (group_features(node.port) == "1 1 1").then_some(()));
     assert_eq!(tool(node.port, consume), "one\n");
 }
 

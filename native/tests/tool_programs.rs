@@ -467,7 +467,7 @@ fn help_lists_the_tools_and_their_options() {
         let output = run(args);
         assert_eq!(output.status.code(), Some(status), "{args:?}");
         let text = String::from_utf8(if status == 0 { output.stdout } else { output.stderr }).unwrap();
-        assert_eq!(text.lines().filter(|line| line.starts_with("  kafka-")).count(), 20, "{text}");
+        assert_eq!(text.lines().filter(|line| line.starts_with("  kafka-")).count(), 21, "{text}");
     }
     let output = run(&["tool", "kafka-topics.sh", "--help"]);
     assert!(output.status.success() && String::from_utf8(output.stdout).unwrap().contains("--topic <value>"));

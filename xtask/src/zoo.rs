@@ -190,6 +190,27 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/log-dirs-invariants.txt",
         "no invariant covers the election of an offline replica",
     ),
+    ("DeleteLocalBeforeCopy", "sim/tiered-cleanup.txt", "the fuzzer misses it for an unknown reason"),
+    (
+        "RemoteReadIgnoresEpoch",
+        "sim/tiered-invariants.txt",
+        "a leader has to copy records that an unclean election then discards",
+    ),
+    (
+        "RemoteFetchBlocksLocal",
+        "sim/tiered-invariants.txt",
+        "one fetch has to cover a remote and a local partition while the store fails",
+    ),
+    (
+        "ShareArchivingNotResumed",
+        "sim/share-dead-letters.txt",
+        "a leader has to fail while a record waits for its dead letter",
+    ),
+    (
+        "ShareLostDeadLetterNotRetried",
+        "sim/share-dead-letters.txt",
+        "a broker has to fail while a dead letter is on its way to it",
+    ),
     ("AckBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
     ("FetchBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
 ];

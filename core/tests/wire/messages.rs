@@ -180,6 +180,8 @@ macro_rules! for_each_message {
             metadata_records::UnfenceBrokerRecord;
             metadata_records::ClearElrRecord;
             metadata_records::UnregisterControllerRecord;
+            assign_replicas_to_dirs::AssignReplicasToDirsRequest;
+            assign_replicas_to_dirs::AssignReplicasToDirsResponse;
             unregister_controller::UnregisterControllerRequest;
             unregister_controller::UnregisterControllerResponse;
             consumer_protocol::ConsumerProtocolSubscription = ConsumerProtocolSubscription;

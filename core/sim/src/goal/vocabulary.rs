@@ -71,7 +71,9 @@ mod tests {
         include_str!("../../../testdata/sim/goals-security.txt"),
         include_str!("../../../testdata/sim/goals-share-groups.txt"),
         include_str!("../../../testdata/sim/goals-transactions.txt"),
+        include_str!("../../../testdata/sim/goals-storage.txt"),
         include_str!("../../../testdata/sim/goals-words.txt"),
+        include_str!("../../../testdata/sim/streams-applications.txt"),
     ];
 
     #[test]

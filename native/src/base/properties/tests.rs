@@ -56,10 +56,6 @@ fn a_bad_value_names_key_value_and_what_is_allowed() {
         ("node.id=-3", "node.id=-3 is not allowed: a whole number from 0 to 2147483647"),
         ("controller.quorum.voters=1", "controller.quorum.voters=1 is not allowed: a list of ID@HOST:PORT"),
         (
-            "log.dirs=/a,/b",
-            "log.dirs=/a,/b is not allowed: only one directory is supported; keep the first, or start a node for each",
-        ),
-        (
             "delegation.token.secret.key=hunter2",
             "delegation.token.secret.key=[hidden] is not allowed: delegation tokens are not supported. Remove the key to run without them",
         ),

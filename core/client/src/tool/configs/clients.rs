@@ -103,6 +103,14 @@ pub(super) fn alter(
     let keys = || changes.iter().map(|(key, _)| *key);
     let is_known = |key: &&str| quotas.contains(key) || (is_user && scram_mechanism(key).is_some());
     if !keys().all(|key| is_known(&key)) {
+        if kind == "ip" {
+            let unknown = keys().filter(|key| !is_known(key)).collect::<Vec<_>>().join(", ");
+            return failed(format!(
+                "Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config \
+                 names: {}",
+                printable(&unknown)
+            ));
+        }
         // An unknown name may be part of a password that lacks its brackets, so it is not printed.
         let scram = if is_user { ", SCRAM-SHA-256 and SCRAM-SHA-512" } else { "" };
         return failed(format!("Unexpected config name for '{kind}s'. The configs are {}{scram}", quotas.join(", ")));

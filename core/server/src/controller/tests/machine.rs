@@ -152,8 +152,9 @@ fn api_versions_tells_features_and_answers_what_it_does_not_serve() {
     let expected = [
         ("eligible.leader.replicas.version", 1),
         ("group.version", 1),
-        ("metadata.version", 30),
-        ("share.version", 1),
+        ("metadata.version", 33),
+        ("share.version", 2),
+        ("streams.version", 1),
         ("transaction.version", 2),
     ];
     assert_eq!(levels, expected);

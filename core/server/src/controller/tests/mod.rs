@@ -248,10 +248,11 @@ pub(super) fn registration(broker_id: i32, incarnation: u8) -> BrokerRegistratio
             security_protocol: 0,
         }],
         features: vec![
-            feature("metadata.version", 7, 30),
+            feature("metadata.version", 7, 33),
             feature("eligible.leader.replicas.version", 0, 1),
             feature("group.version", 0, 1),
-            feature("share.version", 0, 1),
+            feature("share.version", 0, 2),
+            feature("streams.version", 0, 1),
             feature("transaction.version", 0, 2),
         ],
         log_dirs: vec![Uuid([broker_id as u8; 16])],

@@ -141,8 +141,10 @@ fn every_choice_has_words_and_a_default_that_it_allows() {
                     let mut draft = Draft::new(text);
                     draft.choose(i, choice.key, Some(value));
                     // A choice can conflict with the broker count or the group type, which the error then names.
-                    let is_conflict =
-                        |why: &str| ["brokers", "group.protocol", "share"].iter().any(|it| why.contains(it));
+                    // Only a streams group has its changelog topic created for it.
+                    let is_conflict = |why: &str| {
+                        ["brokers", "group.protocol", "share", "-changelog"].iter().any(|it| why.contains(it))
+                    };
                     let possible = draft.wrong().is_none_or(is_conflict);
                     assert!(possible, "{name}: {}={value}: {:?}", choice.key, draft.wrong());
                 }
