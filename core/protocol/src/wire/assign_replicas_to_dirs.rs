@@ -44,27 +44,27 @@ pub struct AssignReplicasToDirsResponse {
     #[wire(versions = "0+")]
     pub error_code: i16,
     #[wire(versions = "0+")]
-    pub directories: Vec<DirectoryResult>,
+    pub directories: Vec<ResponseDirectoryData>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-pub struct DirectoryResult {
+pub struct ResponseDirectoryData {
     #[wire(versions = "0+")]
     pub id: Uuid,
     #[wire(versions = "0+")]
-    pub topics: Vec<TopicResult>,
+    pub topics: Vec<ResponseTopicData>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-pub struct TopicResult {
+pub struct ResponseTopicData {
     #[wire(versions = "0+")]
     pub topic_id: Uuid,
     #[wire(versions = "0+")]
-    pub partitions: Vec<PartitionResult>,
+    pub partitions: Vec<ResponsePartitionData>,
 }
 
 #[derive(Clone, Debug, PartialEq, Message)]
-pub struct PartitionResult {
+pub struct ResponsePartitionData {
     #[wire(versions = "0+")]
     pub partition_index: i32,
     #[wire(versions = "0+")]

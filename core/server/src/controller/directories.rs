@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     assign_replicas_to_dirs::{
-        AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, DirectoryResult, PartitionResult, TopicResult,
+        AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ResponseDirectoryData, ResponsePartitionData,
+        ResponseTopicData,
     },
     error::ErrorCode,
     metadata_records::BrokerRegistrationChangeRecord,
@@ -56,11 +57,11 @@ impl Command for AssignReplicasToDirsRequest {
                 let partitions = topic.partitions.iter().map(|partition| {
                     let error = decide(directory.id, topic.topic_id, partition.partition_index).err();
                     let error_code = error.unwrap_or(ErrorCode::None).code();
-                    PartitionResult { partition_index: partition.partition_index, error_code }
+                    ResponsePartitionData { partition_index: partition.partition_index, error_code }
                 });
-                topics.push(TopicResult { topic_id: topic.topic_id, partitions: partitions.collect() });
+                topics.push(ResponseTopicData { topic_id: topic.topic_id, partitions: partitions.collect() });
             }
-            response.directories.push(DirectoryResult { id: directory.id, topics });
+            response.directories.push(ResponseDirectoryData { id: directory.id, topics });
         }
         Decision { batch, response }
     }
