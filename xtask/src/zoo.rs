@@ -190,7 +190,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/log-dirs-invariants.txt",
         "no invariant covers the election of an offline replica",
     ),
-    ("DeleteLocalBeforeCopy", "sim/tiered-cleanup.txt", "the fuzzer misses it for an unknown reason"),
+    ("DeleteLocalBeforeCopy", "sim/tiered-cleanup.txt", "a fuzzer run with this bug does not end in time"),
     (
         "RemoteReadIgnoresEpoch",
         "sim/tiered-invariants.txt",
@@ -209,7 +209,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "ShareLostDeadLetterNotRetried",
         "sim/share-dead-letters.txt",
-        "a broker has to fail while a dead letter is on its way to it",
+        "a broker has to fail just before a dead letter is sent to it",
     ),
     ("AckBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
     ("FetchBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
