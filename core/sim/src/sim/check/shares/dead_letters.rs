@@ -102,7 +102,7 @@ impl Shares {
         for (Letter { key, offset, record, .. }, error_code) in std::mem::take(&mut self.dead_letters.answered) {
             let Some(history) = self.partitions.get_mut(&key) else { continue };
             match ErrorCode::from_code(error_code) {
-                ErrorCode::None => _ = history.dead_lettered.get_or_insert(offset, ()),
+                ErrorCode::None => history.dead_lettered.get_or_insert(offset, ()),
                 ErrorCode::NotLeaderOrFollower => {}
                 _ => history.dead_letter_rejected_at = Some(now),
             }
