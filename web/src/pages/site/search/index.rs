@@ -266,11 +266,13 @@ mod tests {
             ("Kafka against RabbitMQ", "#handbook=topics-and-partitions/rabbitmq"),
             ("ZooKeeper against KRaft", "#handbook=kraft-controllers/zookeeper"),
         ]);
-        // Two lessons teach this subject, and they come first.
-        let expected =
-            ["#lesson=poison-pill", "#lesson=connect-in-practice", "#handbook=offsets-and-delivery/dead-letter"];
+        // Several lessons teach this subject, and its own comes first.
         for query in ["dead-letter queue", "DLQ"] {
-            assert_eq!(addresses(query)[..3], expected, "{query}");
+            let found = addresses(query);
+            assert_eq!(found[0], "#lesson=poison-pill", "{query}");
+            for address in ["#lesson=connect-in-practice", "#handbook=offsets-and-delivery/dead-letter"] {
+                assert!(found.iter().take(5).any(|it| it == address), "{query}: {found:?}");
+            }
         }
     }
 
