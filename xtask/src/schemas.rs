@@ -224,9 +224,7 @@ fn compare_fields(
         note(&path, "taggedVersions", &ours["taggedVersions"], &absent("taggedVersions", json!("none")), differences);
         note(&path, "ignorable", &ours["ignorable"], &absent("ignorable", json!(false)), differences);
         for property in ["tag", "flexibleVersions", "default"] {
-            // Kafka writes a null default with or without quotes.
-            let theirs = kafka.get(property).map(|value| if value.is_null() { json!("null") } else { as_text(value) });
-            note(&path, property, &as_text(&ours[property]), &theirs.unwrap_or_default(), differences);
+            note(&path, property, &as_text(&ours[property]), &as_text(&kafka[property]), differences);
         }
         compare_types(&path, text(&ours["type"]), text(&kafka["type"]), differences);
         // A struct used twice is described once, under the message's commonStructs.

@@ -39,7 +39,7 @@ pub struct StreamsGroupMetadataValue {
     pub metadata_hash: i64,
     #[wire(versions = "0+", default = "-1", tag = 0)]
     pub validated_topology_epoch: i32,
-    #[wire(versions = "0+", nullable = "0+", default = "null", tag = 1)]
+    #[wire(versions = "0+", nullable = "0+", tag = 1)]
     pub last_assignment_configs: Option<Vec<LastAssignmentConfig>>,
     #[wire(versions = "0+", default = "-1", tag = 2)]
     pub stored_description_topology_epoch: i32,
@@ -161,7 +161,7 @@ pub struct CurrentTaskIds {
     pub subtopology_id: String,
     #[wire(versions = "0+")]
     pub partitions: Vec<i32>,
-    #[wire(versions = "0+", nullable = "0+", default = "null", tag = 0)]
+    #[wire(versions = "0+", nullable = "0+", tag = 0)]
     pub assignment_epochs: Option<Vec<i32>>,
 }
 

@@ -139,7 +139,7 @@ fn stored_current(current: &CurrentAssignment) -> stored::StreamsGroupCurrentMem
             let ids = |TaskIds { subtopology_id, partitions }| stored::CurrentTaskIds {
                 subtopology_id,
                 partitions,
-                assignment_epochs: None,
+                assignment_epochs: Some(Vec::new()),
             };
             list.into_iter().map(ids).collect()
         });
