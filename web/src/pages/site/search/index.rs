@@ -271,7 +271,7 @@ mod tests {
             let found = addresses(query);
             assert_eq!(found[0], "#lesson=poison-pill", "{query}");
             for address in ["#lesson=connect-in-practice", "#handbook=offsets-and-delivery/dead-letter"] {
-                assert!(found.iter().take(5).any(|it| it == address), "{query}: {found:?}");
+                assert!(found.iter().take(5).any(|it| *it == address), "{query}: {found:?}");
             }
         }
     }
