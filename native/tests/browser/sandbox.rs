@@ -190,12 +190,12 @@ async fn remote_storage_and_disks_are_operated_by_keyboard() {
     let directory = format!("{BROKER}.replicas.find(r => r.topic === 'orders').directory");
     let target = 3 - page.eval(&directory).await.as_u64().expect("a directory");
     page.press_button(&format!("To /disk{target} on broker 1")).await;
-    page.act("wait 3s").await;
-    assert_eq!(page.eval(&directory).await, target);
+    page.run_until("the moved replica", &directory, |it| it == target).await;
 
     page.press_button("Inspect broker 1").await;
+    page.wait_until_idle().await;
     page.press_button("Fail /disk2").await;
-    page.act("wait 3s").await;
+    page.run_until("the failed disk", "document.body.innerText.includes('/disk2 failed')", |it| it == true).await;
     assert!(text_of(&page, "group", "Broker 1").await.contains("/disk2 failed"));
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
