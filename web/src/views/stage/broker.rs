@@ -122,18 +122,18 @@ impl Shown {
 /// broker hosts more, that button instead switches the diagram to the Fleet layout, a matrix of brokers and partitions.
 pub const MAX_PARTITIONS: usize = 12;
 
-/// Returns the bottom line of a healthy broker's card: its delayed Produce requests, a failed log directory, or else
+/// Returns the bottom line of a healthy broker's card: a failed log directory, its delayed Produce requests, or else
 /// how many partitions it leads, as in "leads 2 of 3". Empty if the broker hosts no partition.
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
+    if let Some(failed) = broker.directories.iter().find(|directory| directory.is_offline) {
+        return format!("{} {}", failed.path, model::directories::state(failed)).into();
+    }
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
     let mut waiting = broker.parked.iter().take(broker.delayed_produces);
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
         return if more > 0 { format!("{parked}, and {more} more waiting").into() } else { parked.clone().into() };
-    }
-    if let Some(failed) = broker.directories.iter().find(|directory| directory.is_offline) {
-        return format!("{} {}", failed.path, model::directories::state(failed)).into();
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();
