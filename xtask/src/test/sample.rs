@@ -11,7 +11,7 @@ use crate::{
 /// How many recently edited lessons `cargo xtask test` checks without `--full`. It also samples `OTHERS` lessons from
 /// the rest.
 const RECENT: usize = 3;
-const OTHERS: usize = 5;
+const OTHERS: usize = 3;
 
 /// Returns the lessons that `cargo xtask test` checks without `--full`: the most recently edited ones and a few others.
 /// The Git commit hash picks the others, so that successive commits cover the whole course.
