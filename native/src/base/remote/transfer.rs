@@ -109,7 +109,7 @@ impl Progress {
         self.0.steps.load(Relaxed)
     }
 
-    /// Counts a step. Fails if nobody waits for the operation any longer.
+    /// Records progress. Fails if the caller has abandoned the operation.
     pub(super) fn advance(&self) -> io::Result<()> {
         self.0.steps.fetch_add(1, Relaxed);
         self.0.parent.iter().try_for_each(Self::advance)?;
