@@ -8,7 +8,7 @@ use std::{
 };
 
 use lab_core::security::Mechanism;
-use tempfile::TempDir;
+use tempfile::{NamedTempFile, TempDir};
 
 use crate::{
     Node,
@@ -96,9 +96,11 @@ impl Setup {
     }
 
     fn client(&self, line: &str, settings: &str) -> Command {
-        self.write("client.properties", &format!("{CLIENT}bootstrap.servers=127.0.0.1:{}\n{settings}", self.port));
+        // Each client gets its own file, because an earlier one may still be starting.
+        let (mut file, path) = NamedTempFile::new_in(&self.dir).unwrap().keep().unwrap();
+        write!(file, "{CLIENT}bootstrap.servers=127.0.0.1:{}\n{settings}", self.port).unwrap();
         let mut command = lab(&line.split(' ').collect::<Vec<_>>());
-        command.args(["--command-config", "client.properties"]).current_dir(self.dir.path());
+        command.arg("--command-config").arg(path).current_dir(self.dir.path());
         command
     }
 
