@@ -127,6 +127,27 @@ pub(super) fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Res
     }
 }
 
+pub(super) fn groups_of_type(group_type: &str, cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
+    let groups = admin::list_groups(cluster)?.into_iter().map(|(group, _)| group);
+    Ok(groups.filter(|group| group.group_type.eq_ignore_ascii_case(group_type)).collect())
+}
+
+/// Returns the groups that `--group` names for `action`, or with `--all-groups`, all groups of `group_type`.
+pub(super) fn selected_groups(
+    flags: &Flags,
+    action: &str,
+    group_type: &str,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<BTreeSet<String>, Stop> {
+    if flags.has("all-groups") {
+        return Ok(groups_of_type(group_type, cluster)?.into_iter().map(|group| group.group_id).collect());
+    }
+    if !flags.has("group") {
+        return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
+    }
+    Ok(flags.values("group").map(str::to_owned).collect())
+}
+
 /// Returns `word` with its first letter in upper case, so that the group type `classic` prints as `Classic`.
 pub(super) fn capitalize(word: &str) -> String {
     let mut letters = word.chars();

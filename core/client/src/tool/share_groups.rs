@@ -7,16 +7,16 @@ mod offsets;
 use std::{collections::BTreeSet, fmt::Write};
 
 use lab_common::printable::printable;
-use lab_protocol::wire::{error::ErrorCode, list_groups::ListedGroup};
+use lab_protocol::wire::error::ErrorCode;
 
 use super::{
     Run, Spec,
     admin::{self, AdminError},
-    cluster::{Cluster, Stop, ToolError, misused},
+    cluster::{Cluster, Stop, ToolError},
     errors::exception,
     flags::Flags,
     format::Table,
-    groups::selected,
+    groups::{groups_of_type, selected, selected_groups},
     streams::Out,
 };
 
@@ -33,6 +33,7 @@ pub(super) const SHARE_GROUPS: Spec = Spec {
     },
 };
 
+const TYPE: &str = "share";
 const STATES: [&str; 3] = ["Stable", "Dead", "Empty"];
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -53,34 +54,18 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "list" => list(flags, cluster, out),
         "describe" => {
             describe::check_flags(flags)?;
-            let groups = selected_groups(flags, action, cluster)?;
+            let groups = selected_groups(flags, action, TYPE, cluster)?;
             groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out))
         }
-        "delete" => delete(&selected_groups(flags, action, cluster)?, cluster, out),
+        "delete" => delete(&selected_groups(flags, action, TYPE, cluster)?, cluster, out),
         "reset-offsets" => offsets::reset(flags, cluster, out),
         _ => offsets::delete(flags, cluster, out),
     }
 }
 
-fn share_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
-    let groups = admin::list_groups(cluster)?.into_iter().map(|(group, _)| group);
-    Ok(groups.filter(|group| group.group_type.eq_ignore_ascii_case("share")).collect())
-}
-
-/// Returns the groups that `--group` or `--all-groups` selects for `action`.
-fn selected_groups(flags: &Flags, action: &str, cluster: &mut Cluster<'_, '_>) -> Result<BTreeSet<String>, Stop> {
-    if flags.has("all-groups") {
-        return Ok(share_groups(cluster)?.into_iter().map(|group| group.group_id).collect());
-    }
-    if !flags.has("group") {
-        return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
-    }
-    Ok(flags.values("group").map(str::to_owned).collect())
-}
-
 fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let states = selected(flags, "state", &STATES)?;
-    let mut groups = share_groups(cluster)?;
+    let mut groups = groups_of_type(TYPE, cluster)?;
     if !flags.has("state") {
         return Ok(groups.iter().try_for_each(|group| writeln!(out, "{}", printable(&group.group_id)))?);
     }
@@ -95,7 +80,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 
 fn delete(groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
-    let listed = share_groups(cluster)?;
+    let listed = groups_of_type(TYPE, cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let name = printable(group);

@@ -10,7 +10,6 @@ use std::{collections::BTreeSet, fmt::Write};
 use lab_common::printable::printable;
 use lab_protocol::wire::{
     error::ErrorCode,
-    list_groups::ListedGroup,
     streams_group_describe::{DescribedGroup, Subtopology},
 };
 
@@ -21,7 +20,7 @@ use super::{
     errors::exception,
     flags::Flags,
     format::Table,
-    groups::selected,
+    groups::{groups_of_type, selected, selected_groups},
     streams::Out,
 };
 
@@ -39,6 +38,7 @@ pub(super) const STREAMS_GROUPS: Spec = Spec {
     },
 };
 
+const TYPE: &str = "streams";
 const STATES: [&str; 6] = ["Stable", "Dead", "Empty", "Assigning", "Reconciling", "NotReady"];
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -63,32 +63,16 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "list" => list(flags, cluster, out),
         "describe" => {
             describe::check_flags(flags)?;
-            let groups = selected_groups(flags, action, cluster)?;
+            let groups = selected_groups(flags, action, TYPE, cluster)?;
             groups.iter().try_for_each(|group| describe::describe(flags, group, cluster, out))
         }
-        "delete" => delete(flags, &selected_groups(flags, action, cluster)?, cluster, out),
+        "delete" => delete(flags, &selected_groups(flags, action, TYPE, cluster)?, cluster, out),
         "reset-offsets" => {
             offsets::check_reset_flags(flags)?;
-            offsets::reset(flags, &selected_groups(flags, action, cluster)?, cluster, out)
+            offsets::reset(flags, &selected_groups(flags, action, TYPE, cluster)?, cluster, out)
         }
         _ => offsets::delete(flags, cluster, out),
     }
-}
-
-fn streams_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
-    let groups = admin::list_groups(cluster)?.into_iter().map(|(group, _)| group);
-    Ok(groups.filter(|group| group.group_type.eq_ignore_ascii_case("streams")).collect())
-}
-
-/// Returns the groups that `--group` or `--all-groups` selects for `action`.
-fn selected_groups(flags: &Flags, action: &str, cluster: &mut Cluster<'_, '_>) -> Result<BTreeSet<String>, Stop> {
-    if flags.has("all-groups") {
-        return Ok(streams_groups(cluster)?.into_iter().map(|group| group.group_id).collect());
-    }
-    if !flags.has("group") {
-        return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
-    }
-    Ok(flags.values("group").map(str::to_owned).collect())
 }
 
 fn description(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<DescribedGroup, Stop> {
@@ -106,7 +90,7 @@ fn print(table: &Table, out: &mut Out) {
 
 fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let states = selected(flags, "state", &STATES)?;
-    let groups = streams_groups(cluster)?;
+    let groups = groups_of_type(TYPE, cluster)?;
     if !flags.has("state") {
         return Ok(groups.iter().try_for_each(|group| writeln!(out, "{}", printable(&group.group_id)))?);
     }
@@ -120,7 +104,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 
 fn delete(flags: &Flags, groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
-    let listed = streams_groups(cluster)?;
+    let listed = groups_of_type(TYPE, cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let name = printable(group);
