@@ -229,7 +229,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "If two log directories hold a partition, a broker uses the more up-to-date log and renames the other to -stray, where Kafka refuses to start. After a crash in a move, it keeps the original, where Kafka may promote a future replica that lacks the latest records.",
+        "If two log directories hold a partition, a broker uses the more up-to-date log and renames the other to -stray, where Kafka refuses to start. After a crash in a move, it keeps the original, or waits for its offline directory, where Kafka may promote a future replica that lacks the latest records.",
     ),
     not_built(
         Area::Broker,

@@ -140,7 +140,7 @@ impl ReplicaManager {
                 log.set_cleaned_to(cleaned);
                 (at, log, high_watermark.unwrap_or(0))
             }
-            None if self.awaits_source(ctx.disk, key, assigned) => return Ok(false),
+            None if self.awaits_source(key) => return Ok(false),
             None => {
                 let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
                 self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))?;

@@ -4,7 +4,7 @@
 //! | Phase | On disk | After a crash |
 //! |---|---|---|
 //! | Copying, Syncing | `TOPIC-N` in the source, `TOPIC-N.ID-future` in the destination | The copy starts again |
-//! | Announced | The same, and the controller has the destination | Likewise. If the source is gone, the copy is used |
+//! | Announced | The same, and the destination's checkpoints list the copy | Likewise. If the source is gone, the copy is used |
 //! | Retiring | `TOPIC-N` in both | The more up-to-date log is used (`placement.rs`) |
 //!
 //! Two volumes order their writes independently, so the source is deleted only once the destination has been flushed.
@@ -22,7 +22,7 @@ use lab_runtime::{
     view::FutureView,
 };
 use lab_storage::{
-    disk::{Disk, DiskError, FileId, SyncTarget},
+    disk::{Disk, DiskError, DiskResult, FileId, SyncTarget},
     log::{CopyError, LogCopy, checkpoint},
 };
 
@@ -149,10 +149,12 @@ impl ReplicaManager {
         // Compaction would replace the segments that have been copied.
         self.stop_cleaning(ctx.disk, key);
         let from = self.dir_of(key);
-        let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return false };
+        let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return false };
         let name = partition.name.clone();
         let dir = existing.unwrap_or_else(|| self.dirs[to].file(directories::future(&name, key.topic_id)));
-        match LogCopy::start(&mut partition.log, ctx.disk, dir.clone()) {
+        let unlisted = self.unlist(ctx.disk, to, &name).map_err(CopyError::Target);
+        let log = &mut self.partitions.get_mut(&key).expect("it was just found").log;
+        match unlisted.and_then(|()| LogCopy::start(log, ctx.disk, dir.clone())) {
             Ok(copy) => {
                 ctx.out.note(|| event(to, Some(&name), DirectoryChange::MoveStarted { from: from + 1 }));
                 if self.moves.active.is_empty() {
@@ -181,37 +183,43 @@ impl ReplicaManager {
         let limit: u64 = limit.and_then(|limit| limit.trim().parse().ok()).unwrap_or(u64::MAX);
         let (mut budget, mut copied) = (limit.div_ceil(STEPS_PER_SECOND).min(STEP_BYTES), 0);
         for key in self.moves.active.keys().copied().collect::<Vec<_>>() {
-            let (Some(it), Some(partition)) = (self.moves.active.get_mut(&key), self.partitions.get(&key)) else {
+            let Some(it) = self.moves.active.get(&key).filter(|it| !matches!(it.phase, Phase::Retiring(_))) else {
                 continue;
             };
-            let (to, size) = (it.to, it.copy.size());
-            let is_complete = match it.phase {
-                Phase::Retiring(_) => continue,
-                Phase::Announced if bug!(MoveSkipsLatestRecords) => Ok(true),
-                _ => it.copy.advance(&partition.log, ctx.disk, &mut budget),
-            };
-            copied += it.copy.size().saturating_sub(size);
+            let to = it.to;
             ctx.out.because(None);
-            if let Err(error) = is_complete.and_then(|is_complete| self.advance_phase(ctx, image, key, is_complete)) {
-                self.move_failed(ctx, key, to, &error);
+            match self.step(ctx, image, key, &mut budget) {
+                Ok(bytes) => copied += bytes,
+                Err(error) => self.move_failed(ctx, key, to, &error),
             }
         }
         let pause_ms = if copied == 0 { IDLE_MS } else { (copied * 1000).div_ceil(limit.max(1)) };
         self.moves.next_step = ctx.now.mono.plus_ms(pause_ms);
     }
 
-    fn advance_phase(
+    /// Copies up to `budget` bytes of replica `key`, and enters the next phase if it can. Returns the bytes copied.
+    fn step(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
         key: PartitionKey,
-        is_complete: bool,
-    ) -> Result<(), CopyError> {
-        let it = self.moves.active.get_mut(&key).expect("its caller found it");
-        if it.copy.synced_to().is_none() && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
+        budget: &mut u64,
+    ) -> Result<u64, CopyError> {
+        let (Some(it), Some(partition)) = (self.moves.active.get_mut(&key), self.partitions.get(&key)) else {
+            return Ok(0);
+        };
+        if !it.copy.stays_synced(&partition.log, ctx.disk)
+            && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
         {
+            let (to, name) = (it.to, partition.name.clone());
             self.unreported.insert(key);
+            self.unlist(ctx.disk, to, &name).map_err(CopyError::Target)?;
         }
+        let it = self.moves.active.get_mut(&key).expect("it was just found");
+        let size = it.copy.size();
+        let is_complete = (matches!(it.phase, Phase::Announced) && bug!(MoveSkipsLatestRecords))
+            || it.copy.advance(&self.partitions[&key].log, ctx.disk, budget)?;
+        let copied = it.copy.size().saturating_sub(size);
         let assigned = image.partition_by_id(key.topic_id, key.partition).map(|p| p.directory(self.local));
         match it.phase {
             Phase::Copying if is_complete => {
@@ -222,45 +230,60 @@ impl ReplicaManager {
             Phase::Announced if is_complete && assigned == Some(self.dirs[it.to].id) => self.switch(ctx, key)?,
             _ => {}
         }
-        Ok(())
+        Ok(copied)
     }
 
     /// Handles a completed sync, and returns whether it belonged to a move.
     pub(super) fn move_synced(&mut self, ctx: &mut Ctx, token: Token, result: &Result<(), DiskError>) -> bool {
-        for (&key, it) in &mut self.moves.active {
-            if !it.syncs.remove(&token) {
-                continue;
+        let Some((&key, it)) = self.moves.active.iter_mut().find(|(_, it)| it.syncs.contains(&token)) else {
+            return false;
+        };
+        it.syncs.remove(&token);
+        let to = it.to;
+        let outcome = match result {
+            // A segment that retention has deleted meanwhile needs no sync.
+            Ok(()) | Err(DiskError::NotFound(_)) if it.syncs.is_empty() && matches!(it.phase, Phase::Syncing) => {
+                it.phase = Phase::Announced;
+                self.unreported.insert(key);
+                self.list_copy(ctx.disk, key)
             }
-            match result {
-                // A segment that retention has deleted meanwhile needs no sync.
-                Ok(()) | Err(DiskError::NotFound(_)) if it.syncs.is_empty() && matches!(it.phase, Phase::Syncing) => {
-                    it.phase = Phase::Announced;
-                    self.unreported.insert(key);
-                }
-                Ok(()) | Err(DiskError::NotFound(_)) => {}
-                Err(error) => {
-                    let to = it.to;
-                    self.move_failed(ctx, key, to, &CopyError::Target(error.clone()));
-                }
-            }
-            return true;
+            Ok(()) | Err(DiskError::NotFound(_)) => Ok(()),
+            Err(error) => Err(error.clone()),
+        };
+        if let Err(error) = outcome {
+            self.move_failed(ctx, key, to, &CopyError::Target(error));
         }
-        false
+        true
+    }
+
+    /// Durably lists the synced copy of replica `key` in its directory's checkpoints, under the partition's name as Kafka
+    /// does. That tells the next start that the copy is a whole log, and from where to recover it.
+    fn list_copy(&mut self, disk: &mut dyn Disk, key: PartitionKey) -> DiskResult<()> {
+        let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
+        let (to, [high_watermark, flushed, start, cleaned]) = (it.to, offsets_of(partition));
+        let synced = flushed.min(it.copy.synced_to());
+        self.dirs[to].make_room(disk, &partition.name, key.topic_id)?;
+        self.dirs[to].checkpointed.put(&partition.name, [high_watermark, synced, start, cleaned]);
+        self.rewrite_checkpoints(disk, to)
+    }
+
+    /// Durably removes the partition `name` from the checkpoints of directory `at`, which does not hold its replica.
+    fn unlist(&mut self, disk: &mut dyn Disk, at: usize, name: &TopicPartition) -> DiskResult<()> {
+        self.dirs[at].checkpointed.discard(name);
+        if self.dirs[at].checkpointed.are_stale {
+            self.rewrite_checkpoints(disk, at)?;
+            self.dirs[at].checkpointed.are_stale = false;
+        }
+        Ok(())
     }
 
     /// Makes the replica continue in its complete copy.
     fn switch(&mut self, ctx: &mut Ctx, key: PartitionKey) -> Result<(), CopyError> {
         let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
-        let (name, log, from, to) = (partition.name.clone(), &partition.log, it.from, it.to);
-        let [high_watermark, flushed, start] =
-            [partition.high_watermark(), log.recovery_point(), log.log_start_offset()].map(Some);
-        let (cleaned, synced) = (log.cleaned_to(), flushed.min(it.copy.synced_to()));
-        // The destination's checkpoints must list the log before it has its final name.
-        self.dirs[to].make_room(ctx.disk, &name, key.topic_id).map_err(CopyError::Target)?;
-        self.dirs[to].checkpointed.put(&name, [high_watermark, synced, start, cleaned]);
-        let written = self.rewrite_checkpoints(ctx.disk, to);
+        let (name, offsets, from, to) = (partition.name.clone(), offsets_of(partition), it.from, it.to);
+        // The destination's checkpoints must be current before the log has its final name.
+        self.list_copy(ctx.disk, key).map_err(CopyError::Target)?;
         self.dirs[to].checkpointed.discard(&name);
-        written.map_err(CopyError::Target)?;
 
         let partition = self.partitions.get_mut(&key).expect("it was just found");
         let it = self.moves.active.get_mut(&key).expect("it was just found");
@@ -268,7 +291,7 @@ impl ReplicaManager {
         it.phase = Phase::Retiring(it.copy.take_over(&mut partition.log, ctx.disk, &dir)?);
         partition.dir.clone_from(&dir);
         let is_flush_due = partition.is_flush_due();
-        self.dirs[from].checkpointed.put(&name, [high_watermark, flushed, start, cleaned]);
+        self.dirs[from].checkpointed.put(&name, offsets);
         self.dirs[from].logs -= 1;
         ctx.out.note(|| event(to, Some(&name), DirectoryChange::Moved { from: from + 1 }));
         self.changed(key);
@@ -306,10 +329,8 @@ impl ReplicaManager {
         }
         let dir = if is_retiring { self.dirs[at].file(&name) } else { it.copy.dir().into() };
         directories::delete(ctx.disk, &dir, &name, key.topic_id);
-        if is_retiring {
-            self.dirs[at].checkpointed.discard(&name);
-            self.dirs[at].checkpointed.are_stale = self.rewrite_checkpoints(ctx.disk, at).is_err();
-        }
+        // After a failure, the checkpoints stay marked as stale.
+        let _ = self.unlist(ctx.disk, at, &name);
         // If a power loss undoes the deletion, the next start resumes the move or sets the log aside.
         ctx.out.sync(SyncTarget::Path(dir));
     }
@@ -323,10 +344,14 @@ impl ReplicaManager {
 
     /// Closes the files of all moves at shutdown. Each copy is emptied, because it is not synced.
     pub(super) fn close_moves(&mut self, disk: &mut dyn Disk) {
-        for (_, mut it) in std::mem::take(&mut self.moves.active) {
+        for (key, mut it) in std::mem::take(&mut self.moves.active) {
             match it.phase {
                 Phase::Retiring(files) => files.into_iter().for_each(|file| disk.close(file)),
-                _ => _ = it.copy.clear(disk),
+                _ => {
+                    let name = self.partitions[&key].name.clone();
+                    let _ = self.unlist(disk, it.to, &name).and_then(|()| it.copy.clear(disk));
+                    it.copy.close_files(disk);
+                }
             }
         }
     }
@@ -353,4 +378,10 @@ impl ReplicaManager {
             CopyError::Target(error) => _ = self.fail_directory(ctx, to, error),
         }
     }
+}
+
+/// Returns the offsets of `partition` that are checkpointed, in the order of `Checkpoints::take`.
+fn offsets_of(partition: &Partition) -> [Option<i64>; 4] {
+    let log = &partition.log;
+    [Some(partition.high_watermark()), Some(log.recovery_point()), Some(log.log_start_offset()), log.cleaned_to()]
 }

@@ -12,10 +12,7 @@ use lab_protocol::{
     wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData},
 };
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
-use lab_storage::{
-    disk::{Disk, DiskError},
-    log::Log,
-};
+use lab_storage::{disk::DiskError, log::Log};
 
 use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
 use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
@@ -36,11 +33,12 @@ impl ReplicaManager {
         assigned: Uuid,
     ) -> Result<Option<(usize, Log)>, DirError> {
         let mut best = self.newest_log(ctx, (key, name), assigned)?;
-        // The controller learns of a move's destination only once the copy is on disk
-        // (`LogManager.recoverAbandonedFutureLogs`). Unlike in Kafka, the original wins as long as it exists.
+        // A future replica replaces a log that is gone (`LogManager.recoverAbandonedFutureLogs`), if it was checkpointed
+        // and so is whole. Unlike in Kafka, the original wins as long as it may exist.
         if best.is_none()
-            && !self.awaits_source(ctx.disk, key, assigned)
-            && let Some(at) = self.online_dirs().into_iter().find(|at| self.dirs[*at].id == assigned)
+            && !self.awaits_source(key)
+            && let Some(at) =
+                self.dirs.iter().position(|it| it.futures.contains_key(&key) && it.checkpointed.lists(name))
             && let Some(future) = self.dirs[at].futures.remove(&key)
         {
             let log = self.dirs[at].promote(ctx, &self.config, &future, name, key.topic_id);
@@ -49,13 +47,10 @@ impl ReplicaManager {
         Ok(best)
     }
 
-    /// Whether the `assigned` directory has only an emptied future replica of `key`, while its source may be in an
-    /// offline directory. An empty log must not take over: its newer leader epoch would later displace the source.
-    pub(super) fn awaits_source(&self, disk: &dyn Disk, key: PartitionKey, assigned: Uuid) -> bool {
-        let future = self.dirs.iter().find(|dir| dir.id == assigned).and_then(|dir| dir.futures.get(&key));
-        let is_emptied =
-            |path: &String| disk.list(path).is_ok_and(|files| !files.iter().any(|it| it.ends_with(".log")));
-        self.dirs.iter().any(|dir| !dir.is_online()) && future.is_some_and(is_emptied)
+    /// Whether there is a future replica of `key`, whose source may be in an offline directory. The copy can lack the
+    /// latest records, and its newer leader epoch would later displace the source.
+    pub(super) fn awaits_source(&self, key: PartitionKey) -> bool {
+        self.dirs.iter().any(|dir| !dir.is_online()) && self.dirs.iter().any(|dir| dir.futures.contains_key(&key))
     }
 
     /// Claims the logs of partition `key` in all directories, and keeps the most up-to-date one. There are two after a

@@ -81,6 +81,12 @@ impl LogCopy {
         self.synced_to
     }
 
+    /// Whether the next [`Self::advance`] keeps what has been synced, apart from the segments that retention has deleted.
+    pub fn stays_synced(&self, log: &Log, disk: &dyn Disk) -> bool {
+        let (expired, valid) = self.count_valid(log, disk);
+        self.synced_to.is_some() && valid > 0 && expired + valid == self.segments.len()
+    }
+
     /// Copies whole batches of up to `budget` bytes in total, but at least one unless `budget` is 0, and reduces
     /// `budget` accordingly. Returns whether the copy now has all the log's segments in full.
     pub fn advance(&mut self, log: &Log, disk: &mut dyn Disk, budget: &mut u64) -> Result<bool, CopyError> {
@@ -168,16 +174,21 @@ impl LogCopy {
     /// Removes the copies of the segments that retention has deleted, and all from the first that was truncated or
     /// replaced.
     fn discard_stale(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
-        let expired = self.segments.partition_point(|copy| copy.base_offset < log.segments[0].base_offset);
-        let mut stale: Vec<CopiedSegment> = self.segments.drain(..expired).collect();
-        let pairs = self.segments.iter().zip(&log.segments);
-        let valid = pairs.take_while(|(copy, segment)| copy.sources == sources(segment, disk)).count();
-        if valid < self.segments.len() || valid == 0 {
+        if !self.stays_synced(log, disk) {
             self.synced_to = None;
         }
+        let (expired, valid) = self.count_valid(log, disk);
+        let mut stale: Vec<CopiedSegment> = self.segments.drain(..expired).collect();
         stale.extend(self.segments.drain(valid..).rev());
         stale.iter().flat_map(|segment| segment.copies).for_each(|file| disk.close(file));
         stale.iter().try_for_each(|segment| files::remove(disk, &self.dir, segment.base_offset))
+    }
+
+    /// Returns the number of copies whose segments retention has deleted, and that of the unchanged ones after them.
+    fn count_valid(&self, log: &Log, disk: &dyn Disk) -> (usize, usize) {
+        let expired = self.segments.partition_point(|copy| copy.base_offset < log.segments[0].base_offset);
+        let pairs = self.segments[expired..].iter().zip(&log.segments);
+        (expired, pairs.take_while(|(copy, segment)| copy.sources == sources(segment, disk)).count())
     }
 
     /// Makes the files outside `KINDS`, such as snapshots and checkpoints, equal to the log's. Returns their paths.
