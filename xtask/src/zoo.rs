@@ -190,7 +190,6 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/log-dirs-invariants.txt",
         "no invariant covers the election of an offline replica",
     ),
-    ("DeleteLocalBeforeCopy", "sim/tiered-cleanup.txt", "a fuzzer run with this bug does not end in time"),
     (
         "RemoteReadIgnoresEpoch",
         "sim/tiered-invariants.txt",

@@ -185,7 +185,8 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     fuzz.world.set_tracing(false);
     let _ = fuzz.inject_faults();
     let actions = fuzz.world.actions().to_vec();
-    let converged = fuzz.heal_and_converge(|_| false);
+    // A cluster that has violated an invariant may never converge, and its clients may retry without a pause.
+    let converged = fuzz.heal_and_converge(|world| !world.violations().is_empty());
     let (world, faults) = (fuzz.world, fuzz.faults);
     let mut violations = world.violations().to_vec();
     violations.extend(world.halted().map(ToString::to_string).or(converged.err()));
