@@ -25,8 +25,8 @@ const DELETE_FINISHED: i8 = 3;
 #[derive(Clone, Debug, Default)]
 pub(super) struct RemoteTier {
     partitions: BTreeMap<PartitionKey, Tier>,
-    /// The offset up to which each partition of the metadata topic has been read.
-    read_to: BTreeMap<PartitionKey, i64>,
+    /// For each partition of the metadata topic, the newest leader epoch and the offset up to which it has been read.
+    read_to: BTreeMap<PartitionKey, (i32, i64)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -69,13 +69,18 @@ impl Segment {
 impl RemoteTier {
     /// Reads the newly committed records of a leader of the metadata topic.
     pub(super) fn read_metadata(&mut self, leader: &Partition, disk: &MemDisk, found: &mut Findings) {
-        let mut next = self.read_to.get(&leader.key).map_or(0, |next| leader.log.log_end_offset().min(*next));
+        let (epoch, read_to) = self.read_to.get(&leader.key).copied().unwrap_or_default();
+        // A deposed leader's shorter log would make the checker read records twice.
+        if leader.leader_epoch() < epoch {
+            return;
+        }
+        let mut next = read_to.min(leader.log.log_end_offset());
         let read = (next < leader.high_watermark()).then(|| leader.log.read_batches(disk, next, usize::MAX).ok());
         for batch in read.iter().flatten().flatten().take_while(|it| it.header.base_offset < leader.high_watermark()) {
             next = batch.header.next_offset();
             batch.records().flatten().filter_map(|record| record.value).for_each(|value| self.apply(&value, found));
         }
-        self.read_to.insert(leader.key, next);
+        self.read_to.insert(leader.key, (leader.leader_epoch(), next));
     }
 
     fn apply(&mut self, value: &Bytes, found: &mut Findings) {

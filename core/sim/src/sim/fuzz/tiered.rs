@@ -207,7 +207,12 @@ pub(super) fn copy_problem(view: &ClusterView) -> Option<String> {
         if tier.backlog_segments > 0 && leader.last_stable_offset == leader.log_end_offset {
             return Some(format!("{name} has not copied the segments after offset {}", tier.highest_remote_offset));
         }
-        let unfinished = tier.segments.iter().find(|segment| segment.state != RemoteSegmentState::CopyFinished)?;
+        let unfinished = tier.segments.iter().find(|segment| match segment.state {
+            RemoteSegmentState::CopyFinished => false,
+            // An interrupted copy stays until its records are copied again, and they may now be in the active segment.
+            RemoteSegmentState::CopyStarted => segment.end_offset <= tier.highest_remote_offset,
+            _ => true,
+        })?;
         Some(format!("the remote segment {} of {name} is in {:?}", unfinished.start_offset, unfinished.state))
     })
 }
