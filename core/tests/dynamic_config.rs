@@ -16,7 +16,7 @@ use lab_core::{
     replica::settings::Settings,
     sim::{ExternalResponse, Scenario, TopicSpec, World},
     trace::EventKind,
-    view::Action,
+    view::{Action, RemoteStorageFault},
     wire::{
         api::Request,
         api_versions::ApiVersionsRequest,
@@ -26,6 +26,7 @@ use lab_core::{
         fetch::{FetchPartition, FetchRequest, FetchTopic},
         find_coordinator::FindCoordinatorRequest,
         frame,
+        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
         metadata::MetadataRequest,
         produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
         records::Records,
@@ -95,8 +96,7 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
 /// The dynamic broker settings that have their own test instead of an entry in `CASES`. Most of those tests are in this
 /// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`. `cordoned.log.dirs` is
 /// tested in `core/testdata/sim/cordon.txt`, and tiered storage in the scripts `tiered-*.txt` beside it. The recorded
-/// responses in `core/testdata/answers` cover dead letters, streams groups and `max.decompressed.message.bytes`. No test
-/// changes `remote.list.offsets.request.timeout.ms`, which only ListOffsets requests before version 10 use.
+/// responses in `core/testdata/answers` cover dead letters, streams groups and `max.decompressed.message.bytes`.
 const TESTED_SEPARATELY: &[&str] = &[
     "cordoned.log.dirs",
     "group.consumer.assignment.interval.ms",
@@ -180,7 +180,8 @@ impl Cluster {
 
     fn leader_known_to(&mut self, broker: NodeId) -> NodeId {
         let metadata = self.call(broker, 12, &MetadataRequest { topics: None, ..Default::default() });
-        NodeId(metadata.topics[0].partitions[0].leader_id)
+        let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some("t")).unwrap();
+        NodeId(topic.partitions[0].leader_id)
     }
 
     fn follower(&self) -> NodeId {
@@ -433,5 +434,46 @@ fn assignment_intervals_apply_at_run_time() {
             let first = join(&mut cluster, kind, "a");
             assert_eq!(join(&mut cluster, kind, "b") > first, is_assigned_again, "{key}={interval}");
         }
+    }
+}
+
+#[test]
+fn the_bounds_of_a_group_config_apply_and_are_reported_to_work() {
+    for (bound, limit, key, value) in [
+        ("group.consumer.min.session.timeout.ms", "6000", "consumer.session.timeout.ms", "6000"),
+        ("group.share.max.delivery.count.limit", "20", "share.delivery.count.limit", "20"),
+        ("group.streams.max.standby.replicas", "3", "streams.num.standby.replicas", "3"),
+    ] {
+        let mut request = admin::configure_topic("g".into(), [(key.into(), value.into())]);
+        request.resources[0].resource_type = 32;
+        let error = |properties| Cluster::start(properties).call(BROKER, 1, &request).responses[0].error_code;
+        let raised = [(bound, limit)];
+        assert_eq!([error(PLAIN), error(&raised)], [ErrorCode::InvalidConfig.code(), 0], "{bound}");
+        assert_eq!(without_effect(Scope::Broker, bound), None, "{bound}");
+    }
+}
+
+#[test]
+fn the_timeout_of_a_remote_lookup_applies_at_run_time() {
+    let mut cluster = Cluster::start(&[
+        ("remote.log.storage.system.enable", "true"),
+        ("remote.log.manager.task.interval.ms", "500"),
+        ("log.local.retention.ms", "100"),
+    ]);
+    cluster.call(BROKER, 1, &admin::configure_topic("t".into(), [("remote.storage.enable".into(), "true".into())]));
+    let batch = cluster.batch(BatchBuilder::new(), 0, &[("k", None)]);
+    assert_eq!(cluster.produce(None, batch), "NONE, stamped by the broker: false");
+    cluster.world.run_for(8000);
+    cluster.act(&Action::RemoteStorage { fault: RemoteStorageFault::Cut }, 0);
+    cluster.alter(BROKER, "", &[("remote.list.offsets.request.timeout.ms", "2000")]);
+
+    let partitions = vec![ListOffsetsPartition { timestamp: 0, ..Default::default() }];
+    let topics = vec![ListOffsetsTopic { name: "t".into(), partitions }];
+    let request = ListOffsetsRequest { replica_id: -1, topics, timeout_ms: 1000, ..Default::default() };
+    // A request carries its own timeout from version 10.
+    for (version, seconds) in [(9, 2), (10, 1)] {
+        let began = cluster.world.now();
+        let error = cluster.call(cluster.leader, version, &request).topics[0].partitions[0].error_code;
+        assert_eq!((error, cluster.world.now().ms_since(began) / 1000), (ErrorCode::RequestTimedOut.code(), seconds));
     }
 }

@@ -114,12 +114,10 @@ impl ConfigKey {
                     || self.name.starts_with("replication.quota.window.")
                     || self.name == "cordoned.log.dirs"
                     || fields::is_tls_key(self.name)
-|| fields::SASL_ACTED_ON.contains(&self.name)
-                    // A broker key also counts if it supplies the default of an implemented topic or group key.
-                    || keys(Scope::Topic)
-                        .iter()
-                        .chain(keys(Scope::Group))
-                        .any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
+                    || fields::SASL_ACTED_ON.contains(&self.name)
+                    || self.is_default_of(Scope::Topic)
+                    || self.is_default_of(Scope::Group)
+                    || self.bounded_group_key().is_some_and(Self::is_acted_on)
             }
             Scope::Group => !self.name.ends_with(".offload.enable") && self.name != "streams.num.warmup.replicas",
             Scope::Quota => {
@@ -127,6 +125,19 @@ impl ConfigKey {
             }
             Scope::ClientMetrics => false,
         }
+    }
+
+    /// Whether this broker key supplies the default of an implemented key of `scope`.
+    fn is_default_of(&self, scope: Scope) -> bool {
+        keys(scope).iter().any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
+    }
+
+    /// Returns the group key that this broker key limits, if it is a `group.TYPE.min.*` or `group.TYPE.max.*` key
+    /// (`GroupConfig.validate`).
+    fn bounded_group_key(&self) -> Option<&'static Self> {
+        let (kind, rest) = self.name.strip_prefix("group.")?.split_once('.')?;
+        let what = rest.strip_prefix("min.").or_else(|| rest.strip_prefix("max."))?;
+        ["", "num."].iter().find_map(|prefix| key(Scope::Group, &format!("{kind}.{prefix}{what}")))
     }
 
     /// Whether Kafka Lab reads this key only at startup, from the properties file, although Kafka can update it at run
