@@ -1,12 +1,19 @@
-//! Expressions, scenarios and links beyond their limits are rejected with a reason, and a runaway world halts
+//! Expressions, scenarios, links and topologies beyond their limits are rejected with a reason, and a runaway world halts
 //! (`docs/limits.md`).
 
 use lab_core::{
     goal::{Evidence, Expr, Scope, Value},
     id::NodeId,
     seam::Time,
-    sim::{Draft, LinkError, Scenario, Session, World, timeline::Timeline},
+    sim::{Draft, ExternalResponse, LinkError, Scenario, Session, World, timeline::Timeline},
     view::{Action, ClusterView},
+    wire::{
+        api::Request,
+        find_coordinator::FindCoordinatorRequest,
+        frame,
+        records::Records,
+        streams_group_heartbeat::{StreamsGroupHeartbeatRequest, Subtopology, TaskIds, Topology},
+    },
 };
 
 fn eval(text: &str) -> Result<Value, String> {
@@ -182,4 +189,47 @@ fn a_world_with_too_many_replicas_halts() {
     world.run_for(5000);
     let halt = world.halted().expect("a halt");
     assert!(halt.why.contains("more than 20000 replicas"), "{halt}");
+}
+
+fn call<R: Request>(world: &mut World, request: &R) -> R::Response {
+    match world.request(NodeId(1), Records::Parts(frame::request_parts(0, 1, "test", request)).bytes(), 5000) {
+        ExternalResponse::Frame(bytes) => frame::parse_response::<R>(0, &bytes).unwrap().1,
+        other => panic!("{other:?} for {:?}", R::KEY),
+    }
+}
+
+#[test]
+fn a_streams_group_is_limited_in_its_topology_and_its_tasks() {
+    let scenario = "controllers=1,brokers=1,offsets.topic.num.partitions=1,topic lines partitions=100 rf=1";
+    let mut world = World::new(Scenario::parse(scenario).unwrap(), 1);
+    world.run_for(5000);
+    call(&mut world, &FindCoordinatorRequest { key: "g".into(), ..Default::default() });
+    world.run_for(3000);
+    let join = |subtopologies: usize| {
+        let reads = |id: usize| Subtopology {
+            subtopology_id: id.to_string(),
+            source_topics: vec!["lines".into()],
+            ..Default::default()
+        };
+        StreamsGroupHeartbeatRequest {
+            group_id: "g".into(),
+            member_id: "m".into(),
+            rebalance_timeout_ms: 1000,
+            process_id: Some("p".into()),
+            topology: Some(Topology { epoch: 0, subtopologies: (0..subtopologies).map(reads).collect() }),
+            active_tasks: Some(Vec::new()),
+            standby_tasks: Some(Vec::new()),
+            warmup_tasks: Some(Vec::new()),
+            ..Default::default()
+        }
+    };
+    let mut heartbeat =
+        |request: StreamsGroupHeartbeatRequest| call(&mut world, &request).error_message.map_or(Ok(()), Err);
+    rejected(heartbeat(join(5001)), "more than 10000 subtopologies, topics and copartition groups");
+    rejected(heartbeat(join(1001)), "The topology has more than 100000 tasks");
+    assert_eq!(heartbeat(join(2)), Ok(()));
+    let owned = TaskIds { subtopology_id: "0".into(), partitions: (0..100_001).collect() };
+    let request =
+        StreamsGroupHeartbeatRequest { member_epoch: 1, topology: None, active_tasks: Some(vec![owned]), ..join(0) };
+    rejected(heartbeat(request), "The member reports more than 100000 tasks");
 }

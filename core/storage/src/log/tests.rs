@@ -105,14 +105,21 @@ impl World {
                 let (log, disk) = self.parts();
                 let (mut copy, mut budget) = (LogCopy::start(log, disk, words.0[0].into()).unwrap(), 1 << 20);
                 assert!(copy.advance(log, disk, &mut budget).unwrap());
+                copy.sync(log, disk).unwrap().iter().try_for_each(|target| disk.sync(target))?;
                 self.copy = Some(copy);
             }
             "take-over" => {
                 let (mut copy, mut budget) = (self.copy.take().expect("it began"), 1 << 20);
                 let (log, disk) = self.parts();
                 assert!(copy.advance(log, disk, &mut budget).unwrap());
-                copy.sync(log, disk).unwrap();
+                if copy.synced_to().is_none() {
+                    copy.sync(log, disk).unwrap();
+                }
                 copy.take_over(log, disk, words.0[0]).unwrap().into_iter().for_each(|file| disk.close(file));
+            }
+            "copied-to-remote" => {
+                let (log, disk) = self.parts();
+                log.set_highest_remote_offset(disk, words.number("to").unwrap())?;
             }
             "clean" => out = self.clean(words)?,
             "retain" => out = self.retain(words)?,
