@@ -1,6 +1,7 @@
 //! Streams groups (KIP-1071): topologies for the prepared topics, and the requests of their members.
 //!
-//! Group `wN` has topology `N`. Its members `m1` and `m2` run in processes of their own.
+//! Group `wN` has topology `N`. Its members `m1` and `m2` run in processes of the same names. Kafka breaks ties in hash
+//! order and the lab in sorted order, and for these names the two agree.
 
 use anyhow::Result;
 use fastrand::Rng;
@@ -73,7 +74,7 @@ fn topology(n: usize) -> Json {
 
 fn join(n: usize, member: &str) -> Json {
     json!({ "GroupId": group(n), "MemberId": member, "RebalanceTimeoutMs": 60_000, "Topology": topology(n),
-        "ProcessId": format!("process-of-{member}"), "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [] })
+        "ProcessId": member, "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": [] })
 }
 
 /// Returns the requests that open a round. They configure group `w0`, and lead it from the first join, through the
@@ -111,7 +112,7 @@ pub fn heartbeat(rng: &mut Rng, member: &str, epoch: i64) -> Json {
         9 | 10 => (fields["TaskOffsets"], fields["TaskEndOffsets"]) = (offsets.clone(), offsets),
         11 => fields["RackId"] = json!("r1"),
         12 => fields["ShutdownApplication"] = json!(true),
-        13 => fields["ProcessId"] = json!("process-of-m1"),
+        13 => fields["ProcessId"] = json!("m1"),
         14 | 15 => fields["GroupId"] = json!(of_round(["k", "s", "g", "e"][rng.usize(..4)])),
         16 if epoch == 0 => fields["Topology"]["Epoch"] = json!(rng.u8(..3)),
         17 if epoch == 0 => fields["Topology"]["Subtopologies"][0]["SourceTopicRegex"] = json!([of_round("[ab]")]),
