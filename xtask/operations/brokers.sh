@@ -113,12 +113,14 @@ succeeds broker_configs 2
 succeeds kafka-topics --create --topic placed --partitions 6 --replication-factor 2
 eventually '' kafka-topics --alter --topic placed --partitions 9
 eventually '^9 partitions on 1,3$' placement placed
+fails cordoned kafka-topics --create --topic explicit --replica-assignment 1:2
+fails cordoned reassign orders 1,2 --execute
+succeeds uncordon 2
+eventually Created create_with_factor 3
 succeeds kafka-topics --create --topic explicit --replica-assignment 1:2
 eventually explicit replicas_on 2
 succeeds reassign orders 1,2 --execute
 eventually 'is completed' reassign orders 1,2 --verify
-succeeds uncordon 2
-eventually Created create_with_factor 3
 
 succeeds cordon 2 '*'
 for topic in orders explicit; do
