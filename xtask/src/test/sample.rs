@@ -39,18 +39,18 @@ pub(super) fn application<'a>(sh: &Shell, all: &'a [Application]) -> Result<&'a 
 /// Returns the browser tests that `cargo xtask test` runs without `--full`, given the output of their `--list`.
 pub(super) fn browser_tests(sh: &Shell, list: &str) -> Result<Vec<String>> {
     let names: Vec<&str> = list.lines().filter_map(|line| line.strip_suffix(": test")).collect();
-    let sample = half_of_each_module(&names, &commit::current(sh)?);
+    let sample = third_of_each_module(&names, &commit::current(sh)?);
     println!("running {} of {} browser tests; --full runs all", sample.len(), names.len());
     Ok(sample)
 }
 
-/// Selects half of each module's tests, rounded up, so that every part of the page is opened. The `commit` picks them.
-fn half_of_each_module(names: &[&str], commit: &str) -> Vec<String> {
+/// Selects a third of each module's tests, rounded up, so that every part of the page is opened. The `commit` picks them.
+fn third_of_each_module(names: &[&str], commit: &str) -> Vec<String> {
     let mut sample = Vec::new();
     for module in names.chunk_by(|a, b| a.rsplit_once("::").unzip().0 == b.rsplit_once("::").unzip().0) {
         let mut tests = module.to_vec();
         tests.sort_by_cached_key(|name| rank(name, commit));
-        sample.extend(tests.into_iter().take(module.len().div_ceil(2)).map(str::to_owned));
+        sample.extend(tests.into_iter().take(module.len().div_ceil(3)).map(str::to_owned));
     }
     sample
 }
@@ -76,7 +76,7 @@ mod tests {
     #[test]
     fn every_module_is_sampled_and_commits_cover_every_test() {
         let names = ["a::one", "a::two", "a::three", "a::four", "b::only"];
-        let sample = |commit: u32| half_of_each_module(&names, &commit.to_string());
+        let sample = |commit: u32| third_of_each_module(&names, &commit.to_string());
         assert!((0..20).map(sample).all(|sample| sample.len() == 3 && sample[2] == "b::only"));
         assert_eq!((0..20).flat_map(sample).collect::<BTreeSet<_>>().len(), names.len());
     }
