@@ -70,17 +70,14 @@ impl RemoteTier {
     /// Reads the newly committed records of a leader of the metadata topic.
     pub(super) fn read_metadata(&mut self, leader: &Partition, disk: &MemDisk, found: &mut Findings) {
         let (epoch, read_to) = self.read_to.get(&leader.key).copied().unwrap_or_default();
-        // A deposed leader's shorter log would make the checker read records twice.
-        if leader.leader_epoch() < epoch {
-            return;
-        }
-        let mut next = read_to.min(leader.log.log_end_offset());
+        // A deposed leader may still commit records, but its shorter log must not make the checker read any twice.
+        let mut next = if leader.leader_epoch() < epoch { read_to } else { read_to.min(leader.log.log_end_offset()) };
         let read = (next < leader.high_watermark()).then(|| leader.log.read_batches(disk, next, usize::MAX).ok());
         for batch in read.iter().flatten().flatten().take_while(|it| it.header.base_offset < leader.high_watermark()) {
             next = batch.header.next_offset();
             batch.records().flatten().filter_map(|record| record.value).for_each(|value| self.apply(&value, found));
         }
-        self.read_to.insert(leader.key, (leader.leader_epoch(), next));
+        self.read_to.insert(leader.key, (leader.leader_epoch().max(epoch), next));
     }
 
     fn apply(&mut self, value: &Bytes, found: &mut Findings) {
