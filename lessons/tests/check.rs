@@ -90,7 +90,7 @@ fn the_lessons_of_releases_still_load() {
         assert_eq!(checked.map(|exercise| exercise.is_some()).ok(), Some(exercise.is_some()), "{release}");
         releases.push(release.to_owned());
     }
-    assert!(releases.len() >= 3, "{releases:?}");
+    assert!(releases.len() >= 4, "{releases:?}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The course's length, its learning paths, and the names of merged lessons.
 
 use lab_lessons::{
-    Entry, LIST,
+    Entry, LIST, Lesson,
     course::{self, CORE, INTERVIEW, LearningPath},
     coverage, entry, interview, lesson, merged,
 };
@@ -47,19 +47,28 @@ fn the_interview_path_teaches_every_key_point_of_the_most_asked_questions() {
 }
 
 #[test]
-fn every_step_and_question_of_0_3_0_leads_to_the_merged_lesson() {
+fn every_step_and_question_of_a_release_leads_to_a_current_one() {
     for line in include_str!("merged-0.3.0.txt").lines().skip(1) {
-        let (old, names) = line.split_once(": ").expect("a lesson");
-        let (steps, questions) = names.split_once(" | ").expect("steps and questions");
-        let (current, entry) = (lesson(old).expect(old), entry(old).expect(old));
-        assert!(current.is_merged() && current.name == entry.name && lab_lessons::is_loaded(old), "{old}");
-        for step in steps.split(' ') {
-            assert!(entry.step_index(merged::step(old, step)).is_some(), "{old}: add the step {step} to merged.toml");
-        }
-        for question in questions.split(' ') {
-            assert!(current.quiz(merged::question(old, question)).is_some(), "{old}: add {question} to merged.toml");
-        }
+        assert!(assert_leads_to_a_lesson(line).is_merged(), "{line}");
     }
+    for line in include_str!("steps-0.4.0.txt").lines().skip(1) {
+        assert_leads_to_a_lesson(line);
+    }
+}
+
+/// Asserts that the names in `line`, which is `LESSON: STEPS | QUESTIONS`, still resolve. Returns their lesson.
+fn assert_leads_to_a_lesson(line: &str) -> Lesson {
+    let (old, names) = line.split_once(": ").expect("a lesson");
+    let (steps, questions) = names.split_once(" |").expect("steps and questions");
+    let (current, entry) = (lesson(old).expect(old), entry(old).expect(old));
+    assert!(current.name == entry.name && lab_lessons::is_loaded(old), "{old}");
+    for step in steps.split(' ') {
+        assert!(entry.step_index(merged::step(old, step)).is_some(), "{old}: add the step {step} to merged.toml");
+    }
+    for question in questions.split_whitespace() {
+        assert!(current.quiz(merged::question(old, question)).is_some(), "{old}: add {question} to merged.toml");
+    }
+    current
 }
 
 #[test]

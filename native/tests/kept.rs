@@ -25,7 +25,7 @@ fn releases() -> Vec<String> {
     let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept")).unwrap();
     let names = files.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
-    assert!(releases.len() >= 3, "{releases:?}");
+    assert!(releases.len() >= 4, "{releases:?}");
     releases
 }
 
@@ -42,7 +42,12 @@ fn extract(release: &str, entry: &str, directory: &Path) {
 /// Starts a cluster on a copy of the cluster directory `entry` that an earlier `release` wrote. Only the port numbers in the
 /// copied files are updated, so any absolute paths in them still point to the original location.
 fn start(release: &str, entry: &str) -> Cluster {
-    Cluster::prepared(&["--brokers", "1", "--combined"], |directory, port| {
+    start_with(release, entry, &[])
+}
+
+/// Like [`start`], with further options of `up`.
+fn start_with(release: &str, entry: &str, options: &[&str]) -> Cluster {
+    Cluster::prepared(&[&["--brokers", "1", "--combined"], options].concat(), |directory, port| {
         extract(release, entry, directory);
         for file in ["cluster.json", "node-1/server.properties"].map(|file| directory.join(file)) {
             let mut text = fs::read_to_string(&file).unwrap();
@@ -104,6 +109,75 @@ fn directories_since_0_3_0_also_keep_their_groups_quotas_and_security() {
         assert_eq!(secure.control(&["consume", "orders", "--exit"]), "secret\n");
         let acls = run(&["tool", "--dir", &secure.dir.path().to_string_lossy(), "kafka-acls", "--list"]);
         assert!(String::from_utf8_lossy(&acls.stdout).contains("User:app"), "{}", stderr(&acls));
+    }
+}
+
+#[test]
+fn directories_since_0_4_0_keep_their_disks_remote_segments_and_schemas() {
+    for release in releases().iter().filter(|release| !["0.1.0", "0.2.0", "0.3.0"].contains(&release.as_str())) {
+        let cluster = start_with(release, "storage", &["--disks", "2", "--tiered", "--schema-registry", "0"]);
+        assert_eq!(sorted_lines(&cluster.control(&["consume", "moved", "--exit"])), ["partition 0", "partition 1"]);
+        assert!(cluster.dir.path().join("node-1/data-2/moved-0").is_dir(), "{release}: the replica left its disk");
+        assert_tiering_resumes(&cluster);
+        assert_schemas_unchanged(release, &cluster);
+    }
+}
+
+fn sorted_lines(text: &str) -> Vec<&str> {
+    let mut lines: Vec<&str> = text.lines().collect();
+    lines.sort_unstable();
+    lines
+}
+
+/// Asserts that the remote segments of an earlier release are read, and that its store takes a new one.
+fn assert_tiering_resumes(cluster: &Cluster) {
+    let events = |last: u32| (1..=last).map(|n| format!("event {n}\n")).collect::<String>();
+    assert_eq!(cluster.control(&["consume", "history", "--exit"]), events(9));
+
+    cluster.control(&["produce", "history", "--value", "event 10"]);
+    let dir = cluster.dir.path().to_string_lossy();
+    let local_start = ["tool", "--dir", &dir, "kafka-get-offsets", "--topic", "history", "--time", "earliest-local"];
+    until("the local segment to be deleted", || (run(&local_start).stdout == b"history:0:10\n").then_some(()));
+    assert_eq!(cluster.control(&["consume", "history", "--exit"]), events(10));
+}
+
+/// Asserts that the registry serves the texts, IDs and GUIDs that `release` served, and decodes its records.
+fn assert_schemas_unchanged(release: &str, cluster: &Cluster) {
+    let directory = tempfile::tempdir().unwrap();
+    extract(release, "schemas.json", directory.path());
+    let then: Vec<Value> = serde_json::from_slice(&fs::read(directory.path().join("schemas.json")).unwrap()).unwrap();
+    let file: Value = serde_json::from_slice(&fs::read(cluster.dir.path().join("cluster.json")).unwrap()).unwrap();
+    let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
+    let get = |path: &str| -> Value {
+        let url = format!("{}{path}", file["schema_registry"].as_str().expect("the registry's URL"));
+        serde_json::from_str(&agent.get(url).call().unwrap().body_mut().read_to_string().unwrap()).unwrap()
+    };
+    let now = get("/schemas?deleted=true");
+    assert_eq!(now.as_array().unwrap().len(), then.len(), "{release}: {now}");
+    for (index, version) in then.iter().enumerate() {
+        for (field, value) in version.as_object().unwrap() {
+            assert_eq!(&now[index][field], value, "{release}: {field} of {version}");
+        }
+        let by_guid = get(&format!("/schemas/guids/{}", version["guid"].as_str().unwrap()));
+        assert_eq!(by_guid["schema"], version["schema"], "{release}");
+    }
+    for topic in ["stock", "parcels", "returns"] {
+        let record: Value = serde_json::from_str(&cluster.control(&["consume", topic, "--exit", "--decode"])).unwrap();
+        assert_eq!(record["units"], 3, "{release}: {topic}");
+    }
+}
+
+/// Tests that every field of an earlier release's challenge report is still read, by writing the report again.
+#[test]
+fn challenge_reports_are_read_whole() {
+    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).unwrap();
+    let paths = files.map(|entry| entry.unwrap().path());
+    let reports: Vec<_> = paths.filter(|path| path.to_string_lossy().contains("-report-")).collect();
+    assert!(reports.len() >= 2, "{reports:?}");
+    for path in reports {
+        let bytes = fs::read(&path).unwrap();
+        let report: lab_grader::Report = serde_json::from_slice(&bytes).unwrap();
+        assert_eq!(serde_json::to_value(report).unwrap(), serde_json::from_slice::<Value>(&bytes).unwrap(), "{path:?}");
     }
 }
 

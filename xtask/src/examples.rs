@@ -27,6 +27,7 @@ pub const CHECKS: [(&str, &[&str], Check); 6] = [
             "xtask/failover/measure.sh",
             "xtask/unoptimized-tests.sh",
             "examples/connect-files/run.sh",
+            "native/tests/kept/archive.sh",
             "native/tests/tls/generate.sh",
         ];
         let operations = sh.read_dir("xtask/operations")?.into_iter();

@@ -172,3 +172,21 @@ async fn reports_open_on_a_phone_unless_they_are_damaged() {
     assert_eq!(page.console_errors().await, NONE);
     page.close().await;
 }
+
+/// Opens the reports that are described in `web/testdata/README.md`.
+#[tokio::test]
+async fn reports_of_releases_open() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#challenges"), 1440, 900).await;
+    // Chromium does not read a file whose path contains `..`.
+    let fixtures = std::fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).expect("it exists");
+    page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-failed.json")).await;
+    until_text(&page, ".vd-banner", "order-1175 and 119 other records are not in the topic").await;
+    assert_eq!(page.eval(SOLVED).await, json!([]));
+
+    page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-passed.json")).await;
+    until_text(&page, ".ch-pane", "The pass is recorded").await;
+    assert_eq!(page.eval(SOLVED).await, json!(["durable-producer"]));
+    assert_eq!(page.console_errors().await, NONE);
+    page.close().await;
+}

@@ -8,11 +8,14 @@ use anyhow::{Result, ensure};
 pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
 
 /// The files that a release needs, with `{}` for its version, and the first release that could write each.
-const FIXTURES: [(&str, &str); 4] = [
+const FIXTURES: [(&str, &str); 7] = [
     ("native/tests/kept/{}.tar.gz", "0.1.0"),
     ("web/testdata/{}-storage.json", "0.1.0"),
     ("web/testdata/{}-file.json", "0.2.0"),
+    ("web/testdata/{}-report-passed.json", "0.4.0"),
+    ("web/testdata/{}-report-failed.json", "0.4.0"),
     ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0"),
+    ("lessons/tests/steps-{}.txt", "0.4.0"),
 ];
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.

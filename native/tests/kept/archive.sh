@@ -1,0 +1,98 @@
+#!/usr/bin/env bash
+# Writes VERSION.tar.gz into the current directory with a release's binary: archive.sh BINARY VERSION
+# It needs kcat and curl, and the ports 34092, 34099 and 34192.
+set -euo pipefail
+LAB=$(realpath "$1")
+export LAB
+archive=$PWD/$2.tar.gz
+kept=/tmp/kept
+registry=http://127.0.0.1:34099
+mkdir "$kept"
+cd "$kept"
+trap 'jobs -p | xargs -r kill; wait; rm -rf "$kept" "$kept.log"' EXIT
+
+# Starts a cluster of one node in the directory $1, and selects it for the commands that follow.
+up() {
+  export KAFKA_LAB_DIR=$kept/$1
+  : >"$kept.log"
+  "$LAB" up --brokers 1 --combined --port 34092 --http 127.0.0.1:0 "${@:2}" >"$kept.log" 2>&1 &
+  until grep -q ^ready "$kept.log"; do sleep 1; done
+}
+
+# Ends the selected cluster without a clean shutdown.
+crash() {
+  "$LAB" kill 1
+  kill $!
+  wait
+  rm "$KAFKA_LAB_DIR/node-1/node.log"
+}
+
+post() {
+  curl --silent --show-error --fail --header 'Content-Type: application/json' --data "$2" "$registry/$1"
+}
+
+up cluster --record --config offsets.topic.num.partitions=1 --config group.initial.rebalance.delay.ms=0 \
+  --config share.coordinator.state.topic.num.partitions=1
+"$LAB" topics create orders --partitions 2 --config retention.ms=-1
+"$LAB" topics create gone
+"$LAB" topics delete gone
+seq -f 'order %g' 1 10 | "$LAB" produce orders
+seq -f 'order %g' 11 20 | kcat -P -b 127.0.0.1:34092 -t orders -p 0 -z gzip
+"$LAB" consume orders --group billing --exit
+"$LAB" consume orders --group audit --group-protocol consumer --exit
+"$LAB" tool kafka-configs --alter --entity-type groups --entity-name workers --add-config share.auto.offset.reset=earliest
+"$LAB" tool kafka-console-share-consumer --topic orders --group workers --max-messages 20
+"$LAB" tool kafka-configs --alter --entity-type clients --entity-name slow --add-config producer_byte_rate=1024
+crash
+mkdir recordings
+mv cluster/node-1/recording* recordings
+
+up secure --secure
+"$LAB" topics create orders
+"$LAB" produce orders --value secret
+"$LAB" tool kafka-acls --add --allow-principal User:app --operation Read --topic orders
+crash
+
+# Two log directories, with a replica that was moved to the second.
+up storage --disks 2 --tiered --schema-registry 34099 --config offsets.topic.num.partitions=1
+"$LAB" topics create moved --partitions 2 --config retention.ms=-1
+for partition in 0 1; do
+  "$LAB" produce moved --partition $partition --value "partition $partition"
+done
+move() { echo "{\"topic\":\"moved\",\"partition\":$1,\"replicas\":[1],\"log_dirs\":[\"$kept/storage/node-1/data-2\"]}"; }
+echo "{\"partitions\":[$(move 0),$(move 1)]}" >move.json
+"$LAB" tool kafka-reassign-partitions --execute --reassignment-json-file move.json
+until [ -z "$(find storage/node-1/data -name 'moved-*')" ]; do sleep 1; done
+rm move.json
+
+# Three remote segments, whose local copies are deleted.
+"$LAB" topics create history --config remote.storage.enable=true --config local.retention.ms=1000 --config retention.ms=-1
+for last in 3 6 9; do
+  seq -f 'event %g' $((last - 2)) $last | "$LAB" produce history
+  until "$LAB" tool kafka-get-offsets --topic history --time earliest-local | grep -q "history:0:$last"; do sleep 1; done
+done
+
+# A schema of each format with a record, a map that is spelled as Java sends it, and a soft-deleted version.
+echo '{"type": "record", "name": "Stock", "fields": [{"name": "units", "type": "int"}]}' >stock.avsc
+echo 'syntax = "proto3"; message Parcel { map<string, string> labels = 1; int32 units = 2; }' >parcels.proto
+echo '{"type": "object", "properties": {"units": {"type": "integer"}}}' >returns.json
+for file in stock.avsc parcels.proto returns.json; do
+  "$LAB" topics create "${file%.*}" --config retention.ms=-1
+  "$LAB" produce "${file%.*}" --value-schema $file --value '{"units": 3}'
+  rm $file
+done
+entry='message TagsEntry { option map_entry = true; string key = 1; string value = 2; }'
+post subjects/tagged-value/versions \
+  "{\"schemaType\": \"PROTOBUF\", \"schema\": \"syntax = 'proto3'; message Tagged { repeated TagsEntry tags = 1; $entry }\"}"
+post subjects/retired-value/versions '{"schema": "\"string\""}'
+curl --silent --show-error --fail --request DELETE "$registry/subjects/retired-value"
+curl --silent --show-error --fail "$registry/schemas?deleted=true" >schemas.json
+crash
+unset KAFKA_LAB_DIR
+
+"$LAB" sim --scenario groups --seed 7 --for 6s --record simulated
+mv simulated/node-{1,101,1000,1001,1101}.recording recordings
+rm -r simulated
+echo '1/groups/7/c40000000/20000000:kill:1/30000000:start:1~bbe0' >link.txt
+"$LAB" replay link.txt --json | tail -n 1 >link.json
+tar czf "$archive" --sparse --owner=0 --group=0 --exclude='*.sock' .
