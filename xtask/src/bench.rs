@@ -103,6 +103,11 @@ pub fn bench(args: &[String]) -> Result<()> {
 
 /// Runs the benchmark `name`, and writes its table to the section `title` of `docs/results/throughput.md`.
 fn recorded(name: &str, title: &str, bench: impl FnOnce() -> Result<String>) -> Result<()> {
-    let origin = Origin::now()?;
-    origin.record("throughput", title, &format!("bench {name}"), &bench()?)
+    let origin = Origin::if_committed();
+    let table = bench()?;
+    match origin {
+        Some(origin) => origin.record("throughput", title, &format!("bench {name}"), &table)?,
+        None => print!("{table}"),
+    }
+    Ok(())
 }

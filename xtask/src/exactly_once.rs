@@ -123,7 +123,8 @@ fn money(binary: &Path, seconds: u64) -> Result<()> {
 }
 
 fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Result<()> {
-    let (java, origin) = (Java::prepare()?, Origin::now()?);
+    let origin = options.record.then(Origin::now).transpose()?;
+    let java = Java::prepare()?;
     let (mut rows, mut wrong) = (Vec::new(), Vec::new());
     for (name, trial) in trials {
         let cluster = match options.kafka {
@@ -147,7 +148,7 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
     let header = ["Trial", "Results", "Seconds", "Nodes killed", "Applications killed", "Error exits", "Verdict"];
     let table = results::table(&header, rows);
     print!("{table}");
-    if options.record {
+    if let Some(origin) = origin {
         let (title, flag) = if options.kafka { ("Apache Kafka", " --kafka") } else { ("Kafka Lab", "") };
         // Some of the trials get a section of their own, so that the results of the others remain.
         let names: Vec<&str> = trials.iter().map(|(name, _)| *name).collect();

@@ -1,23 +1,40 @@
 //! Writes the tables in `docs/results`, each with the command, commit and machine that produced it.
 
-use anyhow::{Context, Result};
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
 /// The commit and the machine of a run. Take it before the run, because the checkout may change meanwhile.
 pub(crate) struct Origin(String);
 
 impl Origin {
+    /// Returns the origin of a run that was asked to record its results. Fails if the checkout has uncommitted changes,
+    /// because such a run cannot be repeated.
     pub(crate) fn now() -> Result<Self> {
+        Self::of(&crate::root())
+    }
+
+    /// Returns the origin of a run that is also useful without being recorded, or else prints why it has none.
+    pub(crate) fn if_committed() -> Option<Self> {
+        Self::now().inspect_err(|error| println!("the results will not be recorded: {error:#}")).ok()
+    }
+
+    fn of(checkout: &Path) -> Result<Self> {
         let sh = Shell::new()?;
-        sh.change_dir(crate::root());
+        sh.change_dir(checkout);
         let commit = cmd!(sh, "git rev-parse --short=8 HEAD").quiet().read()?;
+        // The manual affects no result, and an earlier run may just have written to it.
         let changes = cmd!(sh, "git status --porcelain -- . :!docs :!README.md :!CHANGELOG.md").quiet().read()?;
-        let changes = if changes.is_empty() { "" } else { " with uncommitted changes" };
+        ensure!(
+            changes.is_empty(),
+            "a recorded result names its commit, but these changes are not committed. Commit or stash them first.\n{changes}"
+        );
         let cpuinfo = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
         let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(": "));
         let model = model.map_or(std::env::consts::ARCH, |(_, model)| model);
         let cores = std::thread::available_parallelism()?;
-        Ok(Self(format!("commit {commit}{changes}, on {cores} cores ({model})")))
+        Ok(Self(format!("commit {commit}, on {cores} cores ({model})")))
     }
 
     /// Replaces the section `title` of `docs/results/PAGE.md` with `body`, the result of `cargo xtask COMMAND`.
@@ -51,6 +68,26 @@ fn with_section(page: &str, title: &str, section: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_changed_checkout_has_no_origin() {
+        let checkout = tempfile::tempdir().unwrap();
+        let sh = Shell::new().unwrap();
+        sh.change_dir(checkout.path());
+        sh.write_file("main.rs", "").unwrap();
+        let author = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"];
+        cmd!(sh, "git init --quiet").quiet().run().unwrap();
+        cmd!(sh, "git add .").quiet().run().unwrap();
+        cmd!(sh, "git {author...} commit --quiet --message first").quiet().run().unwrap();
+        let rejection = || Origin::of(checkout.path()).err().map(|error| error.to_string());
+
+        sh.write_file("docs/results/fuzzer.md", "").unwrap();
+        assert_eq!(rejection(), None);
+        sh.write_file("untracked.rs", "").unwrap();
+        assert!(rejection().unwrap().contains("untracked.rs"));
+        sh.write_file("main.rs", "changed").unwrap();
+        assert!(rejection().unwrap().contains("main.rs"));
+    }
 
     #[test]
     fn a_run_replaces_only_its_own_section() {

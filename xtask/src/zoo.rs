@@ -260,9 +260,9 @@ pub fn zoo(names: &[String]) -> Result<()> {
         bail!("unknown bug {unknown}; choose from {}", known.join(", "));
     }
     let chosen: Vec<&Bug> = all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect();
-    let origin = Origin::now()?;
+    let origin = if names.is_empty() { Origin::if_committed() } else { None };
     let hunts = detect_all(&program, &chosen, SEEDS)?;
-    if names.is_empty() {
+    if let Some(origin) = origin {
         origin.record("mutations", "Results", "zoo", &report(&chosen, &hunts))?;
     }
     ensure_all_detected(&chosen, &hunts)
