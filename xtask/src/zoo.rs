@@ -195,6 +195,13 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/tiered-invariants.txt",
         "a leader has to copy records that an unclean election then discards",
     ),
+    ("RemoteDeletedWithoutEvidence", "sim/tiered-missing-disk.txt", "an empty replica has to lead a tiered partition"),
+    (
+        "UnlistedTakenForDeleted",
+        "sim/tiered-missing-disk.txt",
+        "the remote log metadata has to be lost while a tiered replica survives",
+    ),
+    ("StoreIdentityIgnored", "sim/tiered-store-identity.txt", "a broker has to see another store than the cluster's"),
     (
         "RemoteFetchBlocksLocal",
         "sim/tiered-invariants.txt",

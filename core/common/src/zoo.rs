@@ -218,6 +218,12 @@ bugs! {
         TieredFollowerForgetsEpochs,
         /// Injected bug: A copy that was interrupted stays in remote storage.
         UnfinishedCopyKept,
+        /// Injected bug: A leader deletes the remote segments whose leader epochs its log lacks.
+        RemoteDeletedWithoutEvidence,
+        /// Injected bug: The log start offset passes remote records that `__remote_log_metadata` does not list.
+        UnlistedTakenForDeleted,
+        /// Injected bug: A broker uses whichever object store it finds, without reading the store's marker.
+        StoreIdentityIgnored,
     }
     "failed syncs" {
         /// Injected bug: A log's recovery point advances although its flush has failed.

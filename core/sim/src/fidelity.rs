@@ -293,7 +293,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "A share group's dead letter has only headers if the original record is too large for the dead-letter topic, or exists only in remote storage.",
+        "A share group's dead letter has only headers if the original record is too large for the dead-letter topic.",
     ),
     not_built(
         Area::Broker,
@@ -318,6 +318,18 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     choice(
         Area::Replication,
         "A remote read that outlasts remote.fetch.max.wait.ms serves the next fetch, and local records do not wait for a store that is known to be slow. Kafka discards the read, and holds the whole response back.",
+    ),
+    choice(
+        Area::Replication,
+        "The object store has a marker, whose ID is in __remote_log_metadata. A broker that cannot read it copies nothing and keeps its copied local segments, also during an outage. Kafka uses whichever store it finds.",
+    ),
+    choice(
+        Area::Replication,
+        "A leader keeps the remote segments whose leader epochs its log lacks, until retention or DeleteRecords removes them. If __remote_log_metadata lacks segments of its log, it keeps its log start offset and stops copying. Kafka loses the remote records in both cases.",
+    ),
+    choice(
+        Area::Replication,
+        "With an empty cleanup.policy, no retention limit applies to remote segments. Kafka applies retention.bytes to them.",
     ),
     choice(
         Area::Replication,

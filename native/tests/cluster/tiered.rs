@@ -132,7 +132,28 @@ fn a_broker_that_is_killed_during_an_upload_loses_nothing() {
     tiered.assert_all_is_read_from_the_store();
     until("the unfinished copy to be deleted", || tiered.files("remote-storage", ".tmp").is_empty().then_some(()));
     tiered.cluster.control(&["topics", "delete", "orders"]);
-    until("the topic's objects to be deleted", || tiered.files("remote-storage", "").is_empty().then_some(()));
+    let is_marker = |path: &PathBuf| path.to_string_lossy().contains("/kafka-lab-store-");
+    until("the topic's objects to be deleted", || {
+        tiered.files("remote-storage", "").iter().all(is_marker).then_some(())
+    });
+}
+
+#[test]
+fn an_empty_mount_point_is_not_taken_for_the_store() {
+    let mut tiered = Tiered::up(&[], &[]);
+    tiered.produce();
+    until("the closed segments to leave the disk", || (tiered.local_segments().len() == 1).then_some(()));
+    let store = tiered.cluster.dir.path().join("remote-storage");
+    let unmounted = store.with_extension("unmounted");
+    tiered.cluster.control(&["stop", "1"]);
+    fs::rename(&store, &unmounted).unwrap();
+    tiered.cluster.control(&["start", "1", "--wait"]);
+    tiered.produce();
+    until("the error", || tiered.cluster.log(1).contains("Check that the store is mounted").then_some(()));
+    assert_eq!(tiered.files("remote-storage", ""), Vec::<PathBuf>::new());
+    fs::remove_dir_all(&store).unwrap();
+    fs::rename(&unmounted, &store).unwrap();
+    tiered.assert_all_is_read_from_the_store();
 }
 
 #[test]

@@ -46,10 +46,16 @@ pub enum TieredChange {
         log_start_offset: i64,
         local_log_start_offset: i64,
     },
-    /// `operation` is `copy`, `read`, `delete`, `rebuild` or `setup`.
+    /// `operation` is `copy`, `read`, `delete`, `rebuild`, `setup`, or the `check` of the store before a local deletion.
     Failed {
         operation: String,
         error: String,
+    },
+    /// The leader keeps remote `segments` that have none of its log's records.
+    Unaccounted {
+        segments: usize,
+        start_offset: i64,
+        end_offset: i64,
     },
 }
 
@@ -104,6 +110,10 @@ impl TieredEvent {
             TieredChange::Failed { operation, error } => {
                 format!("{who} reports a failed remote storage {operation} for {partition}: {error}")
             }
+            TieredChange::Unaccounted { segments, start_offset, end_offset } => format!(
+                "{who} keeps {segments} remote segment(s) of {partition}, with offsets {start_offset} to {end_offset}, \
+                 that are not part of its log. A disk may be missing, or an unclean election has discarded them"
+            ),
         }
     }
 }

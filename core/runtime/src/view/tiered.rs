@@ -39,7 +39,7 @@ pub struct TieredView {
     /// The number of attempts to start this follower from the state in remote storage.
     pub rebuilds: u64,
     pub failed_rebuilds: u64,
-    /// The last failure, unless an operation has succeeded since.
+    /// The latest failure of an operation that has not succeeded since.
     pub error: Option<String>,
 }
 

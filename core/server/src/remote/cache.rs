@@ -2,8 +2,10 @@
 //!
 //! A read never waits. It uses what is here and lists what is missing, and its caller repeats it when that has arrived.
 //! A read that outlasts its request therefore still serves the next one.
+//!
+//! A consumer that continues where it stopped gets the following blocks read ahead, and those behind it are released.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use bytes::Bytes;
 use lab_common::id::{Token, Uuid};
@@ -13,7 +15,7 @@ use lab_runtime::{
 };
 use lab_storage::log::remote_index::checksum;
 
-use super::{RemoteSegment, segment::Object};
+use super::{Operation, RemoteSegment, segment::Object};
 use crate::replica::PartitionKey;
 
 /// The unit in which records are read from the store.
@@ -22,9 +24,17 @@ pub(super) const BLOCK_BYTES: u64 = 1 << 20;
 const CACHE_BYTES: usize = 256 << 20;
 /// The memory that an entry takes apart from its bytes.
 const ENTRY_BYTES: usize = 256;
-const INDEX_MAX_BYTES: u32 = 64 << 20;
+pub(super) const INDEX_MAX_BYTES: u32 = 64 << 20;
 /// How long an unused block stays, which is enough for a consumer's next fetch.
 const BLOCK_TTL_MS: u64 = 1000;
+/// How long a block that was read ahead stays after its consumer's last fetch.
+const AHEAD_TTL_MS: u64 = 10_000;
+/// The number of blocks that are read ahead for one consumer. It also limits the reads in progress that may start more.
+pub(super) const AHEAD_BLOCKS: usize = 8;
+/// The limit on the blocks that are read ahead for all consumers together.
+pub(super) const AHEAD_BLOCKS_TOTAL: usize = 32;
+/// The number of consumed blocks that stay, for a consumer that repeats its fetch or closely follows another.
+pub(super) const CONSUMED_BLOCKS: usize = 8;
 const INDEX_TTL_MS: u64 = 60_000;
 /// The number of a segment's first block. Its other objects have the numbers before it.
 const FIRST_BLOCK: u32 = Object::Log as u32;
@@ -50,8 +60,21 @@ pub(crate) struct ObjectCache {
 struct Entry {
     bytes: Bytes,
     used: Time,
+    usage: Usage,
     /// When the entry was requested and when it arrived, until a response has reported that delay.
     waited: Option<(Time, Time)>,
+}
+
+/// The relation of an entry to the consumers of its segment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Usage {
+    /// No response has used it yet, but a request asked for it.
+    Requested,
+    /// It was read before any request asked for it.
+    Ahead,
+    /// A response has used it, and the next one may need it again.
+    Current,
+    Consumed,
 }
 
 /// An entry to read from the store, and the checks that it must pass.
@@ -63,6 +86,8 @@ pub(crate) struct Missing {
     position: u64,
     len: u32,
     checksum: Option<u32>,
+    /// Whether no request waits for it.
+    pub is_ahead: bool,
 }
 
 /// The entries that one attempt to read has used or missed.
@@ -70,6 +95,10 @@ pub(crate) struct Missing {
 pub(crate) struct Access {
     used: Vec<EntryId>,
     missing: Vec<Missing>,
+    /// The blocks that the read which continues this one will not need.
+    consumed: Vec<EntryId>,
+    /// The entries that the following reads will need, in order.
+    ahead: Vec<Missing>,
 }
 
 /// The reason why an attempt to read has no result.
@@ -80,14 +109,41 @@ pub(crate) enum Stop {
     /// The store failed, which has been reported.
     Failed,
     Corrupt(String),
-    /// No remote segment has the offset.
+    /// The remote segment that had the offset has been deleted.
     OutOfRange,
 }
 
 impl Missing {
-    /// Whether only a follower that starts from remote storage needs the object.
-    pub fn is_for_follower(&self) -> bool {
-        [Object::ProducerSnapshot as u32, Object::LeaderEpochs as u32].contains(&self.id.1)
+    fn index(segment: &RemoteSegment, object: Object) -> Self {
+        Self {
+            id: (segment.id, object as u32),
+            partition: segment.partition,
+            key: segment.key(object.extension()),
+            position: 0,
+            len: INDEX_MAX_BYTES,
+            checksum: segment.checksums.map(|all| all[object as usize]),
+            is_ahead: false,
+        }
+    }
+
+    fn block(segment: &RemoteSegment, block: u64) -> Self {
+        let position = block * BLOCK_BYTES;
+        assert!(position < segment.size.into(), "the block is within its segment");
+        Self {
+            id: block_id(segment, block),
+            partition: segment.partition,
+            key: segment.key(Object::Log.extension()),
+            position,
+            len: BLOCK_BYTES.min(u64::from(segment.size) - position) as u32,
+            checksum: None,
+            is_ahead: false,
+        }
+    }
+
+    /// Returns the operation that needs the object. Only a follower reads the state at the end of a segment.
+    pub fn operation(&self) -> Operation {
+        let is_state = [Object::ProducerSnapshot as u32, Object::LeaderEpochs as u32].contains(&self.id.1);
+        if is_state { Operation::Rebuild } else { Operation::Read }
     }
 
     fn check(&self, result: RemoteResult) -> Result<Bytes, String> {
@@ -102,14 +158,35 @@ impl Missing {
     }
 }
 
+impl Access {
+    /// Notes that the read has consumed the `positions` of `segment`, and that the next one starts at their end. `next`
+    /// is the remote segment that follows.
+    pub(super) fn passed(&mut self, segment: &RemoteSegment, positions: Range<u64>, next: Option<&RemoteSegment>) {
+        let blocks = |segment: &RemoteSegment| u64::from(segment.size).div_ceil(BLOCK_BYTES);
+        // The cache holds a segment of one block whole, and only briefly.
+        if blocks(segment) <= 1 {
+            return;
+        }
+        let current = if positions.end < segment.size.into() { positions.end / BLOCK_BYTES } else { blocks(segment) };
+        self.consumed = (positions.start / BLOCK_BYTES..current).map(|block| block_id(segment, block)).collect();
+        let rest = (current..blocks(segment)).map(|block| Missing::block(segment, block));
+        let following = next.into_iter().flat_map(|next| {
+            let index = Missing::index(next, Object::OffsetIndex);
+            std::iter::once(index).chain((0..blocks(next)).map(|block| Missing::block(next, block)))
+        });
+        let unused = rest.chain(following).filter(|it| !self.used.contains(&it.id));
+        self.ahead = unused.take(AHEAD_BLOCKS).map(|it| Missing { is_ahead: true, ..it }).collect();
+    }
+}
+
+fn block_id(segment: &RemoteSegment, block: u64) -> EntryId {
+    (segment.id, FIRST_BLOCK + block as u32)
+}
+
 impl ObjectCache {
     /// Returns a whole object other than the log.
     pub(super) fn index(&self, segment: &RemoteSegment, object: Object, access: &mut Access) -> Result<Bytes, Stop> {
-        let checksum = segment.checksums.map(|all| all[object as usize]);
-        self.get((segment.id, object as u32), access, |id| {
-            let key = segment.key(object.extension());
-            Missing { id, partition: segment.partition, key, position: 0, len: INDEX_MAX_BYTES, checksum }
-        })
+        self.get((segment.id, object as u32), access, || Missing::index(segment, object))
     }
 
     /// Returns `len` bytes of the segment's log from `position`, or fewer if it ends first.
@@ -127,10 +204,7 @@ impl ObjectCache {
         let parts: Vec<Result<Bytes, Stop>> = blocks
             .map(|block| {
                 let from = block * BLOCK_BYTES;
-                let bytes = self.get((segment.id, FIRST_BLOCK + block as u32), access, |id| {
-                    let (key, len) = (segment.key(Object::Log.extension()), BLOCK_BYTES.min(size - from) as u32);
-                    Missing { id, partition: segment.partition, key, position: from, len, checksum: None }
-                })?;
+                let bytes = self.get(block_id(segment, block), access, || Missing::block(segment, block))?;
                 Ok(bytes.slice(position.saturating_sub(from) as usize..bytes.len().min((end - from) as usize)))
             })
             .collect();
@@ -141,7 +215,7 @@ impl ObjectCache {
         Ok(if parts.len() == 1 { parts.remove(0) } else { parts.concat().into() })
     }
 
-    fn get(&self, id: EntryId, access: &mut Access, missing: impl FnOnce(EntryId) -> Missing) -> Result<Bytes, Stop> {
+    fn get(&self, id: EntryId, access: &mut Access, missing: impl FnOnce() -> Missing) -> Result<Bytes, Stop> {
         if let Some(entry) = self.entries.get(&id) {
             if access.used.last() != Some(&id) {
                 access.used.push(id);
@@ -151,7 +225,7 @@ impl ObjectCache {
         if self.failed.iter().any(|(_, failed)| *failed == id) {
             return Err(Stop::Failed);
         }
-        access.missing.push(missing(id));
+        access.missing.push(missing());
         Err(Stop::Pending)
     }
 
@@ -160,21 +234,77 @@ impl ObjectCache {
     pub fn load(&mut self, ctx: &mut Ctx, access: &Access) -> Vec<Token> {
         let now = ctx.now.mono;
         for id in &access.used {
-            self.entries.get_mut(id).into_iter().for_each(|entry| entry.used = now);
+            let Some(entry) = self.entries.get_mut(id) else { continue };
+            entry.used = now;
+            if entry.usage != Usage::Requested {
+                entry.usage = Usage::Current;
+            }
         }
         self.is_degraded |= self.loading.first().is_some_and(|(_, since, _)| now.ms_since(*since) >= self.slow_ms);
         let mut tokens = Vec::new();
         for missing in &access.missing {
-            if let Some((token, ..)) = self.loading.iter().find(|(.., other)| other.id == missing.id) {
+            if let Some((token, _, loading)) = self.loading.iter_mut().find(|(.., other)| other.id == missing.id) {
+                loading.is_ahead = false;
                 tokens.push(*token);
             } else if self.loading.len() < self.max_loading {
-                let Missing { position, len, .. } = *missing;
-                let token = ctx.out.remote(RemoteRequest::Get { key: missing.key.clone(), position, len });
-                self.loading.push((token, now, missing.clone()));
-                tokens.push(token);
+                tokens.push(self.request(ctx, missing));
             }
         }
         tokens
+    }
+
+    /// Notes that a response has returned the records of an attempt. Releases the blocks that it has consumed, and reads
+    /// ahead if it continued an earlier response.
+    pub fn served(&mut self, ctx: &mut Ctx, access: &Access) {
+        // Older releases did neither, and their recordings list each read.
+        if ctx.disk.replays_old_recording() {
+            return;
+        }
+        let mut is_sequential = false;
+        for id in access.used.iter().filter(|id| id.1 >= FIRST_BLOCK) {
+            let Some(entry) = self.entries.get_mut(id) else { continue };
+            is_sequential |= entry.usage != Usage::Requested;
+            entry.usage = if access.consumed.contains(id) { Usage::Consumed } else { Usage::Current };
+        }
+        let consumed = self.entries.iter().filter(|(_, entry)| entry.usage == Usage::Consumed);
+        let mut consumed: Vec<(Time, EntryId)> = consumed.map(|(id, entry)| (entry.used, *id)).collect();
+        consumed.sort_unstable();
+        consumed.into_iter().rev().skip(CONSUMED_BLOCKS).for_each(|(_, id)| self.remove(id));
+        if is_sequential {
+            self.read_ahead(ctx, &access.ahead);
+        }
+    }
+
+    fn read_ahead(&mut self, ctx: &mut Ctx, wanted: &[Missing]) {
+        let mut ahead = self.entries.values().filter(|entry| entry.usage == Usage::Ahead).count()
+            + self.loading.iter().filter(|(.., missing)| missing.is_ahead).count();
+        // The reads that requests wait for must not queue behind these, nor be evicted by them.
+        let max_loading = AHEAD_BLOCKS.min(self.max_loading / 2);
+        let has_space = self.bytes + AHEAD_BLOCKS_TOTAL * BLOCK_BYTES as usize <= CACHE_BYTES;
+        for missing in wanted {
+            if let Some(entry) = self.entries.get_mut(&missing.id) {
+                entry.used = ctx.now.mono;
+            } else if has_space
+                && ahead < AHEAD_BLOCKS_TOTAL
+                && self.loading.len() < max_loading
+                && !self.loading.iter().any(|(.., other)| other.id == missing.id)
+            {
+                self.request(ctx, missing);
+                ahead += 1;
+            }
+        }
+    }
+
+    fn request(&mut self, ctx: &mut Ctx, missing: &Missing) -> Token {
+        let Missing { position, len, .. } = *missing;
+        let token = ctx.out.remote(RemoteRequest::Get { key: missing.key.clone(), position, len });
+        self.loading.push((token, ctx.now.mono, missing.clone()));
+        token
+    }
+
+    #[cfg(test)]
+    pub(super) fn size(&self) -> usize {
+        self.bytes
     }
 
     pub fn owns(&self, token: Token) -> bool {
@@ -202,7 +332,10 @@ impl ObjectCache {
         {
             self.remove(oldest);
         }
-        self.entries.insert(missing.id, Entry { bytes, used: now, waited: Some((since, now)) });
+        let usage = if missing.is_ahead { Usage::Ahead } else { Usage::Requested };
+        let waited = (!missing.is_ahead).then_some((since, now));
+        let replaced = self.entries.insert(missing.id, Entry { bytes, used: now, usage, waited });
+        assert!(replaced.is_none(), "an entry is read only while it is missing");
         Some((missing, None))
     }
 
@@ -230,10 +363,16 @@ impl ObjectCache {
         }
         self.next_sweep = now.plus_ms(BLOCK_TTL_MS);
         // An attempt that waits for one entry needs the others of that segment again.
-        let is_awaited = |segment: Uuid| self.loading.iter().any(|(.., missing)| missing.id.0 == segment);
+        let is_awaited = |segment: Uuid| self.loading.iter().any(|(.., it)| it.id.0 == segment && !it.is_ahead);
         self.entries.retain(|&(segment, number), entry| {
-            let ttl_ms = if number < FIRST_BLOCK { INDEX_TTL_MS } else { BLOCK_TTL_MS };
-            now.ms_since(entry.used) < ttl_ms || is_awaited(segment)
+            let idle_ms = now.ms_since(entry.used);
+            match entry.usage {
+                Usage::Ahead => idle_ms < AHEAD_TTL_MS,
+                Usage::Consumed => idle_ms < BLOCK_TTL_MS,
+                Usage::Requested | Usage::Current => {
+                    idle_ms < if number < FIRST_BLOCK { INDEX_TTL_MS } else { BLOCK_TTL_MS } || is_awaited(segment)
+                }
+            }
         });
         self.bytes = self.entries.values().map(|entry| entry.bytes.len() + ENTRY_BYTES).sum();
     }

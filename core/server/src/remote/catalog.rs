@@ -18,8 +18,9 @@ use lab_protocol::wire::{
     },
 };
 use lab_runtime::view::RemoteSegmentState::{self, CopyFinished, CopyStarted, DeleteStarted};
+use lab_storage::log::Log;
 
-use super::RemoteSegment;
+use super::{METADATA_TOPIC, RemoteSegment, Tier};
 use crate::{metadata::topic_name, replica::PartitionKey};
 
 const FRAME_VERSION: u32 = 1;
@@ -28,11 +29,17 @@ const UPDATE_RECORD: u32 = 1;
 const DELETE_SEGMENT_FINISHED: i8 = 3;
 /// The record header that carries [`RemoteSegment::metadata_offset`]. Kafka's records have no headers.
 pub(crate) const METADATA_OFFSET_HEADER: &str = "metadata.offset";
+/// The partition of the topic that has the store's ID.
+pub(super) const STORE_PARTITION: i32 = 0;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Catalog {
     /// Each list is in the order of start offsets, and is not empty.
     segments: BTreeMap<PartitionKey, Vec<RemoteSegment>>,
+    /// For each partition, the offset after the highest finished segment whose deletion was recorded.
+    deleted_to: BTreeMap<PartitionKey, i64>,
+    /// The ID of the cluster's object store, once a broker has recorded one.
+    pub store_id: Option<Uuid>,
     /// For each partition of the topic, whether it has been read up to the end that it had at startup.
     pub is_loaded: Vec<bool>,
     /// The partitions whose segments have changed since the replicas were last updated.
@@ -44,6 +51,15 @@ impl Catalog {
     pub fn of(&self, key: PartitionKey) -> Option<&[RemoteSegment]> {
         let is_loaded = self.is_loaded[self.stored_in(key)? as usize];
         is_loaded.then(|| self.segments.get(&key).map_or(&[][..], Vec::as_slice))
+    }
+
+    /// Returns both tiers of a partition's `log`, or `None` while its segments are being loaded.
+    pub fn tier<'a>(&'a self, key: PartitionKey, log: &'a Log) -> Option<Tier<'a>> {
+        Some(Tier { log, segments: self.of(key)?, deleted_to: self.deleted_to.get(&key).copied().unwrap_or(0) })
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = &RemoteSegment> {
+        self.segments.values().flatten()
     }
 
     pub fn is_complete(&self) -> bool {
@@ -95,10 +111,16 @@ impl Catalog {
         if !same_start.any(|other| other.id == segment.id) {
             all.insert(at, segment);
         }
+        let around = &all[at.saturating_sub(1)..all.len().min(at + 2)];
+        assert!(around.is_sorted_by_key(|it| it.start_offset), "the segments are in the order of their start offsets");
     }
 
     fn update(&mut self, update: &RemoteLogSegmentMetadataUpdateRecord) {
         let (key, id) = (key_of(&update.remote_log_segment_id), update.remote_log_segment_id.id);
+        if update.remote_log_segment_id == store_entry(id) {
+            self.store_id.get_or_insert(id);
+            return;
+        }
         let Some(all) = self.segments.get_mut(&key) else { return };
         // A copy finishes among the newest segments, and deletions take the oldest.
         let is_copy = update.remote_log_segment_state == CopyFinished as i8;
@@ -110,7 +132,13 @@ impl Catalog {
                 segment.state = CopyFinished;
                 segment.checksums = update.custom_metadata.as_deref().and_then(checksums_of);
             }
-            (_, state) if state == DeleteStarted as i8 => segment.state = DeleteStarted,
+            (before, state) if state == DeleteStarted as i8 => {
+                segment.state = DeleteStarted;
+                if before == CopyFinished {
+                    let deleted_to = self.deleted_to.entry(key).or_default();
+                    *deleted_to = (segment.end_offset + 1).max(*deleted_to);
+                }
+            }
             (DeleteStarted, DELETE_SEGMENT_FINISHED) => drop(all.remove(at)),
             _ => return,
         }
@@ -126,10 +154,7 @@ pub(crate) fn record(segment: &RemoteSegment, state: Option<RemoteSegmentState>,
     let PartitionKey { topic_id, partition } = segment.partition;
     let topic_id_partition = TopicIdPartitionEntry { name: segment.topic.clone(), id: topic_id, partition };
     let remote_log_segment_id = RemoteLogSegmentIdEntry { topic_id_partition, id: segment.id };
-    let mut writer = Writer::new();
-    let record_type = if state == Some(CopyStarted) { SEGMENT_RECORD } else { UPDATE_RECORD };
-    [FRAME_VERSION, record_type, 0].into_iter().for_each(|number| writer.uvarint(number));
-    let encoded = if state == Some(CopyStarted) {
+    if state == Some(CopyStarted) {
         let epoch = |&(leader_epoch, offset)| SegmentLeaderEpochEntry { leader_epoch, offset };
         let added = RemoteLogSegmentMetadataRecord {
             remote_log_segment_id,
@@ -144,7 +169,7 @@ pub(crate) fn record(segment: &RemoteSegment, state: Option<RemoteSegmentState>,
             remote_log_segment_state: CopyStarted as i8,
             txn_index_empty: !segment.has_aborted,
         };
-        added.encode(0, &mut writer)
+        framed(SEGMENT_RECORD, &added)
     } else {
         let update = RemoteLogSegmentMetadataUpdateRecord {
             remote_log_segment_id,
@@ -153,9 +178,33 @@ pub(crate) fn record(segment: &RemoteSegment, state: Option<RemoteSegmentState>,
             custom_metadata: segment.checksums.map(|all| all.into_iter().flat_map(u32::to_be_bytes).collect()),
             remote_log_segment_state: state.map_or(DELETE_SEGMENT_FINISHED, |state| state as i8),
         };
-        update.encode(0, &mut writer)
+        framed(UPDATE_RECORD, &update)
+    }
+}
+
+/// Returns the record that gives the store the `id`. Kafka has no such record, so it takes the form of an update of a
+/// segment that does not exist, which Kafka's tools can print and older brokers ignore.
+pub(super) fn store_record(id: Uuid, by: NodeId, now_ms: i64) -> Bytes {
+    let update = RemoteLogSegmentMetadataUpdateRecord {
+        remote_log_segment_id: store_entry(id),
+        broker_id: by.0,
+        event_timestamp_ms: now_ms,
+        custom_metadata: None,
+        remote_log_segment_state: DELETE_SEGMENT_FINISHED,
     };
-    encoded.expect("both records are at their only version");
+    framed(UPDATE_RECORD, &update)
+}
+
+fn store_entry(id: Uuid) -> RemoteLogSegmentIdEntry {
+    let topic_id_partition =
+        TopicIdPartitionEntry { name: METADATA_TOPIC.into(), id: Uuid::ZERO, partition: STORE_PARTITION };
+    RemoteLogSegmentIdEntry { topic_id_partition, id }
+}
+
+fn framed(record_type: u32, record: &impl Message) -> Bytes {
+    let mut writer = Writer::new();
+    [FRAME_VERSION, record_type, 0].into_iter().for_each(|number| writer.uvarint(number));
+    record.encode(0, &mut writer).expect("the records have only one version");
     writer.into_bytes()
 }
 

@@ -47,12 +47,12 @@ pub(crate) struct Reader<'a> {
     pub access: &'a mut Access,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
     /// Returns the batches from the one that contains the first offset of `demand`.
     pub fn records(&mut self, disk: &dyn Disk, demand: &Demand) -> Result<RemoteRecords, Stop> {
         let mut offset = demand.offsets.start;
         while offset < self.tier.log.local_log_start_offset() {
-            let (segment, agreed_end) = self.tier.find(offset).ok_or(Stop::OutOfRange)?;
+            let (segment, agreed_end) = self.find(offset)?;
             let index = self.cache.index(segment, Object::OffsetIndex, self.access)?;
             let from = remote_index::position_before(&index, offset - segment.start_offset);
             if let Some((position, first)) =
@@ -64,6 +64,9 @@ impl Reader<'_> {
                     let bound = remote_index::offset_after(&index, position + found.bytes.len() as u64);
                     let bound = bound.map_or(agreed_end, |offset| segment.start_offset.saturating_add(offset));
                     found.aborted = self.aborted(first.base_offset..bound)?;
+                }
+                if let Some(last) = found.batches.last() {
+                    self.note_progress(segment, &index, from, last.header.next_offset(), agreed_end);
                 }
                 return Ok(found);
             }
@@ -82,7 +85,7 @@ impl Reader<'_> {
     pub fn offset_for_timestamp(&mut self, timestamp: i64) -> Result<Option<TimestampOffset>, Stop> {
         let mut offset = self.tier.log.log_start_offset();
         while offset < self.tier.log.local_log_start_offset() {
-            let (segment, agreed_end) = self.tier.find(offset).ok_or(Stop::OutOfRange)?;
+            let (segment, agreed_end) = self.find(offset)?;
             if segment.max_timestamp >= timestamp
                 && let Some(found) = self.search(segment, offset, timestamp)?.filter(|found| found.offset < agreed_end)
             {
@@ -102,6 +105,25 @@ impl Reader<'_> {
         }
         let state = RemoteState::decode(&epochs?, &snapshot?, segment.end_offset + 1);
         state.ok_or_else(|| corrupt(segment, "its leader epochs or its producer snapshot cannot be decoded"))
+    }
+
+    /// Returns the segment that has `offset`, as [`Tier::find`] does. Only a deletion makes an offset out of range,
+    /// because a consumer skips such records for good.
+    fn find(&self, offset: i64) -> Result<(&'a RemoteSegment, i64), Stop> {
+        self.tier.find(offset).ok_or_else(|| match offset < self.tier.first_offset().max(self.tier.deleted_to) {
+            true => Stop::OutOfRange,
+            false => Stop::Corrupt(format!("__remote_log_metadata lists no segment with offset {offset}")),
+        })
+    }
+
+    /// Tells the cache that a read of `segment` from position `from` is to be continued at `next_offset`.
+    fn note_progress(&mut self, segment: &RemoteSegment, index: &[u8], from: u64, next_offset: i64, agreed_end: i64) {
+        let resumes_at = match next_offset < agreed_end {
+            true => remote_index::position_before(index, next_offset - segment.start_offset),
+            false => segment.size.into(),
+        };
+        let next = self.tier.find(agreed_end).filter(|_| agreed_end < self.tier.log.local_log_start_offset());
+        self.access.passed(segment, from..resumes_at, next.map(|(next, _)| next));
     }
 
     fn search(&mut self, segment: &RemoteSegment, from: i64, timestamp: i64) -> Result<Option<TimestampOffset>, Stop> {
@@ -194,7 +216,7 @@ impl Reader<'_> {
     fn aborted(&mut self, offsets: Range<i64>) -> Result<Vec<AbortedTxn>, Stop> {
         let (mut found, mut from) = (Vec::new(), offsets.start.max(self.tier.log.log_start_offset()));
         while from < self.tier.log.local_log_start_offset() {
-            let (segment, agreed_end) = self.tier.find(from).ok_or(Stop::OutOfRange)?;
+            let (segment, agreed_end) = self.find(from)?;
             if segment.has_aborted {
                 let index = self.cache.index(segment, Object::TransactionIndex, self.access)?;
                 for aborted in AbortedTxn::decode_all(&index).filter(|it| (from..agreed_end).contains(&it.last_offset))

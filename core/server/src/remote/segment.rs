@@ -68,6 +68,11 @@ impl RemoteSegment {
         self.state == RemoteSegmentState::CopyFinished
     }
 
+    /// Whether the segment is older than `retention_ms`, which is negative for no limit.
+    pub(crate) fn is_expired(&self, retention_ms: i64, now_ms: i64) -> bool {
+        retention_ms >= 0 && now_ms.saturating_sub(self.max_timestamp) > retention_ms
+    }
+
     pub(crate) fn last_epoch(&self) -> i32 {
         self.epochs.last().map_or(-1, |(epoch, _)| *epoch)
     }
@@ -88,6 +93,7 @@ impl RemoteSegment {
         for &(epoch, start) in self.epochs.iter().rev() {
             let agreed = log.end_offset_for_epoch(epoch).map_or(start, |(_, in_log)| in_log.min(end));
             if agreed > start && log.epochs().epoch_at(agreed - 1) == Some(epoch) {
+                assert!(agreed <= self.end_offset + 1, "the agreement ends within the segment");
                 return agreed;
             }
             end = start;
@@ -101,6 +107,8 @@ impl RemoteSegment {
 pub(crate) struct Tier<'a> {
     pub log: &'a Log,
     pub segments: &'a [RemoteSegment],
+    /// The offset below which a recorded deletion explains a missing segment.
+    pub deleted_to: i64,
 }
 
 impl<'a> Tier<'a> {

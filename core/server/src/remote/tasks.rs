@@ -2,6 +2,8 @@
 //!
 //! Both record their start in `__remote_log_metadata`, then use the store, and then record their end. A record counts
 //! only once this broker has read it back, so every object in the store is listed, whenever a broker crashes.
+//!
+//! The store's identity is confirmed before and after it is used, because another store may take its place at any time.
 
 use std::collections::VecDeque;
 
@@ -20,8 +22,9 @@ use lab_runtime::{
 use lab_storage::log::{ClosedSegment, remote_index::checksum};
 
 use super::{
-    RemoteSegment,
+    Operation, RemoteSegment,
     catalog::{self, Catalog},
+    identity::{StoreIdentity, is_unchecked},
     segment::Object,
 };
 use crate::replica::{PartitionKey, partition::Partition, partitions::Partitions, throttle::ReplicationQuota};
@@ -31,7 +34,8 @@ const RETRY_MS: u64 = 500;
 /// The delay before a record is written again that was acknowledged, but has not been read back.
 const RESEND_MS: u64 = 10_000;
 /// The time after which a task stops waiting for its record (`remote.log.metadata.consume.wait.ms`).
-const RECORD_WAIT_MS: u64 = 120_000;
+pub(super) const RECORD_WAIT_MS: u64 = 120_000;
+pub(super) const UNRECORDED: &str = "__remote_log_metadata cannot be written or read";
 /// The interval at which the copy quota is checked while it is exceeded.
 const THROTTLE_MS: u64 = 100;
 
@@ -48,6 +52,14 @@ pub(crate) struct Tasks {
     pub max_deletions: usize,
     pub quota: ReplicationQuota,
     throttled_until: Time,
+    /// When the partitions were last queued. One check of the store after that serves all tasks until the next time.
+    pub queued_at: Time,
+}
+
+/// The state of tiered storage that all tasks share.
+pub(crate) struct Shared<'a> {
+    pub catalog: &'a Catalog,
+    pub store: &'a mut StoreIdentity,
 }
 
 #[derive(Clone, Debug)]
@@ -55,11 +67,18 @@ struct Task {
     segment: RemoteSegment,
     /// The reason for a deletion, or `None` for a copy.
     deletes: Option<&'static str>,
+    /// The earliest start of a check that allows the task to use the store.
+    queued_at: Time,
     step: Step,
 }
 
 #[derive(Clone, Debug)]
 enum Step {
+    /// The task waits for a check of the store that started at `since` or later.
+    Confirming {
+        since: Time,
+        then: Next,
+    },
     /// The task waits until the segment has `state`, or with `None`, until it is no longer listed.
     Recording {
         state: Option<RemoteSegmentState>,
@@ -72,10 +91,21 @@ enum Step {
     },
 }
 
+/// What a task does once the store is confirmed.
+#[derive(Clone, Copy, Debug)]
+enum Next {
+    /// It records this state of its segment, as in [`Step::Recording`].
+    Record(Option<RemoteSegmentState>),
+    DeleteObjects,
+    /// It ends, and its partition is examined again.
+    End,
+}
+
 /// A record for `__remote_log_metadata`.
 #[derive(Clone, Debug)]
 pub(crate) struct Outgoing {
-    pub segment: Uuid,
+    /// The ID of the segment or of the store.
+    pub id: Uuid,
     /// The partition of the topic.
     pub partition: i32,
     pub value: Bytes,
@@ -83,13 +113,10 @@ pub(crate) struct Outgoing {
 }
 
 impl Tasks {
-    pub fn new(config: &NodeConfig) -> Self {
-        // Segment IDs must differ between brokers and between their incarnations.
-        let incarnation = u128::from_be_bytes(config.incarnation_id.0);
-        let seed = config.seed ^ (incarnation >> 64) as u64 ^ incarnation as u64;
+    pub fn new(config: &NodeConfig, seed: u64) -> Self {
         Self {
             node: config.node_id,
-            rng: fastrand::Rng::with_seed(lab_common::hash::child_seed(seed, config.node_id.0 as u64)),
+            rng: fastrand::Rng::with_seed(seed),
             running: Vec::new(),
             to_copy: VecDeque::new(),
             to_delete: VecDeque::new(),
@@ -97,18 +124,19 @@ impl Tasks {
             max_deletions: 1,
             quota: ReplicationQuota::with_window(config, "remote.log.manager.copy"),
             throttled_until: Time::MAX,
+            queued_at: Time::ZERO,
         }
     }
 
     /// Returns the next partition for which a copy may start now.
     pub fn next_to_copy(&mut self, now: Time) -> Option<PartitionKey> {
         self.throttled_until = Time::MAX;
-        while !self.to_copy.is_empty() && self.count(false) < self.max_copies {
+        while !self.to_copy.is_empty() && self.count(Operation::Copy) < self.max_copies {
             if self.quota.measure(now) {
                 self.throttled_until = now.plus_ms(THROTTLE_MS);
                 break;
             }
-            if let Some(key) = self.to_copy.pop_front().filter(|key| !self.is_running(*key, false)) {
+            if let Some(key) = self.to_copy.pop_front().filter(|key| !self.is_running(*key, Operation::Copy)) {
                 return Some(key);
             }
         }
@@ -117,9 +145,9 @@ impl Tasks {
 
     /// Returns the next partition for which a deletion may start now.
     pub fn next_to_delete(&mut self) -> Option<PartitionKey> {
-        while self.count(true) < self.max_deletions {
+        while self.count(Operation::Delete) < self.max_deletions {
             let key = self.to_delete.pop_front()?;
-            if !self.is_running(key, true) {
+            if !self.is_running(key, Operation::Delete) {
                 return Some(key);
             }
         }
@@ -133,11 +161,13 @@ impl Tasks {
     pub fn start_copy(
         &mut self,
         ctx: &mut Ctx,
+        shared: &mut Shared,
         partition: &mut Partition,
         closed: ClosedSegment,
         metadata_offset: i64,
     ) {
         let ClosedSegment { start_offset, end_offset, size, max_timestamp, epochs, has_aborted } = closed;
+        assert!(!epochs.is_empty() && start_offset <= end_offset, "a segment has offsets and their leader epochs");
         self.quota.record(size as usize, ctx.now.mono);
         partition.tiered_mut().copies += 1;
         ctx.out
@@ -156,20 +186,31 @@ impl Tasks {
             checksums: None,
             metadata_offset,
         };
-        self.running.push(Task { segment, deletes: None, step: recording(ctx, Some(CopyStarted)) });
+        let step = Step::Confirming { since: self.queued_at, then: Next::Record(Some(CopyStarted)) };
+        self.start(ctx, shared, Some(partition), Task { segment, deletes: None, queued_at: self.queued_at, step });
     }
 
     pub fn start_deletion(
         &mut self,
         ctx: &mut Ctx,
+        shared: &mut Shared,
         partition: Option<&mut Partition>,
         segment: RemoteSegment,
         reason: &'static str,
     ) {
-        let listed = Some(segment.state);
-        let mut task = Task { segment, deletes: Some(reason), step: recording(ctx, Some(DeleteStarted)) };
-        // A deletion that is retried has its first record already.
-        if task.advance(ctx, listed, partition).is_none() {
+        // Until the store has an ID, the listed segments are the only evidence by which it can be recognized.
+        let step = match shared.catalog.store_id.is_some() || is_unchecked(ctx) {
+            true => recording(ctx, Some(DeleteStarted)),
+            false => Step::Confirming { since: self.queued_at, then: Next::End },
+        };
+        self.start(ctx, shared, partition, Task { segment, deletes: Some(reason), queued_at: self.queued_at, step });
+    }
+
+    fn start(&mut self, ctx: &mut Ctx, shared: &mut Shared, partition: Option<&mut Partition>, mut task: Task) {
+        assert!(!self.is_running(task.segment.partition, task.operation()), "a partition has one task of each kind");
+        assert!(!self.is_working_on(task.segment.id), "a segment has one task");
+        // The store may be confirmed already, and a deletion that is retried has its first record.
+        if task.advance(ctx, shared, partition).is_none() {
             self.running.push(task);
         }
     }
@@ -188,11 +229,10 @@ impl Tasks {
 
     /// Takes each task as far as the catalog and the store allow. A partition's next task follows a successful one at
     /// once, and a failed one after `remote.log.manager.task.interval.ms`.
-    pub fn advance(&mut self, ctx: &mut Ctx, catalog: &Catalog, partitions: &mut Partitions) {
+    pub fn advance(&mut self, ctx: &mut Ctx, shared: &mut Shared, partitions: &mut Partitions) {
         self.running.retain_mut(|task| {
             let key = task.segment.partition;
-            let listed = catalog.get(key, task.segment.id).map(|segment| segment.state);
-            let Some(has_succeeded) = task.advance(ctx, listed, partitions.get_mut(&key)) else { return true };
+            let Some(has_succeeded) = task.advance(ctx, shared, partitions.get_mut(&key)) else { return true };
             if has_succeeded {
                 if task.deletes.is_some() { &mut self.to_delete } else { &mut self.to_copy }.push_back(key);
             }
@@ -209,7 +249,7 @@ impl Tasks {
             {
                 *send_at = Time::MAX;
                 due.push(Outgoing {
-                    segment: segment.id,
+                    id: segment.id,
                     partition: catalog.stored_in(segment.partition).unwrap_or(0),
                     value: catalog::record(segment, *state, self.node, ctx.now.wall_ms),
                     metadata_offset: segment.metadata_offset,
@@ -222,7 +262,7 @@ impl Tasks {
     pub fn written(&mut self, now: Time, segment: Uuid, is_acknowledged: bool) {
         for task in self.running.iter_mut().filter(|task| task.segment.id == segment) {
             if let Step::Recording { send_at, .. } = &mut task.step {
-                *send_at = now.plus_ms(if is_acknowledged { RESEND_MS } else { RETRY_MS }).min(*send_at);
+                *send_at = resend_at(now, is_acknowledged).min(*send_at);
             }
         }
     }
@@ -230,34 +270,37 @@ impl Tasks {
     pub fn deadline(&self) -> Time {
         let of = |task: &Task| match task.step {
             Step::Recording { send_at, until, .. } => send_at.min(until),
-            Step::Storing { .. } => Time::MAX,
+            Step::Confirming { .. } | Step::Storing { .. } => Time::MAX,
         };
         self.running.iter().map(of).fold(self.throttled_until, Time::min)
     }
 
-    fn count(&self, deletes: bool) -> usize {
-        self.running.iter().filter(|task| task.deletes.is_some() == deletes).count()
+    fn count(&self, operation: Operation) -> usize {
+        self.running.iter().filter(|task| task.operation() == operation).count()
     }
 
-    fn is_running(&self, key: PartitionKey, deletes: bool) -> bool {
-        self.running.iter().any(|task| task.segment.partition == key && task.deletes.is_some() == deletes)
+    fn is_running(&self, key: PartitionKey, operation: Operation) -> bool {
+        self.running.iter().any(|task| task.segment.partition == key && task.operation() == operation)
     }
 }
 
 impl Task {
-    /// Takes the next step if the current one is complete. `listed` is the segment's state in the catalog. Returns
-    /// whether the task succeeded, or `None` if it goes on.
-    fn advance(
-        &mut self,
-        ctx: &mut Ctx,
-        listed: Option<RemoteSegmentState>,
-        partition: Option<&mut Partition>,
-    ) -> Option<bool> {
+    fn operation(&self) -> Operation {
+        if self.deletes.is_some() { Operation::Delete } else { Operation::Copy }
+    }
+
+    /// Takes the next step if the current one is complete. Returns whether the task succeeded, or `None` if it goes on.
+    fn advance(&mut self, ctx: &mut Ctx, shared: &mut Shared, partition: Option<&mut Partition>) -> Option<bool> {
+        let listed = shared.catalog.get(self.segment.partition, self.segment.id).map(|segment| segment.state);
         match &mut self.step {
+            &mut Step::Confirming { since, then } => {
+                let verdict = shared.store.confirm(ctx, since)?;
+                self.confirmed(ctx, then, verdict, partition)
+            }
             Step::Storing { pending, .. } if !pending.is_empty() => None,
             Step::Storing { error, .. } => {
                 let error = error.take();
-                self.stored(ctx, listed, error, partition)
+                self.stored(ctx, shared, listed, error, partition)
             }
             Step::Recording { state, until, .. } => {
                 let is_recorded = match state {
@@ -267,23 +310,45 @@ impl Task {
                 };
                 if is_recorded {
                     let state = *state;
-                    return self.recorded(ctx, state, listed, partition);
+                    return self.recorded(ctx, shared, state, listed, partition);
                 }
                 if ctx.now.mono < *until {
                     return None;
                 }
-                self.fail(ctx, partition, "__remote_log_metadata cannot be written or read");
+                self.fail(ctx, partition, UNRECORDED);
                 Some(false)
             }
         }
     }
 
+    fn confirmed(
+        &mut self,
+        ctx: &mut Ctx,
+        next: Next,
+        verdict: Result<(), String>,
+        partition: Option<&mut Partition>,
+    ) -> Option<bool> {
+        if let Err(error) = &verdict {
+            self.fail(ctx, partition, error);
+        }
+        self.step = match (next, verdict) {
+            (Next::Record(state), Ok(())) => recording(ctx, state),
+            (Next::DeleteObjects, Ok(())) => Step::Storing { pending: self.delete_objects(ctx), error: None },
+            (Next::End, Ok(())) => return Some(true),
+            // The objects may be in another store, so the copy is abandoned.
+            (Next::Record(Some(CopyFinished)), Err(_)) => recording(ctx, Some(DeleteStarted)),
+            (_, Err(_)) => return Some(false),
+        };
+        None
+    }
+
     fn recorded(
         &mut self,
         ctx: &mut Ctx,
+        shared: &mut Shared,
         state: Option<RemoteSegmentState>,
         listed: Option<RemoteSegmentState>,
-        partition: Option<&mut Partition>,
+        mut partition: Option<&mut Partition>,
     ) -> Option<bool> {
         let RemoteSegment { start_offset, end_offset, size, .. } = self.segment;
         let name = TopicPartition::new(self.segment.topic.as_str(), self.segment.partition.partition);
@@ -291,43 +356,50 @@ impl Task {
             (Some(CopyStarted), _) if listed == state => {
                 self.step = self.upload(ctx, partition.as_deref());
                 // An upload that cannot start has no completion to wait for.
-                return self.advance(ctx, listed, partition);
+                self.advance(ctx, shared, partition)
             }
             (Some(CopyFinished), _) if listed == state => {
                 ctx.out.trace(|| TieredChange::CopyFinished { start_offset, end_offset, bytes: size.into() }.of(&name));
                 if let Some(partition) = partition {
                     partition.tiered_mut().copied_bytes += u64::from(size);
-                    partition.remote_succeeded("copy");
+                    partition.remote_succeeded(Operation::Copy);
                 }
-                return Some(true);
+                Some(true)
             }
             (Some(DeleteStarted), Some(_)) => {
-                partition.into_iter().for_each(|partition| partition.tiered_mut().deletes += 1);
-                self.step = Step::Storing { pending: self.delete_objects(ctx), error: None };
+                if let Some(partition) = &mut partition {
+                    partition.tiered_mut().deletes += 1;
+                }
+                self.step = Step::Confirming { since: self.queued_at, then: Next::DeleteObjects };
+                self.advance(ctx, shared, partition)
             }
             (None, Some(reason)) => {
-                ctx.out.trace(|| {
-                    TieredChange::RemoteDeleted { start_offset, end_offset, reason: reason.into() }.of(&name)
-                });
-                partition.into_iter().for_each(|partition| partition.remote_succeeded("delete"));
-                return Some(true);
+                ctx.out
+                    .note(|| TieredChange::RemoteDeleted { start_offset, end_offset, reason: reason.into() }.of(&name));
+                if let Some(partition) = partition {
+                    partition.remote_succeeded(Operation::Delete);
+                }
+                Some(true)
             }
             // The copy has failed, or a newer leader is deleting it.
-            _ => return Some(false),
+            _ => Some(false),
         }
-        None
     }
 
     fn stored(
         &mut self,
         ctx: &mut Ctx,
+        shared: &mut Shared,
         listed: Option<RemoteSegmentState>,
         error: Option<String>,
-        partition: Option<&mut Partition>,
+        mut partition: Option<&mut Partition>,
     ) -> Option<bool> {
-        bug!(CopyFinishedDespiteFailure => error = error.clone().filter(|_| self.deletes.is_some()));
+        if bug!(CopyFinishedDespiteFailure) && self.deletes.is_none() && error.is_some() {
+            self.step = recording(ctx, Some(CopyFinished));
+            return None;
+        }
         if let Some(error) = &error {
-            self.fail(ctx, partition, error);
+            self.fail(ctx, partition.as_deref_mut(), error);
         }
         let state = match (self.deletes, error) {
             (Some(_), Some(_)) => return Some(false),
@@ -337,11 +409,17 @@ impl Task {
                 self.delete_objects(ctx);
                 return Some(false);
             }
-            (None, Some(_)) => Some(DeleteStarted),
-            (None, None) => Some(CopyFinished),
+            (None, Some(_)) => {
+                self.step = recording(ctx, Some(DeleteStarted));
+                return None;
+            }
+            (None, None) => {
+                assert!(self.segment.checksums.is_some(), "a copy finishes only after its objects were put");
+                Some(CopyFinished)
+            }
         };
-        self.step = recording(ctx, state);
-        None
+        self.step = Step::Confirming { since: ctx.now.mono, then: Next::Record(state) };
+        self.advance(ctx, shared, partition)
     }
 
     /// Starts to put the segment's objects.
@@ -373,15 +451,19 @@ impl Task {
     }
 
     fn fail(&self, ctx: &mut Ctx, partition: Option<&mut Partition>, error: &str) {
-        let operation = if self.deletes.is_some() { "delete" } else { "copy" };
         match partition {
-            Some(partition) => partition.remote_failed(ctx, operation, error),
+            Some(partition) => partition.remote_failed(ctx, self.operation(), error),
             None => {
                 let name = TopicPartition::new(self.segment.topic.as_str(), self.segment.partition.partition);
-                ctx.out.note(|| TieredChange::Failed { operation: operation.into(), error: error.into() }.of(&name));
+                ctx.out.note(|| self.operation().failed(&name, error));
             }
         }
     }
+}
+
+/// Returns the time at which a record is written again if it has not been read back by then.
+pub(super) fn resend_at(now: Time, is_acknowledged: bool) -> Time {
+    now.plus_ms(if is_acknowledged { RESEND_MS } else { RETRY_MS })
 }
 
 fn recording(ctx: &Ctx, state: Option<RemoteSegmentState>) -> Step {

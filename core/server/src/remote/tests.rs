@@ -1,4 +1,5 @@
-//! Tests of remote reads against a store whose objects are damaged, and of the records of the metadata topic.
+//! Tests of remote reads, also against a store whose objects are damaged, of the store's identity, and of the records of
+//! the metadata topic.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +7,8 @@ use bytes::Bytes;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::batch::{BatchBuilder, EndMarker, Record};
 use lab_runtime::{
-    remote::{RemoteError, RemoteRequest},
-    seam::{Ctx, Now, Outbox, Output, Part},
+    remote::{RemoteError, RemoteRequest, RemoteResult},
+    seam::{Ctx, Now, Outbox, Output, Part, Time},
     view::RemoteSegmentState::{CopyFinished, CopyStarted, DeleteStarted},
 };
 use lab_storage::{
@@ -17,8 +18,9 @@ use lab_storage::{
 
 use super::{
     RemoteSegment, Tier,
-    cache::{Access, ObjectCache, Stop},
-    catalog::{Catalog, record},
+    cache::{AHEAD_BLOCKS, Access, BLOCK_BYTES, CONSUMED_BLOCKS, ObjectCache, Stop},
+    catalog::{Catalog, record, store_record},
+    identity::{History, StoreIdentity},
     read::{Demand, Reader, RemoteRecords},
 };
 use crate::replica::PartitionKey;
@@ -104,28 +106,84 @@ impl Offloaded {
         let (mut cache, mut out) = (ObjectCache::default(), Outbox::new(NodeId(1), 0, false));
         cache.max_loading = 1;
         loop {
-            let (tier, mut access) = (Tier { log: &self.log, segments: &self.segments }, Access::default());
+            let (tier, mut access) =
+                (Tier { log: &self.log, segments: &self.segments, deleted_to: 0 }, Access::default());
             match read(&mut Reader { tier, cache: &cache, access: &mut access }, &self.disk) {
                 Err(Stop::Pending) => {
                     cache.load(&mut Ctx { now: Now::default(), disk: &mut self.disk, out: &mut out }, &access)
                 }
                 result => return result,
             };
-            let Some(Output::Remote { token, request: RemoteRequest::Get { key, position, len } }) = out.drain().next()
-            else {
+            let Some(Output::Remote { token, request }) = out.drain().next() else {
                 panic!("a pending read asks for an object")
             };
-            let range = |bytes: &Bytes| {
-                bytes.slice(bytes.len().min(position as usize)..bytes.len().min(position as usize + len as usize))
-            };
-            cache.complete(Now::default().mono, token, self.objects.get(&key).map(range).ok_or(RemoteError::NotFound));
+            cache.complete(Now::default().mono, token, self.perform(request));
         }
+    }
+
+    fn perform(&mut self, request: RemoteRequest) -> RemoteResult {
+        match request {
+            RemoteRequest::Get { key, position, len } => {
+                let bytes = self.objects.get(&key).ok_or(RemoteError::NotFound)?;
+                let clamp = |at: u64| bytes.len().min(at as usize);
+                Ok(bytes.slice(clamp(position)..clamp(position + u64::from(len))))
+            }
+            RemoteRequest::Put { key, parts } => {
+                let [Part::Bytes(bytes)] = &parts[..] else { panic!("only a marker is put") };
+                self.objects.insert(key, bytes.clone());
+                Ok(Bytes::new())
+            }
+            RemoteRequest::Delete { .. } => panic!("nothing is deleted"),
+        }
+    }
+
+    /// Returns a catalog that lists the segments, and no ID of the store.
+    fn catalog(&self) -> Catalog {
+        let mut catalog = Catalog::default();
+        catalog.is_loaded = vec![true];
+        for segment in &self.segments {
+            for state in [CopyStarted, CopyFinished] {
+                replay(&mut catalog, record(segment, Some(state), NodeId(1), 0));
+            }
+        }
+        catalog
     }
 
     fn records(&mut self, offset: i64) -> Result<RemoteRecords, Stop> {
         let demand = Demand { offsets: offset..12, max_bytes: 3 << 20, min_one: true, read_committed: true };
         self.read(|reader, disk| reader.records(disk, &demand))
     }
+}
+
+fn replay(catalog: &mut Catalog, value: Bytes) {
+    catalog.replay(&Record { offset: 0, timestamp: 0, key: None, value: Some(value), headers: Vec::new() }).unwrap();
+}
+
+/// Runs the first check of `broker` against the `store`. `unlisted` is the broker's evidence of a lost list.
+fn confirm(
+    broker: u8,
+    catalog: &mut Catalog,
+    unlisted: Option<&str>,
+    store: &mut dyn FnMut(RemoteRequest) -> RemoteResult,
+) -> Result<(), String> {
+    let mut identity = StoreIdentity::new(NodeId(broker.into()), Uuid([broker; 16]));
+    let history = History { topic_id: Uuid([99; 16]), unlisted: &|| unlisted.map(String::from) };
+    let mut out = Outbox::new(NodeId(1), 0, false);
+    let ctx = &mut Ctx { now: Now::default(), disk: &mut MemDisk::new(), out: &mut out };
+    for _ in 0..10 {
+        if let Some(verdict) = identity.confirm(ctx, Time::ZERO) {
+            return verdict;
+        }
+        identity.advance(ctx, catalog, &history);
+        for output in ctx.out.drain().collect::<Vec<_>>() {
+            let Output::Remote { token, request } = output else { panic!("a check only uses the store") };
+            identity.complete(ctx, catalog, token, &store(request));
+        }
+        if let Some(record) = identity.take_record(ctx) {
+            replay(catalog, record.value);
+        }
+    }
+    panic!("the check does not end")
 }
 
 fn offsets(records: &RemoteRecords) -> Vec<i64> {
@@ -182,7 +240,101 @@ fn only_the_part_of_a_segment_before_its_divergence_is_read() {
     it.segments[1].epochs = vec![(0, 4)];
     let demand = Demand { offsets: 4..12, max_bytes: 1 << 20, min_one: true, read_committed: false };
     assert_eq!(offsets(&it.read(|reader, disk| reader.records(disk, &demand)).unwrap()), [4, 5]);
-    assert_eq!(it.records(6).err(), Some(Stop::OutOfRange));
+    assert!(matches!(it.records(6), Err(Stop::Corrupt(why)) if why.ends_with("lists no segment with offset 6")));
+}
+
+#[test]
+fn a_consumer_gets_blocks_read_ahead_and_leaves_few_behind() {
+    let mut it = Offloaded::new(3 * BLOCK_BYTES as usize);
+    let mut cache = ObjectCache::default();
+    cache.max_loading = 100;
+    let mut out = Outbox::new(NodeId(1), 0, false);
+    let (mut offset, mut waits, mut requested) = (0, Vec::new(), Vec::new());
+    while offset < 12 {
+        let demand = Demand { offsets: offset..12, max_bytes: 1, min_one: true, read_committed: false };
+        let mut access = Access::default();
+        let tier = Tier { log: &it.log, segments: &it.segments, deleted_to: 0 };
+        let read = Reader { tier, cache: &cache, access: &mut access }.records(&it.disk, &demand);
+        let ctx = &mut Ctx { now: Now::default(), disk: &mut it.disk, out: &mut out };
+        cache.load(ctx, &access);
+        match read {
+            Ok(records) => {
+                assert_eq!(offsets(&records), [offset]);
+                cache.served(ctx, &access);
+                offset += 1;
+            }
+            Err(_) => waits.push(offset),
+        }
+        for output in out.drain() {
+            let Output::Remote { token, request } = output else { panic!("a read only uses the store") };
+            assert!(!requested.contains(&request), "{request:?} is repeated");
+            requested.push(request.clone());
+            cache.complete(Time::ZERO, token, it.perform(request));
+        }
+        // A read needs its own batch and the indexed one before it.
+        assert!(cache.size() <= (AHEAD_BLOCKS + CONSUMED_BLOCKS + 8) * BLOCK_BYTES as usize, "{}", cache.size());
+    }
+    waits.dedup();
+    assert_eq!(waits, [0, 1], "only the reads that show the consumer to be sequential wait for the store");
+}
+
+#[test]
+fn only_a_recorded_deletion_moves_the_log_start_past_missing_segments() {
+    let mut it = Offloaded::new(10);
+    let mut catalog = it.catalog();
+    replay(&mut catalog, record(&it.segments[0], Some(DeleteStarted), NodeId(1), 0));
+    let tier = catalog.tier(KEY, &it.log).unwrap();
+    assert_eq!((tier.first_offset(), tier.unlisted()), (4, None));
+    for (lost, unlisted) in [(1, 4..8), (0, 0..8), (0, 0..12)] {
+        it.segments.remove(lost);
+        let catalog = it.catalog();
+        let tier = catalog.tier(KEY, &it.log).unwrap();
+        assert_eq!((tier.first_offset(), tier.retained_from(12, i64::MAX) > 4), (0, false));
+        assert_eq!(tier.unlisted(), Some(unlisted));
+    }
+}
+
+#[test]
+fn the_first_recorded_store_is_the_only_one() {
+    let mut it = Offloaded::new(10);
+    it.segments.clear();
+    let mut catalog = it.catalog();
+    let web_server = &mut |_| Ok("<html>Sign in</html>".into());
+    assert!(confirm(1, &mut catalog, None, web_server).unwrap_err().contains("does not return what was written"));
+    assert_eq!(confirm(1, &mut catalog, Some("lost"), &mut |_| panic!("the store is not used")), Err("lost".into()));
+    assert_eq!(catalog.store_id, None);
+    for broker in [1, 2] {
+        assert_eq!(confirm(broker, &mut catalog, None, &mut |request| it.perform(request)), Ok(()));
+    }
+    replay(&mut catalog, store_record(Uuid([3; 16]), NodeId(3), 0));
+    assert_eq!(catalog.store_id, Some(Uuid([1; 16])));
+    it.objects.clear();
+    for store in [web_server, &mut |request| it.perform(request)] as [&mut dyn FnMut(_) -> _; 2] {
+        assert!(
+            confirm(3, &mut catalog, None, store).unwrap_err().contains("is not the one that this cluster has used")
+        );
+    }
+    assert!(it.objects.is_empty());
+}
+
+#[test]
+fn a_store_without_a_marker_is_adopted_only_if_it_has_most_listed_segments() {
+    for (lost, is_adopted) in [(0, true), (1, true), (2, false), (3, false)] {
+        let mut it = Offloaded::new(10);
+        let mut catalog = it.catalog();
+        assert!(confirm(1, &mut catalog, None, &mut |_| Ok("<html>Sign in</html>".into())).is_err());
+        it.objects.retain(|key, _| !it.segments[..lost].iter().any(|segment| key.starts_with(&segment.key(""))));
+        let objects = it.objects.len();
+        let verdict = confirm(1, &mut catalog, None, &mut |request| it.perform(request));
+        assert_eq!((verdict.is_ok(), catalog.store_id.is_some()), (is_adopted, is_adopted), "{verdict:?}");
+        assert_eq!(it.objects.len(), objects + usize::from(is_adopted));
+        // An operator accepts the store by creating the object that the error names.
+        let id = Uuid([99; 16]);
+        let (key, text) = (format!("kafka-lab-store-{id}"), format!("store.id={id}"));
+        assert!(verdict.err().is_none_or(|why| why.contains(&format!("{key} with the text {text}"))));
+        it.objects.insert(key, text.into());
+        assert_eq!(confirm(1, &mut catalog, None, &mut |request| it.perform(request)), Ok(()));
+    }
 }
 
 #[test]

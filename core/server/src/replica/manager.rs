@@ -407,18 +407,23 @@ impl ReplicaManager {
     }
 
     pub(super) fn delete_old_segments(&mut self, ctx: &mut Ctx, key: PartitionKey) {
+        self.apply_retention(ctx, key, crate::remote::identity::is_unchecked(ctx));
+    }
+
+    /// Deletes a replica's old segments. Those that remain in remote storage go only if it `may_offload`.
+    pub(super) fn apply_retention(&mut self, ctx: &mut Ctx, key: PartitionKey, may_offload: bool) {
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
         let (start, high_watermark) = (partition.log.log_start_offset(), partition.high_watermark());
         let is_tiered = partition.log.config().tiering.is_some();
-        let deleted = partition.log.delete_old_segments(ctx.disk, high_watermark, ctx.now.wall_ms);
+        let deleted = partition.log.apply_retention(ctx.disk, high_watermark, ctx.now.wall_ms, may_offload);
         let deleted = deleted.and_then(|n| partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| n));
         // A disk error may follow the deletion of some segments.
-        if matches!(deleted, Ok(1..)) || partition.log.log_start_offset() > start {
+        if deleted.as_ref().is_ok_and(|result| result.deleted > 0) || partition.log.log_start_offset() > start {
             partition.log_start_moved();
             self.changed(key);
         }
         match deleted {
-            Ok(segments) if is_tiered => self.report_local_deletion(ctx, key, segments),
+            Ok(result) if is_tiered => self.local_retention_applied(ctx, key, result),
             Ok(_) => {}
             Err(error) => self.handle_disk_error(ctx, key, &error),
         }

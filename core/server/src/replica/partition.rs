@@ -22,7 +22,7 @@ use super::{
     leader::{ActiveEpoch, FollowerFetch, Leadership, PendingIsr},
     settings::Settings,
 };
-use crate::metadata::registration::PartitionRegistration;
+use crate::{metadata::registration::PartitionRegistration, remote::Operation};
 
 /// The largest compacted log, in bytes, that is read in full to find its last records for display. For a larger log,
 /// only the end is read.
@@ -51,8 +51,7 @@ pub struct Partition {
     cut: VecDeque<RecordView>,
     /// The counters and the remote segments of a tiered partition, for display.
     pub(super) tiered: Option<Box<TieredView>>,
-    /// The operations on remote storage whose last attempt failed, such as `copy`.
-    pub(super) failing_remote_operations: Vec<&'static str>,
+    pub(super) remote_problems: super::tiered::Problems,
     /// When the last copy to remote storage started.
     pub(super) last_copy: Time,
 }
@@ -118,7 +117,7 @@ impl Partition {
             last_flush: Time::ZERO,
             cut: VecDeque::new(),
             tiered: None,
-            failing_remote_operations: Vec::new(),
+            remote_problems: Default::default(),
             last_copy: Time::ZERO,
         }
     }
@@ -239,7 +238,7 @@ impl Partition {
     pub fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
         let (leader_end, min_isr) = (self.log.log_end_offset(), self.effective_min_isr());
         let Role::Leader(leadership) = &self.role else { return false };
-        if bug!(UploadBlocksProduce) && self.failing_remote_operations.contains(&"copy") {
+        if bug!(UploadBlocksProduce) && self.is_failing(Operation::Copy) {
             return false;
         }
         match leadership.replicated_to(leader_end, min_isr, ctx.now.mono, lag_max_ms, active) {
@@ -335,7 +334,7 @@ impl Partition {
         let (log_start_offset, local_log_start_offset) = (self.log.log_start_offset(), self.log.log_end_offset());
         self.high_watermark = local_log_start_offset;
         ctx.out.note(|| TieredChange::Rebuilt { log_start_offset, local_log_start_offset }.of(&self.name));
-        self.remote_succeeded("rebuild");
+        self.remote_succeeded(Operation::Rebuild);
         Ok(())
     }
 

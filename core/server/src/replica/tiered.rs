@@ -1,30 +1,32 @@
 //! Applies tiered storage to this broker's replicas: decides what each leader copies and deletes, and tells each log
 //! how much of it is in remote storage (KIP-405).
 
+mod status;
+
 use std::collections::BTreeSet;
 
 use lab_common::id::{Token, Uuid};
 use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{
-    remote::RemoteResult,
-    seam::Ctx,
-    trace::TieredChange,
-    view::{RemoteSegmentView, TieredView},
+use lab_runtime::{remote::RemoteResult, seam::Ctx, trace::TieredChange};
+use lab_storage::{
+    disk::DiskResult,
+    log::{RetentionResult, TimestampOffset},
 };
-use lab_storage::{disk::DiskResult, log::TimestampOffset};
 
-use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
+pub(super) use self::status::Problems;
+use super::{PartitionKey, manager::ReplicaManager, partition::Partition, walk::STEP};
 use crate::{
     metadata::image::MetadataImage,
     remote::{
-        METADATA_TOPIC, RemoteLogManager, RemoteSegment, Tier,
+        METADATA_TOPIC, Operation, RemoteLogManager, RemoteSegment,
         cache::{Access, Stop},
+        catalog::Catalog,
+        identity::History,
         read::{Demand, Reader, RemoteRecords},
+        tasks::Shared,
     },
 };
 
-/// The number of a partition's newest remote segments that its view lists.
-const SEGMENTS_SHOWN: usize = 64;
 /// The interval between copies while deletions fail too (`remote.log.manager.task.retry.backoff.max.ms`).
 const OUTAGE_RETRY_MS: u64 = 30_000;
 const WITHOUT_REMOTE_STORAGE: &str = "the topic has remote.storage.enable=true, but this broker does not have \
@@ -40,11 +42,13 @@ impl ReplicaManager {
     pub(crate) fn remote_done(&mut self, ctx: &mut Ctx, image: &MetadataImage, token: Token, result: RemoteResult) {
         let Some(remote) = &mut self.remote else { return };
         remote.tasks.complete(token, &result);
+        remote.store.complete(ctx, &remote.catalog, token, &result);
         let Some((missing, error)) = remote.cache.complete(ctx.now.mono, token, result) else { return };
         if let Some(partition) = self.partitions.get_mut(&missing.partition) {
             partition.tiered_mut().pending_reads = remote.cache.loading_for(missing.partition) as u64;
-            if let Some(error) = error {
-                partition.remote_failed(ctx, if missing.is_for_follower() { "rebuild" } else { "read" }, &error);
+            // A read that nothing waits for is repeated when its block is needed.
+            if let Some(error) = error.filter(|_| !missing.is_ahead) {
+                partition.remote_failed(ctx, missing.operation(), &error);
             }
         }
         self.resume_remote_fetches(ctx, image);
@@ -56,11 +60,14 @@ impl ReplicaManager {
         let (now, cause) = (ctx.now.mono, ctx.out.cause());
         let Some(remote) = &mut self.remote else { return };
         remote.fetch_quota.measure(now);
-        remote.tasks.advance(ctx, &remote.catalog, &mut self.partitions);
+        remote.store.has_news = false;
+        let shared = &mut Shared { catalog: &remote.catalog, store: &mut remote.store };
+        remote.tasks.advance(ctx, shared, &mut self.partitions);
         let mut keys: Vec<PartitionKey> = std::mem::take(&mut remote.catalog.changed).into_iter().collect();
         let is_scan = now >= remote.next_scan;
         if is_scan {
             remote.next_scan = now.plus_ms(remote.settings.task_interval_ms);
+            remote.tasks.queued_at = now;
             let is_tiered =
                 |partition: &&Partition| partition.log.config().tiering.is_some() || partition.log.has_remote_tier();
             keys = self.partitions.values().filter(is_tiered).map(|partition| partition.key).collect();
@@ -80,8 +87,40 @@ impl ReplicaManager {
             }
         }
         ctx.out.because(cause);
-        self.start_remote_tasks(ctx, image);
+        self.start_copies(ctx, image);
+        self.start_deletions(ctx, image);
+        self.offload_segments(ctx);
         ctx.out.because(cause);
+        self.check_store(ctx, image);
+    }
+
+    /// Starts or continues the check of the store that tasks and replicas wait for.
+    fn check_store(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        let Some(RemoteLogManager { catalog, store, .. }) = self.remote.as_deref_mut() else { return };
+        let Some(topic_id) = image.topic_id(METADATA_TOPIC) else { return };
+        let unlisted = || self.partitions.values().find_map(|partition| partition.unlisted_records(catalog));
+        store.advance(ctx, catalog, &History { topic_id, unlisted: &unlisted });
+    }
+
+    /// Lets the replicas that waited for a check of the store delete their copied segments, if it succeeded.
+    fn offload_segments(&mut self, ctx: &mut Ctx) {
+        let cause = ctx.out.cause();
+        for _ in 0..STEP {
+            let Some(remote) = &mut self.remote else { return };
+            let Some((&key, &since)) = remote.to_offload.first_key_value() else { return };
+            let Some(verdict) = remote.store.confirm(ctx, since) else { return };
+            remote.to_offload.remove(&key);
+            let Some(partition) = self.partitions.get_mut(&key) else { continue };
+            ctx.out.because(cause);
+            match verdict {
+                Ok(()) => self.apply_retention(ctx, key, true),
+                Err(error) => partition.remote_failed(ctx, Operation::Check, &error),
+            }
+        }
+        // The remaining replicas follow after other work has had a turn.
+        if let Some(remote) = &mut self.remote {
+            remote.store.has_news = true;
+        }
     }
 
     /// Tells a log how much of it has been copied. A leader also advances its log start offset past deleted segments,
@@ -92,22 +131,15 @@ impl ReplicaManager {
         let (before, mut must_flush) = (partition.log.log_start_offset(), false);
         if partition.log.config().tiering.is_none() {
             partition.log.leave_remote_tier(ctx.disk)?;
-        } else if let Some(segments) = remote.catalog.of(key) {
-            partition.list_remote_segments(segments);
-            let highest = Tier { log: &partition.log, segments }.highest_offset();
+        } else if let Some(tier) = remote.catalog.tier(key, &partition.log) {
+            let highest = tier.highest_offset();
+            partition.list_remote_segments(remote.catalog.of(key).unwrap_or_default());
             must_flush = partition.log.set_highest_remote_offset(ctx.disk, highest)?;
-            if partition.leadership().is_some() && remote.catalog.is_complete() {
-                let first = Tier { log: &partition.log, segments }.first_offset().min(partition.high_watermark());
-                partition.log.increment_log_start_offset(ctx.disk, first)?;
+            if partition.leadership().is_some() {
+                advance_log_start(ctx, &remote.catalog, partition, applies_retention)?;
             }
-            if partition.leadership().is_some() && applies_retention {
-                let tier = Tier { log: &partition.log, segments };
-                let (start, must_roll) =
-                    (tier.retained_from(partition.high_watermark(), ctx.now.wall_ms), !tier.can_start_follower());
-                partition.log.increment_log_start_offset(ctx.disk, start)?;
-                if must_roll && partition.log.segment_base_offsets().nth(1).is_none() {
-                    partition.log.roll(ctx.disk)?;
-                }
+            if applies_retention {
+                partition.review_remote_problems(ctx, &remote.catalog);
             }
         }
         if partition.log.log_start_offset() > before {
@@ -120,40 +152,44 @@ impl ReplicaManager {
         Ok(())
     }
 
-    fn start_remote_tasks(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    fn start_copies(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let Some(remote) = &mut self.remote else { return };
-        // The image may be ahead of the replica, whose changes are applied in steps.
-        let leads = |partition: &Partition| {
-            let known = image.partition_by_id(partition.key.topic_id, partition.key.partition);
-            known.is_some_and(|known| partition.check_leader(known.leader_epoch).is_ok())
-        };
         while let Some(key) = remote.tasks.next_to_copy(ctx.now.mono) {
-            let partition = self.partitions.get_mut(&key).filter(|partition| leads(partition));
-            let (Some(partition), Some(segments)) = (partition, remote.catalog.of(key)) else { continue };
+            let Some(partition) = self.partitions.get_mut(&key).filter(|it| leads(image, it)) else { continue };
+            let Some(tier) = remote.catalog.tier(key, &partition.log) else { continue };
             // Each failed copy leaves a segment to delete. While that fails too, it shows when the store is back.
-            let is_store_down = ["copy", "delete"].iter().all(|it| partition.failing_remote_operations.contains(it));
+            let is_store_down = partition.is_failing(Operation::Copy) && partition.is_failing(Operation::Delete);
             if is_store_down && ctx.now.mono.ms_since(partition.last_copy) < OUTAGE_RETRY_MS {
                 continue;
             }
             // A full disk can keep the log from noting a copy, which must not be repeated for that reason.
-            if (Tier { log: &partition.log, segments }).highest_offset() > partition.log.highest_remote_offset() {
+            if tier.highest_offset() > partition.log.highest_remote_offset() {
                 continue;
             }
-            if let Some(closed) =
-                partition.log.segment_to_copy(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
-            {
+            let closed = partition.log.segment_to_copy(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms);
+            // The record of a new copy would be lost when the missing part of the list returns.
+            if let Some(closed) = closed.filter(|_| tier.unlisted().is_none()) {
                 partition.last_copy = ctx.now.mono;
-                remote.tasks.start_copy(ctx, partition, closed, image.offset());
+                let shared = &mut Shared { catalog: &remote.catalog, store: &mut remote.store };
+                remote.tasks.start_copy(ctx, shared, partition, closed, image.offset());
+            } else {
+                partition.remote_succeeded(Operation::Copy);
             }
         }
+    }
+
+    fn start_deletions(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        let Some(remote) = &mut self.remote else { return };
         while let Some(key) = remote.tasks.next_to_delete() {
             let segments = remote.catalog.of(key).unwrap_or_default();
             let may_delete =
                 |it: &RemoteSegment| it.metadata_offset <= image.offset() && !remote.tasks.is_working_on(it.id);
             let any = |reason| Some((segments.iter().find(|segment| may_delete(segment))?, reason));
-            let garbage = match self.partitions.get(&key).filter(|partition| leads(partition)) {
+            let garbage = match self.partitions.get(&key).filter(|partition| leads(image, partition)) {
                 Some(partition) if partition.log.config().tiering.is_none() => any("the topic is no longer tiered"),
-                Some(partition) => Tier { log: &partition.log, segments }.garbage(&may_delete),
+                Some(partition) => {
+                    remote.catalog.tier(key, &partition.log).and_then(|it| it.garbage(ctx.now.wall_ms, &may_delete))
+                }
                 // A deleted topic has no leader, so the leader of its metadata cleans up, however late.
                 None if image.topic_by_id(key.topic_id).is_none() => {
                     let metadata =
@@ -164,18 +200,27 @@ impl ReplicaManager {
             };
             if let Some((segment, reason)) = garbage {
                 let segment = segment.clone();
-                remote.tasks.start_deletion(ctx, self.partitions.get_mut(&key), segment, reason);
+                let shared = &mut Shared { catalog: &remote.catalog, store: &mut remote.store };
+                remote.tasks.start_deletion(ctx, shared, self.partitions.get_mut(&key), segment, reason);
             }
         }
     }
 
-    /// Reports that local retention has deleted `segments` of a tiered partition.
-    pub(super) fn report_local_deletion(&mut self, ctx: &mut Ctx, key: PartitionKey, segments: usize) {
+    /// Reports what local retention has deleted of a tiered partition, and has the store checked if it could delete more.
+    pub(super) fn local_retention_applied(&mut self, ctx: &mut Ctx, key: PartitionKey, result: RetentionResult) {
         self.check_remote_storage(ctx, key);
-        let Some(Partition { log, name, .. }) = self.partitions.get(&key).filter(|_| segments > 0) else { return };
+        let (Some(remote), Some(partition)) = (&mut self.remote, self.partitions.get_mut(&key)) else { return };
+        if result.awaits_offload {
+            remote.to_offload.entry(key).or_insert(ctx.now.mono);
+            remote.store.has_news = true;
+        } else {
+            partition.remote_succeeded(Operation::Check);
+        }
+        let (segments, log) = (result.deleted, &partition.log);
         let local_log_start_offset = log.local_log_start_offset();
-        if log.log_start_offset() < local_log_start_offset {
-            ctx.out.trace(|| TieredChange::LocalDeleted { local_log_start_offset, segments }.of(name));
+        if segments > 0 && log.log_start_offset() < local_log_start_offset {
+            assert!(local_log_start_offset <= log.highest_remote_offset() + 1, "only copied records leave the disk");
+            ctx.out.trace(|| TieredChange::LocalDeleted { local_log_start_offset, segments }.of(&partition.name));
         }
     }
 
@@ -184,7 +229,7 @@ impl ReplicaManager {
         if let Some(partition) = self.partitions.get_mut(&key).filter(|it| it.log.config().tiering.is_some())
             && self.remote.is_none()
         {
-            partition.remote_failed(ctx, "setup", WITHOUT_REMOTE_STORAGE);
+            partition.remote_failed(ctx, Operation::Setup, WITHOUT_REMOTE_STORAGE);
         }
     }
 
@@ -242,7 +287,7 @@ impl ReplicaManager {
         };
         if let Some(Stop::Corrupt(why)) = stop {
             remote.cache.evict(access);
-            partition.remote_failed(ctx, "read", why);
+            partition.remote_failed(ctx, Operation::Read, why);
         }
         let tokens = remote.cache.load(ctx, access);
         partition.tiered_mut().pending_reads = remote.cache.loading_for(key) as u64;
@@ -256,8 +301,9 @@ impl ReplicaManager {
         };
         remote.fetch_quota.record(bytes, ctx.now.mono);
         let (delay_ms, bytes) = (remote.cache.take_delay_ms(access), bytes as u64);
+        remote.cache.served(ctx, access);
         ctx.out.trace(|| TieredChange::Read { offset, bytes, delay_ms }.of(&partition.name));
-        partition.remote_succeeded("read");
+        partition.remote_succeeded(Operation::Read);
         let status = partition.tiered_mut();
         (status.remote_reads, status.remote_read_bytes) = (status.remote_reads + 1, status.remote_read_bytes + bytes);
         if delay_ms > 0 {
@@ -278,7 +324,7 @@ impl RemoteLogManager {
         access: &mut Access,
         read: impl FnOnce(&mut Reader) -> Result<T, Stop>,
     ) -> Result<T, Stop> {
-        let tier = Tier { log: &partition.log, segments: self.catalog.of(partition.key).ok_or(Stop::Pending)? };
+        let tier = self.catalog.tier(partition.key, &partition.log).ok_or(Stop::Pending)?;
         read(&mut Reader { tier, cache: &self.cache, access })
     }
 
@@ -296,6 +342,34 @@ impl RemoteLogManager {
     }
 }
 
+/// Whether this broker leads `partition`. The image may be ahead of the replica, whose changes are applied in steps.
+fn leads(image: &MetadataImage, partition: &Partition) -> bool {
+    let known = image.partition_by_id(partition.key.topic_id, partition.key.partition);
+    known.is_some_and(|known| partition.check_leader(known.leader_epoch).is_ok())
+}
+
+/// Advances a leader's log start offset past deleted segments, and with `applies_retention` past expired ones.
+fn advance_log_start(
+    ctx: &mut Ctx,
+    catalog: &Catalog,
+    leader: &mut Partition,
+    applies_retention: bool,
+) -> DiskResult<()> {
+    if let Some(tier) = catalog.tier(leader.key, &leader.log).filter(|_| catalog.is_complete()) {
+        let first = tier.first_offset().min(leader.high_watermark());
+        leader.log.increment_log_start_offset(ctx.disk, first)?;
+    }
+    if let Some(tier) = catalog.tier(leader.key, &leader.log).filter(|_| applies_retention) {
+        let start = tier.retained_from(leader.high_watermark(), ctx.now.wall_ms);
+        let must_roll = !tier.can_start_follower();
+        leader.log.increment_log_start_offset(ctx.disk, start)?;
+        if must_roll && leader.log.segment_base_offsets().nth(1).is_none() {
+            leader.log.roll(ctx.disk)?;
+        }
+    }
+    Ok(())
+}
+
 /// Converts the result of an attempt to read into the error for the client. `None` means that it must wait.
 pub(super) fn outcome<T>(read: Result<T, Stop>) -> Result<Option<T>, ErrorCode> {
     match read {
@@ -304,63 +378,5 @@ pub(super) fn outcome<T>(read: Result<T, Stop>) -> Result<Option<T>, ErrorCode> 
         Err(Stop::OutOfRange) => Err(ErrorCode::OffsetOutOfRange),
         // `RemoteStorageException` has no error code of its own.
         Err(Stop::Failed | Stop::Corrupt(_)) => Err(ErrorCode::UnknownServerError),
-    }
-}
-
-impl Partition {
-    pub(crate) fn tiered_mut(&mut self) -> &mut TieredView {
-        self.tiered.get_or_insert_default()
-    }
-
-    /// Counts a failed `operation`, and logs it unless that operation is failing already.
-    pub(crate) fn remote_failed(&mut self, ctx: &mut Ctx, operation: &'static str, error: &str) {
-        if !self.failing_remote_operations.contains(&operation) {
-            self.failing_remote_operations.push(operation);
-            ctx.out.note(|| TieredChange::Failed { operation: operation.into(), error: error.into() }.of(&self.name));
-        }
-        let status = self.tiered_mut();
-        status.error = Some(format!("{operation}: {error}"));
-        match operation {
-            "copy" => status.failed_copies += 1,
-            "read" => status.failed_reads += 1,
-            "delete" => status.failed_deletes += 1,
-            "rebuild" => status.failed_rebuilds += 1,
-            _ => {}
-        }
-    }
-
-    pub(crate) fn remote_succeeded(&mut self, operation: &str) {
-        self.failing_remote_operations.retain(|failing| *failing != operation);
-        self.tiered_mut().error = None;
-    }
-
-    fn list_remote_segments(&mut self, segments: &[RemoteSegment]) {
-        let (status, finished) = (self.tiered_mut(), segments.iter().filter(|segment| segment.is_readable()));
-        (status.remote_segments, status.remote_bytes) =
-            finished.fold((0, 0), |(n, sum), it| (n + 1, sum + u64::from(it.size)));
-        let view = |&RemoteSegment { start_offset, end_offset, size, state, .. }| RemoteSegmentView {
-            start_offset,
-            end_offset,
-            size_bytes: size.into(),
-            state,
-        };
-        status.segments = segments[segments.len().saturating_sub(SEGMENTS_SHOWN)..].iter().map(view).collect();
-    }
-
-    pub(super) fn tiered_view(&self) -> Option<Box<TieredView>> {
-        let log = &self.log;
-        let (retention_ms, retention_bytes) = log.config().tiering.map(|_| log.config().local_retention())?;
-        let mut view = self.tiered.clone().unwrap_or_default();
-        (view.local_log_start_offset, view.highest_remote_offset) =
-            (log.local_log_start_offset(), log.highest_remote_offset());
-        (view.local_retention_ms, view.local_retention_bytes) =
-            (retention_ms.try_into().ok(), retention_bytes.try_into().ok());
-        let (from, active) =
-            (log.log_start_offset().max(view.highest_remote_offset + 1), log.segment_base_offsets().last());
-        for segment in log.segment_summaries().filter(|it| it.next_offset > from && Some(it.base_offset) != active) {
-            (view.backlog_segments, view.backlog_bytes) =
-                (view.backlog_segments + 1, view.backlog_bytes + segment.bytes);
-        }
-        Some(view)
     }
 }

@@ -99,6 +99,11 @@ pub trait Disk {
     fn volume_bytes_at(&self, _path: &str) -> Option<(u64, u64)> {
         self.volume_bytes()
     }
+    /// Whether a recording of release 0.4.0 or earlier is being replayed. Its hash covers every disk call, so the log
+    /// then omits the calls that it did not make in those releases.
+    fn replays_old_recording(&self) -> bool {
+        false
+    }
     /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
     /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;

@@ -49,6 +49,7 @@ pub use self::{
     producer_state::{BatchMetadata, ProducerEntry, ProducerStates},
     read::{Backlog, Fetched, TimestampOffset},
     recovery::{OpenFrom, Recovery},
+    retention::RetentionResult,
     tier::{ClosedSegment, RemoteState, SegmentData},
     validator::{Origin, RecordRules, ValidBatch},
 };

@@ -20,17 +20,37 @@ impl DeletedSegment {
     }
 }
 
+/// The outcome of a retention check.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RetentionResult {
+    /// The number of segments that were deleted.
+    pub deleted: usize,
+    /// Whether a copied segment was kept only because the caller did not allow offloading.
+    pub awaits_offload: bool,
+}
+
 impl Log {
     /// Deletes segments according to `retention.ms`, `retention.bytes` and the log start offset, but never beyond the
     /// high watermark. Also expires inactive producers. Returns the number of segments deleted.
     ///
     /// In a tiered log, the local limits apply instead, and the log start offset stays where it is.
     pub fn delete_old_segments(&mut self, disk: &mut dyn Disk, high_watermark: i64, now_ms: i64) -> DiskResult<usize> {
+        self.apply_retention(disk, high_watermark, now_ms, true).map(|result| result.deleted)
+    }
+
+    /// Like [`Self::delete_old_segments`], but leaves no record only in remote storage unless it `may_offload`.
+    pub fn apply_retention(
+        &mut self,
+        disk: &mut dyn Disk,
+        high_watermark: i64,
+        now_ms: i64,
+        may_offload: bool,
+    ) -> DiskResult<RetentionResult> {
         self.producers.remove_expired(now_ms, self.config.producer_id_expiration_ms);
         let (retention_ms, retention_bytes) = self.config.local_retention();
         let is_copied = self.config.tiering.is_some_and(|tiering| !tiering.is_copy_disabled);
         let mut size = self.size();
-        let mut gone = 0;
+        let mut result = RetentionResult::default();
         while let Some(segment) = self.segments.first() {
             let next = self.segments.get(1).map(|next| next.base_offset);
             let committed = next.unwrap_or(segment.next_offset) <= high_watermark || bug!(RetentionOfUncommitted);
@@ -59,6 +79,10 @@ impl Log {
                 if !self.is_safe_in_remote_tier(next) {
                     break;
                 }
+                if !may_offload {
+                    result.awaits_offload = true;
+                    break;
+                }
                 self.producers_before(disk, 1)?;
             }
             if self.segments.len() == 1 {
@@ -70,12 +94,12 @@ impl Log {
             if !stays_remote {
                 self.log_start_offset = self.local_log_start_offset();
             }
-            gone += 1;
+            result.deleted += 1;
         }
-        if gone > 0 {
+        if result.deleted > 0 {
             self.epochs.truncate_from_start(disk, self.log_start_offset)?;
         }
-        Ok(gone)
+        Ok(result)
     }
 
     /// Advances the log start offset to `offset`, and returns whether it moved. Used for DeleteRecords, and by a

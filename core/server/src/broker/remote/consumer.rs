@@ -13,13 +13,12 @@ use lab_protocol::{
 use lab_runtime::{
     net::assumed_version,
     seam::{Ctx, Time},
-    trace::TieredChange,
 };
 
 use crate::{
     broker::broker_channel::{BrokerChannel, BrokerResponse},
     metadata::image::MetadataImage,
-    remote::{METADATA_TOPIC, catalog::Catalog},
+    remote::{METADATA_TOPIC, Operation, catalog::Catalog},
 };
 
 const LATEST: i64 = -1;
@@ -180,7 +179,7 @@ impl Cursor {
                     "the batch at offset {} has unreadable records, which are ignored",
                     batch.header.base_offset
                 );
-                ctx.out.note(|| TieredChange::Failed { operation: "setup".into(), error }.of(&name()));
+                ctx.out.note(|| Operation::Setup.failed(&name(), &error));
             }
             (self.position, self.last_epoch) =
                 (Some(batch.header.next_offset()), Some(batch.header.partition_leader_epoch));

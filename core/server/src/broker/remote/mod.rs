@@ -14,12 +14,11 @@ use lab_protocol::{
 use lab_runtime::{
     remote::RemoteResult,
     seam::{Ctx, Input, Time},
-    trace::TieredChange,
 };
 
 use self::{consumer::Consumer, producer::Producer};
 use super::{Broker, component::Component, list_offsets::DelayedListOffsets, observer::Delta};
-use crate::remote::METADATA_TOPIC;
+use crate::remote::{METADATA_TOPIC, Operation};
 
 /// The interval between attempts to create the topic.
 const CREATE_RETRY_MS: u64 = 500;
@@ -148,9 +147,7 @@ impl Broker {
                  rlmm.config.remote.log.metadata.topic.replication.factor",
                 topic.replication_factor
             );
-            ctx.out.note(|| {
-                TieredChange::Failed { operation: "setup".into(), error }.of(&TopicPartition::new(METADATA_TOPIC, 0))
-            });
+            ctx.out.note(|| Operation::Setup.failed(&TopicPartition::new(METADATA_TOPIC, 0), &error));
         }
         self.create_topics(ctx, vec![topic]);
     }

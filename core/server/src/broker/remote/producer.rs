@@ -35,10 +35,10 @@ impl Producer {
     /// Sends the records that are due, and tells their tasks the outcome. A task repeats a record that has failed.
     pub fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, manager: &mut RemoteLogManager) {
         let (now, now_ms) = (ctx.now.mono, ctx.now.wall_ms);
-        for record in manager.tasks.take_records(ctx, &manager.catalog) {
+        for record in manager.take_records(ctx) {
             match image.partition(METADATA_TOPIC, record.partition).and_then(|partition| partition.leader()) {
                 Some(leader) => self.channel.enqueue(leader, record),
-                None => manager.tasks.written(now, record.segment, false),
+                None => manager.written(now, &record, false),
             }
         }
         self.channel.drive(ctx, image, REQUEST_VERSION, |records| request(records, now_ms));
@@ -46,11 +46,7 @@ impl Producer {
             let topics = response.read::<ProduceRequest>().map(|it| it.responses).unwrap_or_default();
             for record in response.items {
                 let mut results = topics.iter().flat_map(|topic| &topic.partition_responses);
-                manager.tasks.written(
-                    now,
-                    record.segment,
-                    results.any(|it| it.index == record.partition && it.error_code == 0),
-                );
+                manager.written(now, &record, results.any(|it| it.index == record.partition && it.error_code == 0));
             }
         }
     }

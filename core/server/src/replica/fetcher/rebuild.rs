@@ -13,7 +13,7 @@ use lab_runtime::{net::assumed_version, seam::Ctx};
 use super::{FetcherRequest, OffsetResetStep};
 use crate::{
     remote::{
-        RemoteSegment,
+        Operation, RemoteSegment,
         cache::{Access, Stop},
     },
     replica::{PartitionKey, manager::ReplicaManager},
@@ -153,7 +153,7 @@ impl ReplicaManager {
         if let Some(partition) = self.partitions.get_mut(&key) {
             partition.remote_failed(
                 ctx,
-                "rebuild",
+                Operation::Rebuild,
                 &format!("no known segment of the leader's epochs reaches offset {offset}"),
             );
         }

@@ -3,13 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::{Bytes, BytesMut};
-use lab_common::id::Token;
+use lab_common::id::{NodeId, Token};
 use lab_runtime::{
     remote::{RemoteError, RemoteRequest, RemoteResult},
     seam::{Input, Part, Time},
     trace::EventKind,
     view::{RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
 };
+use lab_server::remote::MARKER_PREFIX;
 use lab_storage::disk::{Disk, MemDisk};
 
 use super::{World, queue::ScheduledTask};
@@ -27,6 +28,8 @@ const RETRANSMIT_MS: u64 = 200;
 pub(in crate::sim) struct RemoteStore {
     /// The objects by key. A clone of the world shares them.
     objects: Arc<BTreeMap<String, Bytes>>,
+    /// The stores that brokers see in place of the real one, by node and incarnation.
+    stand_ins: BTreeMap<(NodeIndex, u32), Self>,
     pending: Vec<Operation>,
     started: u64,
     /// The fault and the counters.
@@ -66,6 +69,12 @@ impl RemoteStore {
         self.state.bytes
     }
 
+    /// Returns the objects that identify the store. They belong to no segment, so the view leaves them out.
+    fn markers(&self) -> impl Iterator<Item = &Bytes> {
+        let from = self.objects.range(MARKER_PREFIX.to_owned()..);
+        from.take_while(|(key, _)| key.starts_with(MARKER_PREFIX)).filter(|(key, _)| is_marker(key)).map(|(_, it)| it)
+    }
+
     fn apply(&mut self, operation: &Operation) -> RemoteResult {
         let removed = match &operation.request {
             RemoteRequest::Get { key, position, len } => {
@@ -87,6 +96,7 @@ impl RemoteStore {
     fn count(&mut self, request: &RemoteRequest, result: &RemoteResult) {
         match (request, result) {
             (_, Err(_)) => self.state.failures += 1,
+            (_, Ok(_)) if is_marker(request.key()) => {}
             (RemoteRequest::Put { .. }, _) => self.state.puts += 1,
             (RemoteRequest::Delete { .. }, _) => self.state.deletes += 1,
             (RemoteRequest::Get { .. }, Ok(bytes)) => {
@@ -152,6 +162,9 @@ impl World {
     }
 
     fn apply_remote(&mut self, operation: &Operation) -> RemoteResult {
+        if let Some(stand_in) = self.remote.stand_ins.get_mut(&(operation.node, operation.incarnation)) {
+            return stand_in.apply(operation);
+        }
         let (result, mut found) = (self.remote.apply(operation), Findings::default());
         match (&mut self.checks, &operation.request, &operation.content) {
             (Some(checks), RemoteRequest::Put { key, .. }, Ok(content)) => checks.remote_stored(key, content),
@@ -188,9 +201,17 @@ impl World {
     }
 
     pub(in crate::sim) fn heal_remote(&mut self) {
+        self.remote.stand_ins.clear();
         if self.remote.fault() != RemoteStorageFault::None {
             self.set_remote_fault(RemoteStorageFault::None).expect("only an existing store has a fault");
         }
+    }
+
+    /// Shows the running broker `id` an empty store of its own, until it ends or the faults are healed.
+    pub(in crate::sim) fn swap_store(&mut self, id: NodeId) -> Result<(), String> {
+        let ix = self.index(id).ok_or_else(|| format!("there is no node {id}"))?;
+        self.remote.stand_ins.insert((ix, self.nodes[ix].incarnation), RemoteStore::default());
+        Ok(())
     }
 
     pub(in crate::sim) fn remote_storage_view(&self) -> Option<Box<RemoteStorageView>> {
@@ -216,11 +237,16 @@ impl World {
         let awaited = store.pending.iter().filter(|it| it.token.is_some() && self.is_waiting_for(it));
         Some(Box::new(RemoteStorageView {
             latency_ms: self.scenario.remote_latency_us() / 1000,
-            objects: store.objects.len() as u64,
+            objects: (store.objects.len() - store.markers().count()) as u64,
+            bytes: store.state.bytes - store.markers().map(|marker| marker.len() as u64).sum::<u64>(),
             in_flight: awaited.map(view).collect(),
             ..store.state.clone()
         }))
     }
+}
+
+fn is_marker(key: &str) -> bool {
+    key.starts_with(MARKER_PREFIX) && !key.contains('/')
 }
 
 /// Reads the object that `request` stores. It is empty unless `request` is a put.
