@@ -8,7 +8,7 @@ use lab_common::{
 };
 use lab_protocol::{
     config::NodeConfig,
-    wire::batch::{BatchBuilder, Record},
+    wire::batch::{Batch, BatchBuilder, Record},
 };
 use lab_storage::{disk::Disk, log::Log};
 
@@ -26,7 +26,7 @@ pub(crate) const GROUP_ENABLE: &str = "errors.deadletterqueue.group.enable";
 /// An upper bound for the bytes that a record needs besides its key, value and header texts.
 const RECORD_OVERHEAD: usize = 64;
 /// The number of bytes of original records after which a batch of dead letters ends, so that reading them is brief.
-const READ_MAX_BYTES: usize = 4 << 20;
+pub(crate) const READ_MAX_BYTES: usize = 4 << 20;
 
 /// Consecutive records in the state `Archiving`, whose dead letters have not been written yet.
 #[derive(Clone, Copy, Debug)]
@@ -64,6 +64,16 @@ pub(crate) fn check_topic<'a>(image: &'a MetadataImage, node: &NodeConfig, group
     }
 }
 
+/// Whether the dead letters of `group` carry the key and the value of their records.
+pub(crate) fn copies_records(image: &MetadataImage, group: &str) -> bool {
+    is_true(image.config(&ConfigResource::group(group), "errors.deadletterqueue.copy.record.enable"))
+}
+
+/// Whether the record at `offset` of `log` is only in remote storage.
+pub(crate) fn is_remote(log: &Log, offset: i64) -> bool {
+    (log.log_start_offset()..log.local_log_start_offset()).contains(&offset)
+}
+
 fn is_true(value: Option<&str>) -> bool {
     value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
@@ -74,6 +84,8 @@ pub(crate) struct Source<'a> {
     pub name: &'a TopicPartition,
     pub log: &'a Log,
     pub disk: &'a dyn Disk,
+    /// The batches from the first offset to archive, if they had to be read from remote storage.
+    pub remote: &'a [Batch],
     pub delivery_limit: i16,
 }
 
@@ -89,11 +101,15 @@ impl Source<'_> {
     ) -> (Bytes, i64) {
         let max_bytes = configs::topic_value(image, topic, "max.message.bytes", node);
         let max_bytes = max_bytes.and_then(|bytes| bytes.parse().ok()).unwrap_or(usize::MAX);
-        let copies =
-            is_true(image.config(&ConfigResource::group(self.group), "errors.deadletterqueue.copy.record.enable"));
+        let copies = copies_records(image, self.group);
+        let read_to = self.remote.last().map_or(0, |batch| batch.header.next_offset());
         let (mut batch, mut originals) = (BatchBuilder::new(), Originals::default());
         for (range, offset) in ranges.iter().flat_map(|range| (range.first..=range.last).map(move |it| (range, it))) {
             if originals.bytes > READ_MAX_BYTES && offset >= originals.end {
+                break;
+            }
+            // The next batch of dead letters starts with another read of remote storage.
+            if copies && is_remote(self.log, offset) && offset >= read_to && !batch.is_empty() {
                 break;
             }
             let original = copies.then(|| originals.get(self, offset, max_bytes)).flatten();
@@ -145,9 +161,15 @@ impl Originals {
     /// Returns the record at `offset`, unless it was deleted, cannot be read, or is in a compressed batch of more than
     /// `max_bytes` after decompression.
     fn get(&mut self, source: &Source<'_>, offset: i64, max_bytes: usize) -> Option<&Record> {
+        if offset < source.log.log_start_offset() {
+            return None;
+        }
         if offset >= self.end {
-            let batch = source.log.read_batches(source.disk, offset, 1).unwrap_or_default().into_iter().next();
-            self.end = batch.as_ref().map_or(i64::MAX, |batch| batch.header.next_offset());
+            let batch = match is_remote(source.log, offset) {
+                true => source.remote.iter().find(|batch| batch.header.last_offset() >= offset).cloned(),
+                false => source.log.read_batches(source.disk, offset, 1).unwrap_or_default().into_iter().next(),
+            };
+            self.end = batch.as_ref().map_or(offset + 1, |batch| batch.header.next_offset());
             self.records.clear();
             if let Some(batch) = batch {
                 let is_compressed = batch.header.is_compressed();

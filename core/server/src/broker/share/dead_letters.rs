@@ -3,6 +3,7 @@
 //!
 //! A record stays in the stored state `Archiving` until its dead letter is acknowledged, so a new leader writes it
 //! again. If the write fails for good, the record is archived without a dead letter, so that the group can continue.
+//! A record that must be copied from remote storage waits until the store returns it, or until it is deleted.
 
 use bytes::Bytes;
 use lab_common::{
@@ -12,6 +13,7 @@ use lab_common::{
 use lab_protocol::{
     config::NodeConfig,
     wire::{
+        batch::Batch,
         create_topics::{CreatableTopic, CreatableTopicConfig},
         error::ErrorCode,
         produce::{PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData},
@@ -25,9 +27,10 @@ use lab_runtime::{
 
 use crate::{
     broker::{Broker, broker_channel::BrokerChannel},
+    remote::read::Demand,
     replica::PartitionKey,
     share::{
-        dead_letters::{Archiving, GROUP_ENABLE, Source, check_topic},
+        dead_letters::{Archiving, GROUP_ENABLE, READ_MAX_BYTES, Source, check_topic, copies_records, is_remote},
         partition::SharePartition,
         settings::ShareSettings,
     },
@@ -37,6 +40,9 @@ use crate::{
 const MAX_ATTEMPTS: u32 = 5;
 const BACKOFF_MS: u64 = 2000;
 const BACKOFF_MAX_MS: u64 = 30_000;
+/// The first and the longest pause before remote records are looked for again. They stay in the cache for longer.
+const READ_PAUSE_MS: u64 = 20;
+const READ_PAUSE_MAX_MS: u64 = 500;
 const PRODUCE_TIMEOUT_MS: i32 = 30_000;
 
 #[derive(Clone, Debug)]
@@ -68,6 +74,8 @@ pub(super) struct Job {
     pub due: Option<Time>,
     failed_lookups: u32,
     failed_writes: u32,
+    /// The number of attempts in a row that found the remote records missing.
+    reads: u32,
 }
 
 /// The result of one attempt.
@@ -78,6 +86,8 @@ enum Outcome {
         to: TopicPartition,
         offset: i64,
     },
+    /// The original records have not arrived from remote storage.
+    Reading,
     /// The dead-letter partition is being created, or has no leader.
     NoLeader(String),
     Retriable(String),
@@ -152,15 +162,41 @@ impl Broker {
         let to_name = TopicPartition::new(name.as_str(), partition);
         let leader = topic.partitions.get(&partition).map(|state| state.leader).filter(|leader| *leader >= 0);
         let leader = leader.ok_or_else(|| Outcome::NoLeader(format!("{to_name} has no leader")))?;
+        let to = PartitionKey { topic_id: topic.id, partition };
+        let first = ranges[0].first;
+        let remote = self.remote_originals(ctx, group, key, first)?;
+        let slot = &self.shares.partitions[group][&key];
+        let ranges = &slot.dead_letters.as_ref().expect("the job is due").ranges;
         let replica = self.replicas.get(key).ok_or_else(|| Outcome::Retriable("the log is offline".into()))?;
         let delivery_limit = ShareSettings::of(&self.image, &self.config, group).delivery_limit;
-        let source = Source { group, name: &replica.name, log: &replica.log, disk: ctx.disk, delivery_limit };
+        let source =
+            Source { group, name: &replica.name, log: &replica.log, disk: ctx.disk, remote: &remote, delivery_limit };
         let (batch, count) = source.batch((&self.image, &self.config), &name, ranges, ctx.now.wall_ms);
-        let to = PartitionKey { topic_id: topic.id, partition };
         let letters = Letters { group: group.to_owned(), source: key, load: slot.load, to, to_name, batch, count };
         self.shares.dead_letters.channel.enqueue(NodeId(leader), letters);
         self.shares.dead_letters.unanswered += 1;
         Ok(())
+    }
+
+    /// Returns the batches from offset `first` on, if `group` copies its records and that one is only in remote storage.
+    fn remote_originals(
+        &mut self,
+        ctx: &mut Ctx,
+        group: &str,
+        key: PartitionKey,
+        first: i64,
+    ) -> Result<Vec<Batch>, Outcome> {
+        let replica =
+            self.replicas.get(key).filter(|it| is_remote(&it.log, first) && copies_records(&self.image, group));
+        let Some(replica) = replica else { return Ok(Vec::new()) };
+        let offsets = first..replica.log.log_end_offset();
+        let demand = Demand { offsets, max_bytes: READ_MAX_BYTES, min_one: true, read_committed: false };
+        match self.replicas.read_remote_now(ctx, key, &demand) {
+            Ok(Some(found)) => Ok(found.batches),
+            Err(ErrorCode::OffsetOutOfRange) => Ok(Vec::new()),
+            // The partition has logged a failure. Without its key and value, the dead letter would look like a tombstone.
+            Ok(None) | Err(_) => Err(Outcome::Reading),
+        }
     }
 
     /// Archives the records that an attempt has dealt with, and schedules the job's next attempt.
@@ -183,8 +219,13 @@ impl Broker {
                     offset += last - first + 1;
                     share.finish_archiving(first, last);
                 }
-                (job.due, job.failed_lookups, job.failed_writes) = (Some(ctx.now.mono), 0, 0);
+                *job = Job { ranges: std::mem::take(&mut job.ranges), due: Some(ctx.now.mono), ..Job::default() };
                 slot.dead_letters.take_if(|job| job.ranges.is_empty());
+                return;
+            }
+            Outcome::Reading => {
+                job.reads = job.reads.saturating_add(1);
+                job.due = Some(ctx.now.mono.plus_ms(READ_PAUSE_MAX_MS.min(READ_PAUSE_MS * u64::from(job.reads))));
                 return;
             }
             Outcome::Fatal(why) => why,
