@@ -9,8 +9,8 @@
 //!
 //! Options: `sorted` (sorts lists, which Kafka returns in map order), `messages` (shows error messages instead of only
 //! their presence), `trailing=N` (appends zeros), `cut=N` (drops the last N bytes), `client=TEXT`, `on=NAME` (uses a
-//! connection that stays open), and `unanswered` (Kafka fails without a response, so the lab's is hidden; later commands
-//! check the effects).
+//! connection that stays open), `unanswered` (Kafka fails without a response, so the lab's is hidden; later commands
+//! check the effects), and `unexplained` (hides the reason that only the lab gives for UNKNOWN_SERVER_ERROR).
 //!
 //! Only response fields that differ from their defaults are shown, and never addresses or throttle times. Consecutive
 //! versions with the same response share a line. Generated values get placeholders: `$m1` for a member, `$s1` for a
@@ -103,7 +103,10 @@ impl TestClient {
                     controller: server == CONTROLLER,
                     asker: self,
                 };
-                let output = read.fields(schema, schema.flexible.contains(version));
+                let mut output = read.fields(schema, schema.flexible.contains(version));
+                if words.flag("unexplained") {
+                    output = output.replace("UNKNOWN_SERVER_ERROR, error_message: said", "UNKNOWN_SERVER_ERROR");
+                }
                 let left = read.left.remaining();
                 if left == 0 { output } else { format!("{output} and {left} bytes more") }
             }

@@ -1,6 +1,8 @@
 //! ConsumerGroupHeartbeat: a consumer joins, reports its partitions, receives its assignment or leaves (KIP-848;
 //! `GroupMetadataManager.consumerGroupHeartbeat`).
 
+use std::collections::BTreeSet;
+
 use lab_common::id::Uuid;
 use lab_protocol::release::Release;
 use lab_protocol::wire::{
@@ -83,7 +85,8 @@ impl Draft<'_> {
         let topics = request.topic_partitions.as_ref();
         let owned: Option<Units> =
             topics.map(|topics| topics.iter().flat_map(|t| units(t.topic_id, &t.partitions)).collect());
-        self.admit(&id, request.instance_id.as_deref(), request.member_epoch, owned.as_ref())?;
+        let owns_only = |assigned: &Owned| topics.is_some_and(|topics| is_within(topics, assigned));
+        self.admit(&id, request.instance_id.as_deref(), request.member_epoch, owns_only)?;
         let before = self.group.members.get(&id).map(|member| member.current.assigned.clone()).unwrap_or_default();
         let old = self.subscription(&id);
         let subscription = Subscription {
@@ -127,6 +130,15 @@ impl Draft<'_> {
             ..Default::default()
         })
     }
+}
+
+/// Whether `topics` names only partitions of `assigned`. A topic without partitions needs some assigned partition
+/// (`GroupMetadataManager.isSubset`).
+fn is_within(topics: &[TopicPartitions], assigned: &Owned) -> bool {
+    let ids: BTreeSet<Uuid> = partitions(assigned.keys()).map(|key| key.topic_id).collect();
+    topics.iter().all(|TopicPartitions { topic_id, partitions }| {
+        ids.contains(topic_id) && units(*topic_id, partitions).all(|unit| assigned.contains_key(&unit))
+    })
 }
 
 pub(super) fn assignment(assigned: &Owned) -> Assignment {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use lab_protocol::wire::{consumer_group_heartbeat::STATIC_LEAVE_EPOCH, error::ErrorCode};
 use lab_runtime::trace::EventKind;
 
-use super::{Change, CurrentAssignment, GroupError, Member, ModernGroup, Owned, Units, draft::Draft};
+use super::{Change, CurrentAssignment, GroupError, Member, ModernGroup, Owned, draft::Draft};
 use crate::group::Env;
 
 impl Draft<'_> {
@@ -19,14 +19,14 @@ impl Draft<'_> {
         Err(GroupError::new(ErrorCode::GroupMaxSizeReached, message))
     }
 
-    /// Checks the sender of a heartbeat that reports the units `owned`. A static member that joins replaces its
-    /// predecessor.
+    /// Checks the sender of a heartbeat. `owns_only` says whether it reports its units, and none outside an assignment.
+    /// A static member that joins replaces its predecessor.
     pub(super) fn admit(
         &mut self,
         id: &str,
         instance_id: Option<&str>,
         epoch: i32,
-        owned: Option<&Units>,
+        owns_only: impl Fn(&Owned) -> bool,
     ) -> Result<(), GroupError> {
         match (epoch, instance_id) {
             (0, None) => Ok(()),
@@ -35,7 +35,7 @@ impl Draft<'_> {
                 self.replace_static_member(id, instance_id);
                 Ok(())
             }
-            _ => self.group.check_epoch(self.group.identified(id, instance_id)?, epoch, owned),
+            _ => self.group.check_epoch(self.group.identified(id, instance_id)?, epoch, owns_only),
         }
     }
 
@@ -96,10 +96,9 @@ impl Draft<'_> {
 impl ModernGroup {
     /// Fences a member with a wrong epoch. The previous epoch is accepted, because a response may have been lost, if
     /// the member owns nothing outside its assignment.
-    fn check_epoch(&self, member: &Member, epoch: i32, owned: Option<&Units>) -> Result<(), GroupError> {
+    fn check_epoch(&self, member: &Member, epoch: i32, owns_only: impl Fn(&Owned) -> bool) -> Result<(), GroupError> {
         let current = &member.current;
-        let owns_only_assigned =
-            || owned.is_some_and(|owned| owned.iter().all(|unit| current.assigned.contains_key(unit)));
+        let owns_only_assigned = || owns_only(&current.assigned);
         if epoch == current.epoch || (epoch < current.epoch && epoch == current.previous_epoch && owns_only_assigned())
         {
             return Ok(());

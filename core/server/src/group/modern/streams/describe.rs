@@ -1,6 +1,6 @@
 //! Describes a streams group: for StreamsGroupDescribe, for interactive queries and for the page.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
@@ -40,11 +40,21 @@ impl ModernGroup {
     /// Returns the topology. Its internal topics have their partition counts once a heartbeat has found them ready.
     fn described_topology(&self) -> Option<Topology> {
         let configured = self.transient.streams.configured.as_ref().filter(|configured| configured.is_ready());
-        let names = |names: &[String]| names.iter().cloned().collect::<BTreeSet<_>>().into_iter().collect();
+        // Only the configured topology has sets of topics (`ConfiguredSubtopology`, `StreamsTopology`).
+        let names = |names: &[String]| {
+            let mut names = names.to_vec();
+            names.sort();
+            if configured.is_some() {
+                names.dedup();
+            }
+            names
+        };
         let topics = |topics: &[TopicInfo]| {
-            let by_name: BTreeMap<&str, &TopicInfo> = topics.iter().map(|it| (it.name.as_str(), it)).collect();
             let partitions = |topic: &TopicInfo| configured.map_or(topic.partitions, |it| it.partitions(topic));
-            by_name.into_values().map(|topic| TopicInfo { partitions: partitions(topic), ..topic.clone() }).collect()
+            let mut topics: Vec<TopicInfo> =
+                topics.iter().map(|topic| TopicInfo { partitions: partitions(topic), ..topic.clone() }).collect();
+            topics.sort_by(|a, b| a.name.cmp(&b.name));
+            topics
         };
         let subtopologies = self.subtopologies().iter().map(|it| Subtopology {
             subtopology_id: it.subtopology_id.clone(),
@@ -110,7 +120,12 @@ impl ModernGroup {
         let mut topics = Vec::new();
         for ids in tasks {
             let subtopology = self.subtopologies().iter().find(|it| it.subtopology_id == ids.subtopology_id);
+            let mut seen = BTreeSet::new();
             for topic in subtopology.into_iter().flat_map(inputs).filter_map(|name| image.topic(name)) {
+                // A subtopology may name a topic twice.
+                if !seen.insert(&topic.name) {
+                    continue;
+                }
                 let partitions =
                     ids.partitions.iter().copied().filter(|it| topic.partitions.contains_key(it)).collect();
                 topics.push(heartbeat::TopicPartition { topic: topic.name.clone(), partitions });

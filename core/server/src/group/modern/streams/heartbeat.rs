@@ -18,7 +18,7 @@ use lab_runtime::{
 use super::{
     EpochInputs, StreamsMember, StreamsTransient,
     assignor::{self, Thread},
-    from_lists, sorted, to_lists,
+    from_lists, is_within, malformed, sorted, to_lists,
     topics::{Configured, status},
 };
 use crate::group::{
@@ -68,8 +68,9 @@ impl Shard {
     ) -> Result<(Vec<GroupRecord>, GroupResponse), GroupError> {
         let mut draft = Draft::of(self.modern_group(&request.group_id, GroupType::Streams)?);
         let (member_id, member_epoch) = (request.member_id.clone(), request.member_epoch);
-        // A thread that failed may already have been removed, so its request counts even if it is unknown.
-        if request.shutdown_application && !draft.group.is_empty() {
+        // A thread that failed may already have been removed, so its request counts even if it is unknown. If the
+        // group is empty, the next members receive it (`GroupMetadataManager.streamsGroupLeave`).
+        if request.shutdown_application {
             transient.shutdown_by.get_or_insert_with(|| member_id.clone());
         }
         draft.leave(env, &member_id, request.instance_id.as_deref(), member_epoch)?;
@@ -118,8 +119,10 @@ impl Draft<'_> {
         let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
         let lists = lists.map(|list| list.as_deref().unwrap_or_default());
         let owned: Option<Units> = request.active_tasks.is_some().then(|| from_lists(lists));
-        self.admit(id, instance_id, request.member_epoch, owned.as_ref())?;
+        self.admit(id, instance_id, request.member_epoch, |assigned| owned.is_some() && is_within(lists, assigned))?;
+        malformed::check_client_tags(request.client_tags.as_deref().unwrap_or_default())?;
         let before = self.group.members.get(id).map(|member| (**member).clone()).unwrap_or_default();
+        let known = self.group.topology().cloned();
 
         let why = self.update_streams_member(caller, request);
         let configured = self.configure(env, request.topology.as_ref(), transient)?;
@@ -132,7 +135,11 @@ impl Draft<'_> {
             env.set_timer(timer, delay_ms);
         }
         let delay = self.assign_tasks(env, transient);
-        self.reconcile_tasks(env, id, owned.as_ref());
+        if !self.group.members[id].current.is_reconciled_to(self.group.assignment_epoch) {
+            lists.into_iter().try_for_each(malformed::check_owned_tasks)?;
+        }
+        self.reconcile_tasks(env, id, owned.as_ref(), &before.subscription.streams.process_id);
+        self.group.assert_heartbeat(known.as_deref(), &configured, delay.is_some());
         self.group.refresh_session(env, id);
         if request.shutdown_application {
             transient.shutdown_by.get_or_insert_with(|| id.to_owned());
@@ -184,6 +191,7 @@ impl Draft<'_> {
         sent: Option<&Topology>,
         transient: &mut StreamsTransient,
     ) -> Result<Arc<Configured>, GroupError> {
+        sent.map_or(Ok(()), malformed::check_topology)?;
         match (sent.cloned().map(sorted), self.group.topology()) {
             (Some(sent), None) => self.write(Change::Topology(Some(sent))),
             (Some(sent), Some(known)) => {

@@ -8,23 +8,30 @@
 mod heartbeat;
 mod requests;
 
+mod malformed;
+
 mod topics;
 
 mod assignor;
 
 mod reconcile;
 
+mod invariants;
+
 // Storing and describing a group.
 mod describe;
 pub(super) mod record;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use lab_protocol::wire::streams_group_heartbeat::{Endpoint, Subtopology, TaskIds, Topology};
 use lab_runtime::view::TaskId;
 
 use self::topics::Configured;
-use super::{Kind, ModernGroup, Role, Unit};
+use super::{Kind, ModernGroup, Owned, Role, Unit};
 
 /// The name of the only task assignor.
 pub(super) const STICKY: &str = "sticky";
@@ -148,6 +155,17 @@ fn from_lists(lists: [&[TaskIds]; 3]) -> super::Units {
     by_role
         .flat_map(|(role, list)| list.iter().flat_map(move |it| tasks(role, &it.subtopology_id, &it.partitions)))
         .collect()
+}
+
+/// Whether the lists of a message name only tasks of `assigned`. An entry without partitions needs some task of its
+/// subtopology (`GroupMetadataManager.areOwnedTasksContainedInAssignedTasks`).
+fn is_within(lists: [&[TaskIds]; 3], assigned: &Owned) -> bool {
+    let subtopologies: BTreeSet<(Role, &String)> =
+        assigned.keys().filter_map(Unit::task).map(|(role, task)| (role, &task.subtopology)).collect();
+    let mut entries = Role::ALL.into_iter().zip(lists).flat_map(|(role, list)| list.iter().map(move |it| (role, it)));
+    entries.all(|(role, TaskIds { subtopology_id: id, partitions })| {
+        subtopologies.contains(&(role, id)) && tasks(role, id, partitions).all(|unit| assigned.contains_key(&unit))
+    })
 }
 
 /// Converts sorted units to the lists of a message, in the order of [`Role::ALL`].

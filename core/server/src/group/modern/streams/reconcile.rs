@@ -14,15 +14,17 @@ use crate::group::{
 
 impl Draft<'_> {
     /// Takes the member's next step, if it can. `owned` is what the member reports, or `None` if that is unchanged.
-    pub(super) fn reconcile_tasks(&mut self, env: &mut Env, member_id: &str, owned: Option<&Units>) {
-        if let Some(next) = self.group.next_tasks(member_id, owned) {
+    /// `old_process` is its process before this heartbeat.
+    pub(super) fn reconcile_tasks(&mut self, env: &mut Env, member_id: &str, owned: Option<&Units>, old_process: &str) {
+        if let Some(next) = self.group.next_tasks(member_id, owned, old_process) {
+            self.group.assert_step(member_id, &next);
             self.advance(env, member_id, next);
         }
     }
 }
 
 impl ModernGroup {
-    fn next_tasks(&self, member_id: &str, owned: Option<&Units>) -> Option<CurrentAssignment> {
+    fn next_tasks(&self, member_id: &str, owned: Option<&Units>, old_process: &str) -> Option<CurrentAssignment> {
         let (member, target) = (&*self.members[member_id], self.target(member_id));
         let (current, previous_epoch) = (&member.current, member.current.epoch);
         let still_owns = |revoking: &Owned| owned.is_none_or(|owned| revoking.keys().any(|unit| owned.contains(unit)));
@@ -37,8 +39,9 @@ impl ModernGroup {
         let (mut assigned, revoking): (Owned, Owned) =
             current.assigned.clone().into_iter().partition(|(unit, _)| is_kept(unit));
         let new = target.iter().filter(|unit| !current.assigned.contains_key(unit));
-        let (unreleased, granted): (Vec<&Unit>, Vec<&Unit>) =
-            new.partition(|unit| unit.task().is_some_and(|(role, task)| self.is_unreleased(member, role, task)));
+        let (unreleased, granted): (Vec<&Unit>, Vec<&Unit>) = new.partition(|unit| {
+            unit.task().is_some_and(|(role, task)| self.is_unreleased(member_id, old_process, role, task))
+        });
         if !revoking.is_empty() && still_owns(&revoking) {
             let demoted = granted.into_iter().filter(|unit| revoking.contains_key(&unit.in_role(Role::Active)));
             assigned.extend(demoted.map(|unit| (unit.clone(), 0)));
@@ -66,18 +69,22 @@ impl ModernGroup {
         })
     }
 
-    /// Whether `member` must wait before it receives `task` in `role`. As in Kafka, it also waits one step for a task
-    /// that it has just revoked itself.
-    fn is_unreleased(&self, member: &Member, role: Role, task: &TaskId) -> bool {
+    /// Whether the member `id` must wait before it receives `task` in `role`. As in Kafka, it also waits one step for a
+    /// task that it has just revoked itself, which counts for its `old_process`.
+    fn is_unreleased(&self, id: &str, old_process: &str, role: Role, task: &TaskId) -> bool {
+        let member = &self.members[id];
+        let process = &member.subscription.streams.process_id;
+        let is_in_process = |other_id: &str, other: &Member| {
+            if other_id == id { old_process == process } else { other.subscription.streams.process_id == *process }
+        };
         Role::ALL.into_iter().any(|held_as| {
             let unit = Unit::Task(held_as, task.clone());
-            let mut holders = self.members.values().filter(|other| other.current.owns(&unit));
+            let mut holders = self.members.iter().filter(|(_, other)| other.current.owns(&unit));
             if role == Role::Active && held_as == Role::Active {
                 return holders.next().is_some() && !bug!(TaskAssignedBeforeRevoked);
             }
-            let process = &member.subscription.streams.process_id;
             !member.current.assigned.contains_key(&unit)
-                && holders.any(|other| other.subscription.streams.process_id == *process)
+                && holders.any(|(other_id, other)| is_in_process(other_id, other))
                 && !bug!(TaskTwiceInProcess)
         })
     }

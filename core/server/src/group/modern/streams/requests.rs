@@ -92,25 +92,5 @@ fn check_topology(topology: &Topology) -> Result<(), GroupError> {
         );
         return Err(GroupError::new(ErrorCode::StreamsInvalidTopology, message));
     }
-    let mut ids: Vec<&str> = topology.subtopologies.iter().map(|it| it.subtopology_id.as_str()).collect();
-    ids.sort_unstable();
-    let fault = (ids.windows(2).find(|pair| pair[0] == pair[1]))
-        .map(|pair| format!("The topology has more than one subtopology {}.", pair[0]))
-        .or_else(|| (topology.epoch < 0).then(|| format!("The topology epoch {} is negative.", topology.epoch)))
-        .or_else(|| topology.subtopologies.iter().find_map(malformation));
-    // Kafka fails on these with an unexpected exception, and so reports no message.
-    fault.map_or(Ok(()), |message| Err(GroupError::new(ErrorCode::UnknownServerError, message)))
-}
-
-fn malformation(subtopology: &Subtopology) -> Option<String> {
-    if let Some(topic) = subtopology.repartition_source_topics.iter().find(|topic| topic.partitions < 0) {
-        return Some(format!("Repartition topic {} has the partition count {}.", topic.name, topic.partitions));
-    }
-    let fit = |indexes: &[i16], count: usize| indexes.iter().all(|&at| usize::try_from(at).is_ok_and(|at| at < count));
-    let is_valid = subtopology.copartition_groups.iter().all(|group| {
-        fit(&group.source_topics, subtopology.source_topics.len())
-            && fit(&group.repartition_source_topics, subtopology.repartition_source_topics.len())
-    });
-    let id = &subtopology.subtopology_id;
-    (!is_valid).then(|| format!("A copartition group of subtopology {id} has an index that is out of range."))
+    Ok(())
 }

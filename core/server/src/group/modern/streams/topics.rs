@@ -9,7 +9,7 @@ use lab_protocol::wire::{
     streams_group_heartbeat::{CopartitionGroup, KeyValue, Status, StatusCode, Subtopology, TaskIds, TopicInfo},
 };
 
-use super::{TASKS_MAX, assignor::TaskCount, has_too_many_tasks, inputs};
+use super::{TASKS_MAX, assignor::TaskCount, has_too_many_tasks, inputs, malformed};
 use crate::{group::modern::GroupError, metadata::image::MetadataImage};
 
 /// The number of topics that a status names.
@@ -32,7 +32,7 @@ pub(super) struct Configured {
 enum Fault {
     /// A change to the topics can fix this, so members stay in the group.
     Topics(Status),
-    Topology(String),
+    Rejected(GroupError),
 }
 
 /// Derives the partition counts of internal topics.
@@ -44,11 +44,14 @@ struct Counts<'a> {
 
 impl Configured {
     pub fn new(subtopologies: &[Subtopology], image: &MetadataImage, metadata_hash: i64) -> Result<Self, GroupError> {
-        match (Counts { subtopologies, image, derived: BTreeMap::new() }).configure() {
-            Ok(configured) => Ok(Self { metadata_hash, ..configured }),
-            Err(Fault::Topics(problem)) => Ok(Self { metadata_hash, problem: Some(problem), ..Self::default() }),
-            Err(Fault::Topology(message)) => Err(GroupError::new(ErrorCode::StreamsInvalidTopology, message)),
-        }
+        malformed::check_subtopologies(subtopologies)?;
+        let configured = match (Counts { subtopologies, image, derived: BTreeMap::new() }).configure() {
+            Ok(configured) => Self { metadata_hash, ..configured },
+            Err(Fault::Topics(problem)) => Self { metadata_hash, problem: Some(problem), ..Self::default() },
+            Err(Fault::Rejected(error)) => return Err(error),
+        };
+        configured.assert_consistent();
+        Ok(configured)
     }
 
     pub fn is_ready(&self) -> bool {
@@ -91,20 +94,19 @@ impl<'a> Counts<'a> {
                 self.copartition(subtopology, group, &repartition, &fixed)?;
             }
         }
-        let mut tasks = Vec::new();
-        for subtopology in self.subtopologies {
-            let (id, changelogs) = (&subtopology.subtopology_id, &subtopology.state_changelog_topics);
-            let count = inputs(subtopology).map(|name| self.count(name)).max();
-            let count = count.ok_or_else(|| Fault::Topology(format!("No source topics found for subtopology {id}")))?;
-            // Each task writes one partition of each changelog (`ChangelogTopics`).
-            self.derived.extend(changelogs.iter().map(|topic| (topic.name.clone(), count)));
-            tasks.push(TaskCount { subtopology: id.clone(), count, is_stateful: !changelogs.is_empty() });
+        // Each task writes one partition of each changelog (`ChangelogTopics`).
+        for (subtopology, tasks) in self.subtopologies.iter().zip(self.task_counts()?) {
+            let changelogs = subtopology.state_changelog_topics.iter();
+            self.derived.extend(changelogs.map(|topic| (topic.name.clone(), tasks.count)));
         }
+        self.subtopologies.iter().try_for_each(malformed::check_internal_topics).map_err(Fault::Rejected)?;
+        // A changelog may also be an input, so the tasks are counted again.
+        let tasks = self.task_counts()?;
         let mut configured = Configured { derived: std::mem::take(&mut self.derived), ..Configured::default() };
         configured.missing = self.missing_topics(&configured)?;
         if configured.missing.is_empty() {
             if has_too_many_tasks(tasks.iter().map(|it| (it.subtopology.as_str(), it.count.max(0) as usize))) {
-                return Err(Fault::Topology(format!("The topology has more than {TASKS_MAX} tasks.")));
+                return Err(invalid_topology(format!("The topology has more than {TASKS_MAX} tasks.")));
             }
             configured.tasks = tasks;
         } else {
@@ -113,6 +115,18 @@ impl<'a> Counts<'a> {
                 Some(status(StatusCode::MissingInternalTopics, format!("Internal topics are missing: {names}")));
         }
         Ok(configured)
+    }
+
+    /// Gives each subtopology as many tasks as its largest input has partitions.
+    fn task_counts(&self) -> Result<Vec<TaskCount>, Fault> {
+        let tasks = |subtopology: &Subtopology| {
+            let (id, changelogs) = (&subtopology.subtopology_id, &subtopology.state_changelog_topics);
+            let count = inputs(subtopology).map(|name| self.count(name)).max();
+            let count =
+                count.ok_or_else(|| invalid_topology(format!("No source topics found for subtopology {id}")))?;
+            Ok(TaskCount { subtopology: id.clone(), count, is_stateful: !changelogs.is_empty() })
+        };
+        self.subtopologies.iter().map(tasks).collect()
     }
 
     fn actual(&self, name: &str) -> Option<i32> {
@@ -147,13 +161,13 @@ impl<'a> Counts<'a> {
                 false
             });
             if waiting.len() == before {
-                return Err(Fault::Topology(format!(
+                return Err(invalid_topology(format!(
                     "{FAILED}. There may be loops in the topology that cannot be resolved."
                 )));
             }
         }
         if self.repartition_topics().any(|topic| !self.derived.contains_key(&topic.name)) {
-            return Err(Fault::Topology(format!(
+            return Err(invalid_topology(format!(
                 "{FAILED}, because a repartition source topic is never used as a sink topic."
             )));
         }
@@ -198,9 +212,9 @@ impl<'a> Counts<'a> {
 
     /// Returns the internal topics that do not exist, and checks the partition counts of those that do.
     fn missing_topics(&self, configured: &Configured) -> Result<Vec<CreatableTopic>, Fault> {
-        let changelogs = self.subtopologies.iter().flat_map(|it| &it.state_changelog_topics);
-        let internal: BTreeMap<&str, &TopicInfo> =
-            self.repartition_topics().chain(changelogs).map(|topic| (topic.name.as_str(), topic)).collect();
+        let declared = (self.subtopologies.iter())
+            .flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics));
+        let internal: BTreeMap<&str, &TopicInfo> = declared.map(|topic| (topic.name.as_str(), topic)).collect();
         let config = |it: &KeyValue| CreatableTopicConfig { name: it.key.clone(), value: Some(it.value.clone()) };
         let mut missing = Vec::new();
         for (name, topic) in internal {
@@ -227,6 +241,10 @@ impl<'a> Counts<'a> {
 
 pub(super) fn status(code: StatusCode, status_detail: String) -> Status {
     Status { status_code: code as i8, status_detail }
+}
+
+fn invalid_topology(message: String) -> Fault {
+    Fault::Rejected(GroupError::new(ErrorCode::StreamsInvalidTopology, message))
 }
 
 fn wrongly_partitioned(detail: String) -> Fault {

@@ -17,6 +17,7 @@ use lab_common::bug;
 use lab_runtime::view::TaskId;
 
 use self::heap::Heap;
+use super::invariants::assert_targets;
 use crate::group::modern::{Owned, Role, Unit, Units};
 
 /// The tasks of one subtopology.
@@ -44,6 +45,7 @@ pub(super) fn assign(threads: &[Thread], subtopologies: &[TaskCount], standbys: 
     let mut assignment = Assignment::new(threads, &tasks, standbys);
     assignment.assign_active(by_partition.clone());
     assignment.assign_standby(by_partition.into_iter().rev().filter(|task| task.is_stateful).collect(), standbys);
+    assert_targets(threads, subtopologies, standbys, &assignment.targets);
     assignment.targets
 }
 
