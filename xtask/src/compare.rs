@@ -39,7 +39,7 @@ mod worker;
 
 use std::{
     path::{Path, PathBuf},
-    sync::atomic::{AtomicU64, Ordering},
+    sync::atomic::{AtomicUsize, Ordering},
     time::Instant,
 };
 
@@ -87,6 +87,8 @@ const CONFIG: [(&str, &str); 20] = [
 struct Options {
     seeds: u64,
     start: u64,
+    /// The seeds to run instead of the range (`--repeat`).
+    repeat: Option<Vec<u64>>,
     json: bool,
     workers: usize,
     /// The name of the only API to test, or `None` to test all APIs.
@@ -105,8 +107,7 @@ struct Options {
     built: bool,
     /// Whether differences are minimized. `--no-shrink` saves that time.
     shrinks: bool,
-    /// Whether the report also lists the number of requests per API and the number of occurrences of each kind of
-    /// difference.
+    /// Whether the report also lists the number of requests per API, and where the time went.
     verbose: bool,
     /// With `--record`, the origin of the run, whose totals are then written to `docs/results/differential.md`.
     record: Option<Origin>,
@@ -147,22 +148,19 @@ fn compare_requests(options: &Options, apis: &pair::Apis, libs: &Path, binary: &
     let served = BothServed { built, unbuilt };
     let begun = Instant::now();
     let report = Report::new(options.verbose);
-    let next = AtomicU64::new(options.start);
-    let end = options.start + options.seeds;
+    let next = AtomicUsize::new(0);
+    let seeds = options.all_seeds();
     let failed = std::thread::scope(|scope| {
         let work = |number: usize| {
-            let (report, next, served) = (&report, &next, &served);
+            let (report, next, served, seeds) = (&report, &next, &served, &seeds);
             let (kafka, ours) = (&kafka.bootstrap, &ours.bootstrap);
             move || -> Result<()> {
                 let mut worker = Worker::new(number, apis, served, report, kafka, ours)?;
                 options.apply(&mut worker);
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= end {
-                        return Ok(());
-                    }
+                while let Some(&seed) = seeds.get(next.fetch_add(1, Ordering::Relaxed)) {
                     worker.seed(seed).with_context(|| format!("seed {seed}"))?;
                 }
+                Ok(())
             }
         };
         let threads: Vec<_> = (0..options.workers).map(|number| scope.spawn(work(number))).collect();
@@ -172,8 +170,8 @@ fn compare_requests(options: &Options, apis: &pair::Apis, libs: &Path, binary: &
     let failed = failed.map_or(Ok(()), Err).and_then(|()| {
         // Run only one cluster-wide round per 100 seeds, because each round needs its own clusters and Java starts
         // slowly.
-        let count = if options.api.is_some() || options.groups { 0 } else { options.seeds.div_ceil(100) };
-        for seed in options.start..options.start + count {
+        let count = if options.api.is_some() || options.groups { 0 } else { seeds.len().div_ceil(100) };
+        for &seed in &seeds[..count] {
             let (kafka, ours) = start_pair(libs, binary)?;
             let mut worker = Worker::new(0, apis, &served, &report, &kafka.bootstrap, &ours.bootstrap)?;
             worker.run_cluster_wide(seed).with_context(|| format!("seed {seed}, on dedicated clusters"))?;
@@ -188,7 +186,7 @@ fn compare_requests(options: &Options, apis: &pair::Apis, libs: &Path, binary: &
 fn compare_acls(options: &Options, apis: &pair::Apis, libs: &Path, binary: &Path) -> Result<()> {
     let (begun, report) = (Instant::now(), Report::new(options.verbose));
     let failed = [false, true].into_iter().try_for_each(|allow_if_no_acl| {
-        let all = options.start..options.start + options.seeds;
+        let all = options.all_seeds().into_iter();
         let mut seeds = all.filter(|seed| (seed % 2 == 1) == allow_if_no_acl).peekable();
         if seeds.peek().is_none() {
             return Ok(());
@@ -213,7 +211,7 @@ fn compare_storage(options: &Options, apis: &pair::Apis, binary: &Path) -> Resul
     let mut worker = Worker::new(0, apis, &served, &report, &nodes.kafka.plaintext, &nodes.lab.plaintext)?;
     options.apply(&mut worker);
     worker.use_storage(&nodes, root.path())?;
-    let mut seeds = options.start..options.start + options.seeds;
+    let mut seeds = options.all_seeds().into_iter();
     let failed = seeds.try_for_each(|seed| worker.seed(seed).with_context(|| format!("seed {seed}")));
     conclude(&report, begun, options, failed)
 }
@@ -256,6 +254,10 @@ fn start_pair(libs: &Path, binary: &Path) -> Result<(Peer, LabCluster)> {
 }
 
 impl Options {
+    fn all_seeds(&self) -> Vec<u64> {
+        self.repeat.clone().unwrap_or_else(|| (self.start..self.start + self.seeds).collect())
+    }
+
     fn apply(&self, worker: &mut Worker) {
         (worker.only, worker.groups, worker.shrinks) = (self.api.clone(), self.groups, self.shrinks);
     }
@@ -264,6 +266,7 @@ impl Options {
         let mut options = Self {
             seeds: 100,
             start: 0,
+            repeat: None,
             json: false,
             workers: 4,
             api: None,
@@ -283,6 +286,10 @@ impl Options {
             match arg.as_str() {
                 "--seeds" => options.seeds = value()?.parse().context("--seeds needs a number")?,
                 "--start" => options.start = value()?.parse().context("--start needs a number")?,
+                "--repeat" => {
+                    let seeds: Result<Vec<u64>, _> = value()?.split(',').map(str::parse).collect();
+                    options.repeat = Some(seeds.context("--repeat needs seeds that are separated by commas")?);
+                }
                 "--workers" => options.workers = value()?.parse().context("--workers needs a number")?,
                 "--api" => options.api = Some(value()?.clone()),
                 "--binary" => options.binary = Some(value()?.into()),
@@ -296,11 +303,13 @@ impl Options {
                 "--json" => options.json = true,
                 "--verbose" => options.verbose = true,
                 other => bail!(
-                    "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
-                     --groups, --acls, --storage, --operations, --built, --no-shrink, --record, --verbose and --json"
+                    "unknown option {other}; compare takes --seeds N, --start N, --repeat N,N, --workers N, \
+                     --api NAME, --binary PATH, --groups, --acls, --storage, --operations, --built, --no-shrink, \
+                     --record, --verbose and --json"
                 ),
             }
         }
+        ensure!(options.record.is_none() || options.repeat.is_none(), "--record needs a range, so omit --repeat");
         Ok(options)
     }
 }

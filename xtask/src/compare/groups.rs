@@ -197,6 +197,7 @@ pub struct Comparable {
     has_share_member_left: bool,
     /// Whether the state of a share group or its topic may have been replaced or deleted under its share sessions.
     is_share_state_reset: bool,
+    ties: streams::Ties,
 }
 
 impl Comparable {
@@ -214,7 +215,7 @@ impl Comparable {
                     && *field("SubscribedTopicNames") != Value::Array(Vec::new())
                     && (request.version > 0 || !field("MemberId").as_text().is_empty())
             }
-            "StreamsGroupHeartbeat" => streams::creates_only_own_topics(api, request),
+            "StreamsGroupHeartbeat" => streams::creates_only_own_topics(api, request) && self.ties.admits(api, request),
             "JoinGroup" => field("GroupId").as_text() != of_round("k"),
             // A subscription to a single partition has one valid assignment.
             "ShareGroupHeartbeat" => match field("SubscribedTopicNames").items() {

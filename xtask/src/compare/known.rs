@@ -2,6 +2,7 @@
 
 use super::{
     diff::Difference,
+    pair::Outcome,
     request::Request,
     schema::{Api, Field, Kind},
     streams,
@@ -9,6 +10,8 @@ use super::{
 };
 
 const ROWS: &str = include_str!("../../../core/sim/src/known_differences.txt");
+
+const UNKNOWN_SERVER_ERROR: i64 = -1;
 
 pub struct Row {
     /// The APIs that this known difference applies to, separated by spaces. A suffix restricts it to certain requests:
@@ -32,11 +35,11 @@ pub fn rows() -> Vec<Row> {
 }
 
 impl Row {
-    pub fn covers(&self, api: &Api, request: &Request, difference: &Difference) -> bool {
+    pub fn covers(&self, api: &Api, request: &Request, outcome: &Outcome, difference: &Difference) -> bool {
         let mut paths = self.path.split_whitespace();
         self.apis.split_whitespace().any(|pattern| {
             let (name, condition) = pattern.split_once(':').unwrap_or((pattern, ""));
-            matches(name, api.name()) && meets_condition(condition, api, request)
+            matches(name, api.name()) && meets_condition(condition, api, request, outcome)
         }) && (self.path == difference.path || paths.any(|pattern| matches(pattern, &difference.path)))
             && matches(self.kafka, &difference.kafka)
             && matches(self.lab, &difference.lab)
@@ -55,19 +58,23 @@ impl Row {
 ///
 /// Apache Kafka leaves the group rebalancing after a JoinGroup that lists every protocol more than once. It also partly
 /// applies a WriteTxnMarkers that it rejects for a negative producer id or epoch, and writes one marker for a partition
-/// that is named twice.
-pub fn causes_divergence(api: &Api, request: &Request) -> bool {
+/// that is named twice. Once it has stored a state batch that ends at the largest offset, later writes fail.
+pub fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> bool {
+    let meets = |condition| meets_condition(condition, api, request, outcome);
     match api.name() {
-        "JoinGroup" => meets_condition("nothing-once", api, request),
-        "WriteTxnMarkers" => ["negative-producer", "said-twice"].iter().any(|it| meets_condition(it, api, request)),
+        "JoinGroup" => meets("nothing-once"),
+        "WriteTxnMarkers" => meets("negative-producer") || meets("said-twice"),
+        "WriteShareGroupState" => meets("largest-offset"),
         _ => false,
     }
 }
 
-/// Whether `request` meets `condition`, a keyword such as `null-records` that restricts a row of
-/// `known_differences.txt` to certain requests. An empty condition always holds. Panics on an unknown keyword.
-fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
+/// Whether `request` and its `outcome` meet `condition`, a keyword such as `null-records` that restricts a row of
+/// `known_differences.txt`. An empty condition always holds. Panics on an unknown keyword.
+fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outcome) -> bool {
     let fields = &api.request.fields;
+    let responses = [outcome.kafka.body(), outcome.lab.body()];
+    let error = |response: &Value| response.get(&api.response.fields, "ErrorCode").int();
     match condition {
         "" => true,
         "null-records" => {
@@ -75,8 +82,9 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
         }
         "transactional" => *request.body.get(fields, "TransactionalId") != Value::Null,
         "owned-tasks" => *request.body.get(fields, "ActiveTasks") != Value::Null,
-        "malformed-topology" => streams::is_malformed(request.body.get(fields, "Topology")),
-        "user-endpoint" => *request.body.get(fields, "UserEndpoint") != Value::Null,
+        "both-fail" => responses.map(error) == [UNKNOWN_SERVER_ERROR; 2],
+        "endpoint-without-tasks" => streams::has_endpoint_without_tasks(api, outcome.lab.body()),
+        "other-topic" => streams::name_different_wrong_topics(api, responses),
         "nothing-once" => any(fields, &request.body, &|_, value| has_only_duplicates(value)),
         "said-twice" => any(fields, &request.body, &|_, value| has_duplicates(value)),
         "transaction-twice" => has_duplicates(request.body.get(fields, "Transactions")),
@@ -89,6 +97,11 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
             let mut of_producer = fields.iter().filter(|field| field.name.starts_with("Producer"));
             of_producer.any(|field| matches!(value.get(fields, &field.name), Value::Int(..0)))
         }),
+        "largest-offset" => any(
+            fields,
+            &request.body,
+            &|kind, value| matches!(kind, Kind::Struct(fields) if *value.get(fields, "LastOffset") == Value::Int(i64::MAX)),
+        ),
         "no-id" => any(fields, &request.body, &|_, value| *value == Value::Uuid([0; 16])),
         other => panic!("known_differences.txt: unknown condition {other}"),
     }

@@ -11,6 +11,7 @@ use serde_json::json;
 use super::{
     diff::Difference,
     known::{self, Row},
+    pair::Outcome,
     request::Request,
     schema::Api,
 };
@@ -51,9 +52,9 @@ struct Counts {
     /// How often each known difference between the responses of Apache Kafka and Kafka Lab occurred, keyed by the
     /// difference's index in `Report::rows`.
     known: BTreeMap<usize, u64>,
-    /// The number of occurrences of each kind of difference that is not listed as known. The key is the difference's
+    /// The seeds that showed each kind of difference that is not listed as known. The key is the difference's
     /// signature: its API, field and two values. Only the first occurrence of each kind is minimized and reported.
-    kinds: BTreeMap<String, u64>,
+    kinds: BTreeMap<String, Vec<u64>>,
     unexplained: u64,
     /// The differences between Apache Kafka's and Kafka Lab's responses that did not recur when the requests were
     /// replayed on fresh topics and groups.
@@ -88,36 +89,37 @@ impl Report {
         (*times, *whole) = (*times + 1, *whole + took);
     }
 
-    /// Whether all the `differences` between the responses to `request` are listed in `known_differences.txt`. If so,
+    /// Whether all the differences between the responses to `request` are listed in `known_differences.txt`. If so,
     /// also counts them for the final report.
-    pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
-        let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
-        let rows: Option<Vec<usize>> = self.causes(api, request, differences).iter().map(row).collect();
+    pub fn explained(&self, api: &Api, request: &Request, outcome: &Outcome) -> bool {
+        let row =
+            |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, outcome, difference));
+        let rows: Option<Vec<usize>> = self.causes(api, request, outcome).iter().map(row).collect();
         let mut counts = self.counts();
         rows.iter().flatten().for_each(|row| *counts.known.entry(*row).or_default() += 1);
         rows.is_some()
     }
 
-    /// Returns the `differences` between the responses to `request` that are not listed in `known_differences.txt`.
-    pub fn unknown(&self, api: &Api, request: &Request, differences: &[Difference]) -> Vec<Difference> {
-        let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
-        self.causes(api, request, differences).iter().filter(|one| !is_known(one)).cloned().collect()
+    /// Returns the differences between the responses to `request` that are not listed in `known_differences.txt`.
+    pub fn unknown(&self, api: &Api, request: &Request, outcome: &Outcome) -> Vec<Difference> {
+        let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, outcome, one));
+        self.causes(api, request, outcome).iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
     /// Returns only the difference of the whole response's error code if it is known, because it explains all others.
-    fn causes<'a>(&self, api: &Api, request: &Request, differences: &'a [Difference]) -> &'a [Difference] {
-        let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
-        let error = differences.iter().find(|one| one.path == "ErrorCode").filter(is_known);
-        error.map_or(differences, std::slice::from_ref)
+    fn causes<'a>(&self, api: &Api, request: &Request, outcome: &'a Outcome) -> &'a [Difference] {
+        let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, outcome, one));
+        let error = outcome.differences.iter().find(|one| one.path == "ErrorCode").filter(is_known);
+        error.map_or(outcome.differences.as_slice(), std::slice::from_ref)
     }
 
     /// Counts a difference between Apache Kafka's and Kafka Lab's responses, and returns whether it is the first of its
     /// `kind`. A `kind` consists of the API, the field and the two values.
-    pub fn is_new(&self, kind: &str) -> bool {
+    pub fn is_new(&self, kind: &str, seed: u64) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();
-        *seen += 1;
-        *seen == 1
+        seen.push(seed);
+        seen.len() == 1
     }
 
     pub fn unrepeated(&self, what: String) {
@@ -171,7 +173,11 @@ impl Report {
             let mut spent: Vec<_> = counts.spent.iter().collect();
             spent.sort_by_key(|(_, (_, took))| std::cmp::Reverse(*took));
             spent.iter().for_each(|(on, (times, took))| println!("{:>8.1} s in {times} {on}", took.as_secs_f64()));
-            counts.kinds.iter().for_each(|(kind, count)| println!("{count:>6} times {kind}"));
+        }
+        // Differences of one kind can have different causes, and only the first was printed.
+        for (kind, seeds) in &counts.kinds {
+            let seeds: Vec<String> = seeds.iter().map(u64::to_string).collect();
+            println!("--repeat {}: {kind}", seeds.join(","));
         }
         if !counts.verdicts.is_empty() {
             let [allowed, denied] = [0, 1].map(|at| counts.verdicts.values().map(|counts| counts[at]).sum::<u64>());

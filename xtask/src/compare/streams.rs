@@ -1,7 +1,9 @@
 //! Streams groups (KIP-1071): topologies for the prepared topics, and the requests of their members.
 //!
 //! Group `wN` has topology `N`. Its members `m1` and `m2` run in processes of the same names. Kafka breaks ties in hash
-//! order and the lab in sorted order, and for these names the two agree.
+//! order and the lab in sorted order, and for these names the two agree, also with the prefix `static-`.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use fastrand::Rng;
@@ -24,6 +26,11 @@ const DESCRIBE: i16 = 89;
 pub const KEYS: [i16; 22] = [88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 88, 89, 93, 8, 8, 8, 9, 16, 37, 42, 47];
 
 const TOPOLOGIES: usize = 8;
+
+// The codes of a heartbeat's statuses (`StreamsGroupHeartbeatResponse.Status`).
+const MISSING_SOURCE_TOPICS: i64 = 1;
+const INCORRECTLY_PARTITIONED_TOPICS: i64 = 2;
+const MISSING_INTERNAL_TOPICS: i64 = 3;
 
 pub fn group(n: usize) -> String {
     of_round(&format!("w{n}"))
@@ -150,6 +157,46 @@ pub fn leave(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
+/// The members that may have joined each group of a round, to avoid the ties that Kafka breaks in hash order.
+#[derive(Default)]
+pub struct Ties(BTreeMap<String, Joined>);
+
+#[derive(Clone, Default)]
+struct Joined {
+    members: BTreeSet<String>,
+    /// Whether a member or process has a name whose hash order may not be its sorted order.
+    has_other_name: bool,
+}
+
+impl Ties {
+    /// Whether a heartbeat leaves its group with the usual names, or else with one member. If so, it is recorded.
+    pub fn admits(&mut self, api: &Api, request: &Request) -> bool {
+        let field = |name| request.body.get(&api.request.fields, name);
+        let (id, member, is_joining) =
+            (field("GroupId").as_text(), field("MemberId").as_text(), field("MemberEpoch").int() == 0);
+        if member.trim().is_empty() {
+            return true;
+        }
+        let mut joined = self.0.get(&id).cloned().unwrap_or_default();
+        if id == group(0) {
+            joined.members.extend(MEMBERS.map(str::to_owned));
+        }
+        // A member that joins without a process ID has the empty one.
+        if is_joining || *field("ProcessId") != Value::Null {
+            joined.has_other_name |= !MEMBERS.contains(&&*field("ProcessId").as_text());
+        }
+        if is_joining {
+            joined.has_other_name |= !MEMBERS.contains(&member.strip_prefix("static-").unwrap_or(&member));
+            joined.members.insert(member);
+        }
+        let is_admitted = !joined.has_other_name || joined.members.len() <= 1;
+        if is_admitted {
+            self.0.insert(id, joined);
+        }
+        is_admitted
+    }
+}
+
 /// Whether the internal topics of a heartbeat's topology are small, and cannot be seen by another round.
 pub fn creates_only_own_topics(api: &Api, request: &Request) -> bool {
     let subtopologies = member(request.body.get(&api.request.fields, "Topology"), 1).items();
@@ -160,32 +207,31 @@ pub fn creates_only_own_topics(api: &Api, request: &Request) -> bool {
     })
 }
 
-/// Whether a heartbeat's `topology` repeats a subtopology ID, has a negative epoch or count, or has a copartition group
-/// that refers to no topic.
-pub fn is_malformed(topology: &Value) -> bool {
-    let all = member(topology, 1).items();
-    let is_repeated = |(at, it): (usize, &Value)| all[..at].iter().any(|other| member(other, 0) == member(it, 0));
-    let has_negative_count = |it: &Value| {
-        let mut topics = [3, 5].into_iter().flat_map(|at| member(it, at).items());
-        topics.any(|topic| member(topic, 1).int() < 0 || member(topic, 2).int() < 0)
-    };
-    let has_wrong_index = |it: &Value| {
-        let is_wrong = |group: &Value, (indexes, topics): (usize, usize)| {
-            let range = 0..member(it, topics).items().len() as i64;
-            member(group, indexes).items().iter().any(|index| !range.contains(&index.int()))
-        };
-        member(it, 6).items().iter().any(|group| [(0, 1), (1, 2), (2, 5)].into_iter().any(|at| is_wrong(group, at)))
-    };
-    member(topology, 0).int() < 0
-        || all.iter().enumerate().any(is_repeated)
-        || all.iter().any(|it| has_negative_count(it) || has_wrong_index(it))
+/// Returns the words of the status with this `code` in a heartbeat's `response`.
+fn status(api: &Api, response: &Value, code: i64) -> Option<String> {
+    let mut statuses = response.get(&api.response.fields, "Status").items().iter();
+    statuses.find(|status| member(status, 0).int() == code).map(|status| member(status, 1).as_text())
 }
 
 /// Whether a heartbeat's `response` reports that internal topics are being created.
 pub fn awaits_topics(api: &Api, response: &Value) -> bool {
-    const MISSING_INTERNAL_TOPICS: i64 = 3;
-    let is_missing = |status: &Value| member(status, 0).int() == MISSING_INTERNAL_TOPICS;
-    api.key == HEARTBEAT && response.get(&api.response.fields, "Status").items().iter().any(is_missing)
+    api.key == HEARTBEAT && status(api, response, MISSING_INTERNAL_TOPICS).is_some()
+}
+
+/// Whether a heartbeat's `response` lists a user endpoint, although the topics do not determine the tasks.
+pub fn has_endpoint_without_tasks(api: &Api, response: &Value) -> bool {
+    let mut problems = [MISSING_SOURCE_TOPICS, INCORRECTLY_PARTITIONED_TOPICS].into_iter();
+    problems.any(|code| status(api, response, code).is_some())
+        && !response.get(&api.response.fields, "PartitionsByUserEndpoint").items().is_empty()
+}
+
+/// Whether two `responses` to a heartbeat each report an internal topic with a wrong partition count, but not the same.
+pub fn name_different_wrong_topics(api: &Api, responses: [&Value; 2]) -> bool {
+    let topic = |response| {
+        let words = status(api, response, INCORRECTLY_PARTITIONED_TOPICS).filter(|words| words.contains("Existing"))?;
+        words.split(' ').find(|word| word.starts_with(PREFIX)).map(str::to_owned)
+    };
+    matches!(responses.map(topic), [Some(kafka), Some(lab)] if kafka != lab)
 }
 
 /// Returns the words of a status in sorted order, because Kafka lists topics in hash order. The controller's error

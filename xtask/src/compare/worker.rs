@@ -139,7 +139,7 @@ impl<'a> Worker<'a> {
         let requests = self.requests(seed);
         let Some(stop) = self.run(&requests, true)? else { return Ok(()) };
         let kind = self.kind(&requests[stop.at], &stop.unknown);
-        if !self.report.is_new(&kind) {
+        if !self.report.is_new(&kind, seed) {
             return Ok(());
         }
         let began = Instant::now();
@@ -177,11 +177,11 @@ impl<'a> Worker<'a> {
             let Ok(outcome) = self.pair.exchange(request) else { return Ok(()) };
             let api = &self.pair.apis[&request.key];
             self.report.record_request(api.name(), 0);
-            let unknown = self.report.unknown(api, request, &outcome.differences);
+            let unknown = self.report.unknown(api, request, &outcome);
             if unknown.is_empty() {
-                self.report.explained(api, request, &outcome.differences);
+                self.report.explained(api, request, &outcome);
             } else {
-                if !self.report.is_new(&self.kind(request, &unknown)) {
+                if !self.report.is_new(&self.kind(request, &unknown), seed) {
                     return Ok(());
                 }
                 let text = |request: &Request| request.text(&self.pair.apis[&request.key]);
@@ -219,16 +219,18 @@ impl<'a> Worker<'a> {
                     self.report.record_verdict(api.name(), outcome.kafka.denials(api, request.version) > 0);
                 }
             }
-            let unknown = self.report.unknown(api, request, &outcome.differences);
+            let unknown = self.report.unknown(api, request, &outcome);
             if !unknown.is_empty() {
                 stopped = Some(Stop { at, outcome, unknown });
                 break;
             }
             if counts && !outcome.differences.is_empty() {
-                self.report.explained(api, request, &outcome.differences);
+                self.report.explained(api, request, &outcome);
             }
             // If only one side has failed, only the other has changed its state.
-            if known::causes_divergence(api, request) || outcome.differences.iter().any(|it| it.path == "ErrorCode") {
+            if known::causes_divergence(api, request, &outcome)
+                || outcome.differences.iter().any(|it| it.path == "ErrorCode")
+            {
                 break;
             }
         }
@@ -272,7 +274,7 @@ impl<'a> Worker<'a> {
             if self.has_storage { storage::only_reads(request) } else { groups::may_lag(&self.pair, request) };
         while may_lag
             && began.elapsed() < storage::SETTLES_WITHIN
-            && !self.report.unknown(api, request, &outcome.differences).is_empty()
+            && !self.report.unknown(api, request, &outcome).is_empty()
         {
             std::thread::sleep(Duration::from_millis(100));
             outcome = self.pair.exchange(request)?;
@@ -368,7 +370,7 @@ impl<'a> Worker<'a> {
                 let outcome = self.exchange(&simpler)?;
                 let waited = began.elapsed() > Duration::from_secs(2);
                 left = left.saturating_sub(if waited { MAX_SHRINK_REQUESTS / 8 } else { 1 });
-                let unknown = self.report.unknown(api, &simpler, &outcome.differences);
+                let unknown = self.report.unknown(api, &simpler, &outcome);
                 if !unknown.is_empty() && self.kind(&simpler, &unknown) == kind {
                     best = simpler;
                     continue 'smaller;

@@ -34,3 +34,13 @@ fn combined_batches_have_the_highest_count_and_state_of_each_offset() {
         }
     }
 }
+
+/// Kafka overflows on this input, and fails the write.
+#[test]
+fn a_batch_that_ends_at_the_largest_offset_is_merged() {
+    let open = StateBatch { first_offset: 0, last_offset: i64::MAX, delivery_state: 0, delivery_count: 0 };
+    let archived = StateBatch { first_offset: 7, last_offset: 7, delivery_state: 4, delivery_count: 1 };
+    let starts: Vec<(i64, i8)> =
+        combine([&archived, &open], 0).iter().map(|batch| (batch.first_offset, batch.delivery_state)).collect();
+    assert_eq!(starts, [(0, 0), (7, 4), (8, 0)]);
+}
