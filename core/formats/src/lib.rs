@@ -24,7 +24,7 @@ pub use error::Error;
 pub use lab_schema::Violation;
 pub use limits::{MAX_REFERENCES, MAX_SCHEMA_BYTES};
 use serde::{Deserialize, Serialize};
-pub use wire::schema_id;
+pub use wire::{Envelope, SchemaId, schema_id};
 
 use crate::avro::Avro;
 use crate::json::Json;
@@ -158,7 +158,21 @@ impl Schema {
         normalized.ok().filter(|text| text.len() <= MAX_SCHEMA_BYTES).unwrap_or_else(|| self.text().to_owned())
     }
 
-    /// Returns the text for `format=serialized`: a `FileDescriptorProto` in base64, or else the canonical text.
+    /// Whether a Protobuf message has other indexes in the normalized text, so that the same record means another
+    /// message there.
+    pub fn normalizing_changes_indexes(&self) -> bool {
+        matches!(&*self.0, Parsed::Protobuf(protobuf) if protobuf.normalizing_changes_indexes())
+    }
+
+    /// Like [`Self::serialized`], but each Protobuf message has the same indexes as in the canonical text.
+    pub fn serialized_by_index(&self) -> String {
+        match &*self.0 {
+            Parsed::Protobuf(protobuf) => protobuf.serialized_by_index(),
+            Parsed::Avro(_) | Parsed::Json(_) => self.text().to_owned(),
+        }
+    }
+
+    /// Returns Protobuf's `FileDescriptorProto` in base64, in the order of `protoc`, or else the canonical text.
     pub fn serialized(&self) -> String {
         match &*self.0 {
             Parsed::Protobuf(protobuf) => protobuf.serialized(),
@@ -188,9 +202,16 @@ impl Schema {
 
     /// Decodes a whole key or value in Confluent's wire format. The caller selects this schema by [`schema_id`].
     pub fn decode(&self, record: &[u8]) -> Result<Decoded, Error> {
-        let payload = wire::payload(record)?;
+        let missing = || Error::new("the value does not start with the magic byte 0 and a schema ID");
+        self.decode_envelope(&Envelope::prefixed(record).ok_or_else(missing)?)
+    }
+
+    /// Decodes the payload of `envelope`. The caller selects this schema by [`Envelope::id`].
+    pub fn decode_envelope(&self, envelope: &Envelope<'_>) -> Result<Decoded, Error> {
+        let payload = envelope.payload;
         match &*self.0 {
             Parsed::Avro(avro) => Ok(Decoded { json: avro.decode(payload)?, message: None }),
+            Parsed::Protobuf(protobuf) if let Some(indexes) = envelope.indexes => protobuf.decode_at(indexes, payload),
             Parsed::Protobuf(protobuf) => protobuf.decode(payload),
             Parsed::Json(_) => Ok(Decoded { json: json_schema::decode(payload)?, message: None }),
         }
@@ -202,7 +223,7 @@ impl Schema {
     pub fn encode(&self, id: i32, json: &str, message: Option<&str>) -> Result<Vec<u8>, Error> {
         let value = Json::parse(without_bom(json)).map_err(|error| Error::new(format!("the value {error}")))?;
         let mut budget = limits::Budget::for_record(json.len());
-        let mut record = wire::header(id);
+        let mut record = wire::prefix(id);
         match &*self.0 {
             Parsed::Avro(avro) => avro.encode(&value, &mut budget, &mut record)?,
             Parsed::Protobuf(protobuf) => protobuf.encode(&value, message, &mut record)?,

@@ -20,6 +20,10 @@ struct Decoder<'a> {
 impl Avro {
     pub(crate) fn decode(&self, payload: &[u8]) -> Result<String, Error> {
         let mut decoder = Decoder { types: &self.types, rest: payload, out: Output::for_payload(payload) };
+        if let Some(schema) = self.raw_bytes() {
+            decoder.bytes(schema, payload)?;
+            return Ok(decoder.out.text);
+        }
         decoder.value(self.types.root())?;
         if !decoder.rest.is_empty() {
             let (used, all) = (payload.len() - decoder.rest.len(), payload.len());

@@ -25,6 +25,10 @@ struct Encoder<'a> {
 
 impl Avro {
     pub(crate) fn encode(&self, value: &Json, budget: &mut Budget, out: &mut Vec<u8>) -> Result<(), Error> {
+        if let Some(schema) = self.raw_bytes() {
+            out.extend_from_slice(&bytes(Logical::of(schema), value)?);
+            return Ok(());
+        }
         Ok(Encoder { types: &self.types, budget, out, depth: 0, is_default: false }.value(self.types.root(), value)?)
     }
 }

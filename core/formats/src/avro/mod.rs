@@ -8,7 +8,7 @@ mod union;
 
 use std::collections::BTreeSet;
 
-use lab_schema::avro::{Kind, Schema};
+use lab_schema::avro::{Kind, Schema, Type};
 use regex_lite::Regex;
 
 use crate::error::{Error, excerpt};
@@ -36,6 +36,12 @@ impl Avro {
             Err(_) => canonical(&without_comments(text))?,
         };
         Ok(Self { types, text })
+    }
+
+    /// Returns the schema's type if it is `bytes`, with any properties. Serializers write such a value without Avro's
+    /// length (`AbstractKafkaAvroSerializer`).
+    fn raw_bytes(&self) -> Option<&Type> {
+        Some(&self.types[self.types.root()]).filter(|root| matches!(root.kind, Kind::Bytes))
     }
 
     pub(crate) fn check_defaults(&self) -> Result<(), Error> {

@@ -13,30 +13,28 @@ use crate::output::Output;
 use crate::wire::read_message_indexes;
 
 impl Protobuf {
-    /// Decodes a payload. One without valid message indexes, as KafkaJS's serializer writes it, is tried as the file's
-    /// first message.
+    /// Decodes a payload that starts with its message indexes. One without valid indexes, as KafkaJS's serializer
+    /// writes it, is tried as the file's first message.
     pub(crate) fn decode(&self, payload: &[u8]) -> Result<Decoded, Error> {
         let mut message = payload;
-        let layout = match read_message_indexes(&mut message) {
-            Some(path) => self.message_at(&path).ok_or(format!("the schema has no message at the indexes {path:?}")),
-            None => Err("the schema ID is not followed by valid message indexes".into()),
-        };
-        match layout {
+        match self.read_layout(&mut message) {
             Ok(layout) => decode_message(layout, message),
             Err(cause) => {
                 let first = self.message_at(&[0]).filter(|_| !payload.is_empty());
-                first.and_then(|first| decode_message(first, payload).ok()).ok_or_else(|| Error::new(cause))
+                first.and_then(|first| decode_message(first, payload).ok()).ok_or(cause)
             }
         }
     }
 
-    fn message_at(&self, indexes: &[usize]) -> Option<MessageDescriptor> {
-        let (&first, nested) = indexes.split_first()?;
-        nested.iter().try_fold(self.file.messages().nth(first)?, |parent, &index| {
-            // A record is never a map entry, so an index that selects one was counted without them.
-            let counted = parent.child_messages().nth(index).filter(|child| !child.is_map_entry());
-            counted.or_else(|| parent.child_messages().filter(|child| !child.is_map_entry()).nth(index))
-        })
+    /// Decodes a message whose indexes are in a header.
+    pub(crate) fn decode_at(&self, mut indexes: &[u8], message: &[u8]) -> Result<Decoded, Error> {
+        decode_message(self.read_layout(&mut indexes)?, message)
+    }
+
+    fn read_layout(&self, bytes: &mut &[u8]) -> Result<MessageDescriptor, Error> {
+        let path = read_message_indexes(bytes);
+        let path = path.ok_or_else(|| Error::new("the schema ID is not followed by valid message indexes"))?;
+        self.message_at(&path).ok_or_else(|| Error::new(format!("the schema has no message at the indexes {path:?}")))
     }
 }
 

@@ -19,14 +19,15 @@ use crate::wire::{write_message_indexes, write_zigzag};
 impl Protobuf {
     pub(crate) fn encode(&self, value: &Json, name: Option<&str>, out: &mut Vec<u8>) -> Result<(), Error> {
         let layout = self.message_named(name)?;
-        // A descriptor's path alternates between the number of a list and an index into it.
-        let indexes: Vec<_> = layout.path().iter().skip(1).step_by(2).map(|&index| index as usize).collect();
+        let indexes = self.indexes_of(&layout).ok_or_else(|| {
+            Error::new(format!("{} belongs to a group, so it has no message indexes", layout.full_name()))
+        })?;
         write_message_indexes(&indexes, out);
         Ok(write_message(&layout, value, out)?)
     }
 
     fn message_named(&self, name: Option<&str>) -> Result<MessageDescriptor, Error> {
-        let first = self.file.messages().next().ok_or_else(|| Error::new("the schema declares no message"))?;
+        let first = self.message_at(&[0]).ok_or_else(|| Error::new("the schema declares no message"))?;
         let Some(name) = name.map(|name| name.trim_start_matches('.')) else { return Ok(first) };
         let (all, suffix) = (self.messages(), format!(".{name}"));
         let similar: Vec<_> = all.iter().filter(|message| message.full_name().ends_with(&suffix)).collect();

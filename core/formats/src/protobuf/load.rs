@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 use prost_reflect::{DescriptorPool, FileDescriptor};
 
-use super::print::{Imports, print};
+use super::print::{Form, Printed, print};
 use super::{builtin, descriptor, guard};
 use crate::error::{Error, excerpt};
 use crate::limits::Import;
@@ -22,7 +22,7 @@ struct Loader<'a> {
 }
 
 /// Returns the resolved file and its canonical text.
-pub(super) fn load(text: &str, references: &[Import]) -> Result<(FileDescriptor, String), Error> {
+pub(super) fn load(text: &str, references: &[Import]) -> Result<(FileDescriptor, Printed), Error> {
     let mut name = "default".to_owned();
     while references.iter().any(|(taken, _)| *taken == name) {
         name.push('_');
@@ -30,7 +30,7 @@ pub(super) fn load(text: &str, references: &[Import]) -> Result<(FileDescriptor,
     let mut loader = Loader { references, pool: DescriptorPool::new(), importers: Vec::new(), public_imports: 0 };
     let parsed = loader.add(&name, text)?;
     let file = loader.pool.get_file_by_name(&name).expect("the file was added");
-    Ok((file, print(&parsed, Imports::AsWritten)?))
+    Ok((file, print(&parsed, Form::Source)?))
 }
 
 impl Loader<'_> {
@@ -41,8 +41,9 @@ impl Loader<'_> {
         }
         // Source is never valid base64, because every statement has a semicolon or a brace.
         let serialized = STANDARD.decode(text.split_ascii_whitespace().collect::<String>()).ok();
-        let from_bytes =
-            |bytes: &[u8], pool: &DescriptorPool| print(&descriptor::read(bytes, pool)?, Imports::AsWritten);
+        let from_bytes = |bytes: &[u8], pool: &DescriptorPool| {
+            print(&descriptor::read(bytes, pool)?, Form::Descriptor).map(|printed| printed.text)
+        };
         let mut source = match &serialized {
             Some(bytes) => from_bytes(bytes, &self.pool)?,
             None => text.to_owned(),

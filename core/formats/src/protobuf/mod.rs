@@ -8,9 +8,11 @@ mod decode;
 mod descriptor;
 mod encode;
 mod guard;
+mod indexes;
 mod load;
 mod print;
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use base64::Engine;
@@ -28,6 +30,8 @@ const UNKNOWN_FIELDS: &str = "@unknown";
 pub(crate) struct Protobuf {
     file: FileDescriptor,
     pub(crate) text: String,
+    /// The full names of the messages that have no `message` block in the text, and so no index.
+    hidden: BTreeSet<String>,
 }
 
 /// A message of `google/protobuf` that has its own notation in JSON.
@@ -42,14 +46,14 @@ enum WellKnown {
 
 impl Protobuf {
     pub(crate) fn parse(text: &str, references: &[Import]) -> Result<Self, Error> {
-        let (file, text) = load::load(text, references)?;
-        Ok(Self { file, text })
+        let (file, print::Printed { text, hidden }) = load::load(text, references)?;
+        Ok(Self { file, text, hidden })
     }
 
-    /// Qualifies the names of types, and sorts imports and options.
+    /// Qualifies the names of types, sorts imports and options, and writes every map as `map<K, V>`.
     pub(crate) fn normalized(&self) -> Result<String, Error> {
         let file = descriptor::read(&self.file.encode_to_vec(), self.file.parent_pool())?;
-        let text = print::print(&file, print::Imports::Sorted)?;
+        let text = print::print(&file, print::Form::Normalized)?.text;
         guard::check_source(&text)?;
         Ok(text)
     }

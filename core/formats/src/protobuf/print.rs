@@ -1,8 +1,9 @@
 //! The canonical `.proto` source of a parsed file, without comments.
 //!
-//! Messages keep their order, including the hidden ones of maps and groups, because records name them by index.
+//! A record names its message by position among the `message` blocks of this text (`ProtobufSchema.toMessageName`). So
+//! printing never adds, removes or reorders a block, unless [`Form`] says so.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use prost_reflect::prost_types::field_descriptor_proto::{Label, Type};
 use prost_reflect::prost_types::{
@@ -24,15 +25,29 @@ macro_rules! options {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Imports {
-    AsWritten,
-    Sorted,
+pub(super) enum Form {
+    /// Parsed source. A map keeps its spelling: `map<K, V>`, or a repeated entry with a block of its own.
+    Source,
+    /// A serializer's descriptor. The serializer counts all its messages, so the entries of maps get blocks, and an
+    /// empty block stands in for a group that another message follows.
+    Descriptor,
+    /// `normalize=true`, which sorts imports and writes every map as `map<K, V>`. Java's serializer then counts
+    /// without the entries (`ProtobufSchema.toMessageIndexes`).
+    Normalized,
+}
+
+pub(super) struct Printed {
+    pub(super) text: String,
+    /// The full names of the messages that have no block, because a map or a group declares them.
+    pub(super) hidden: BTreeSet<String>,
 }
 
 struct Printer {
     out: String,
     depth: usize,
     is_proto3: bool,
+    form: Form,
+    hidden: BTreeSet<String>,
 }
 
 /// The messages declared directly in a file or a message.
@@ -43,10 +58,13 @@ struct Scope<'a> {
     positions: BTreeMap<&'a str, usize>,
     /// The number of messages printed so far.
     printed: usize,
+    /// The groups of a descriptor that were printed since the last block.
+    groups: Vec<&'a str>,
 }
 
-pub(super) fn print(file: &FileDescriptorProto, order: Imports) -> Result<String, Error> {
-    let mut printer = Printer { out: String::new(), depth: 0, is_proto3: file.syntax() == "proto3" };
+pub(super) fn print(file: &FileDescriptorProto, form: Form) -> Result<Printed, Error> {
+    let is_proto3 = file.syntax() == "proto3";
+    let mut printer = Printer { out: String::new(), depth: 0, is_proto3, form, hidden: BTreeSet::new() };
     let syntax = if file.syntax().is_empty() { "proto2" } else { file.syntax() };
     printer.line(&format!("syntax = {};", quote(syntax.as_bytes())));
     if !file.package().is_empty() {
@@ -55,7 +73,7 @@ pub(super) fn print(file: &FileDescriptorProto, order: Imports) -> Result<String
     let mut modifiers = BTreeMap::from_iter(file.weak_dependency.iter().map(|&index| (index, "weak ")));
     modifiers.extend(file.public_dependency.iter().map(|&index| (index, "public ")));
     let mut imports: Vec<_> = file.dependency.iter().zip(0..).collect();
-    if order == Imports::Sorted {
+    if form == Form::Normalized {
         imports.sort();
     }
     printer.gap();
@@ -71,7 +89,7 @@ pub(super) fn print(file: &FileDescriptorProto, order: Imports) -> Result<String
     if printer.out.len() > MAX_SCHEMA_BYTES {
         return Err(Error::new(format!("the schema's canonical text is over the limit of {MAX_SCHEMA_BYTES} bytes")));
     }
-    Ok(printer.out.trim_end().to_owned() + "\n")
+    Ok(Printed { text: printer.out.trim_end().to_owned() + "\n", hidden: printer.hidden })
 }
 
 /// Writes a string literal.
@@ -93,16 +111,17 @@ pub(super) fn quote(bytes: &[u8]) -> String {
 impl<'a> Scope<'a> {
     fn new(name: String, messages: &'a [DescriptorProto]) -> Self {
         let positions = messages.iter().enumerate().map(|(index, message)| (message.name(), index)).collect();
-        Self { name, messages, positions, printed: 0 }
+        Self { name, messages, positions, printed: 0, groups: Vec::new() }
     }
 
     /// Finds the message that a map or a group declares, unless it is printed already.
-    fn hidden_message(&self, field: &FieldDescriptorProto) -> Option<usize> {
+    fn hidden_message(&self, field: &FieldDescriptorProto, form: Form) -> Option<usize> {
         let local = field.type_name().strip_prefix(&self.name).and_then(|rest| rest.strip_prefix('.'));
         let index = *self.positions.get(local.unwrap_or(field.type_name())).filter(|&&index| index >= self.printed)?;
         let message = &self.messages[index];
+        // The parser sets the field for `map<K, V>`, and leaves an option that is written out uninterpreted.
         let is_entry = message.options.as_ref().is_some_and(|it| it.map_entry())
-            || flag(options!(message), "map_entry") == Some(true);
+            || (form == Form::Normalized && flag(options!(message), "map_entry") == Some(true));
         let is_map = is_entry
             && field.label() == Label::Repeated
             && field.extendee.is_none()
@@ -123,6 +142,10 @@ impl Printer {
 
     fn messages_before(&mut self, end: usize, scope: &mut Scope) {
         while scope.printed < end {
+            for group in scope.groups.drain(..) {
+                self.open(&format!("message {group}_Position"));
+                self.close();
+            }
             let message = &scope.messages[scope.printed];
             scope.printed += 1;
             self.message(&format!("message {}", message.name()), message, &scope.name);
@@ -163,7 +186,7 @@ impl Printer {
         fields: &[FieldDescriptorProto],
         scope: &mut Scope,
     ) {
-        if let Some(first) = fields.iter().find_map(|field| scope.hidden_message(field)) {
+        if let Some(first) = fields.iter().find_map(|field| scope.hidden_message(field, self.form)) {
             self.messages_before(first, scope);
         }
         self.open(head);
@@ -182,12 +205,16 @@ impl Printer {
             Label::Optional => "",
         };
         let tail = format!("= {}{}", field.number(), bracketed(pseudo_options(field), options!(field)));
-        let Some(index) = scope.hidden_message(field) else {
+        let Some(index) = scope.hidden_message(field, self.form) else {
             return self.line(&format!("{label}{} {} {tail};", type_name(field), field.name()));
         };
         self.messages_before(index, scope);
         scope.printed += 1;
         let hidden = &scope.messages[index];
+        self.hidden.insert(format!("{}.{}", scope.name, hidden.name())[1..].to_owned());
+        if self.form == Form::Descriptor {
+            scope.groups.push(hidden.name());
+        }
         match &hidden.field[..] {
             [key, value] if field.r#type() != Type::Group => {
                 self.line(&format!("map<{}, {}> {} {tail};", type_name(key), type_name(value), field.name()));

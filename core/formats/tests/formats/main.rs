@@ -6,6 +6,7 @@ mod json_soundness;
 mod limits;
 mod protobuf;
 mod protobuf_soundness;
+mod serializers;
 mod vectors;
 
 use lab_formats::{Format, Reference, Schema, schema_id};
