@@ -29,6 +29,8 @@ const MAX_RESPONSE_BYTES: u64 = 64 << 20;
 const MAX_CACHED: usize = 1000;
 /// The time for which a failure is cached, so that reading many records does not repeat it for each.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// The time for which a list of subjects is trusted not to have gained one.
+const LISTED_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Client {
@@ -43,6 +45,10 @@ struct Cache {
     schemas: HashMap<i32, Schema>,
     /// Recent failures by ID. `None` stands for all IDs, if the registry is unreachable or rejects the client.
     failures: HashMap<Option<i32>, (Instant, ClientError)>,
+    /// The IDs of the GUIDs that were found.
+    guids: HashMap<String, i32>,
+    /// The subjects that a path listed, with the time of the response.
+    listed: HashMap<String, (Instant, Vec<String>)>,
 }
 
 /// One version of a subject. A schema that was fetched by ID has no subject or version.
@@ -73,11 +79,11 @@ pub(crate) struct ClientError {
     pub(crate) code: Option<i32>,
     pub(crate) message: String,
     /// Whether requests for other schemas would fail too.
-    is_general: bool,
+    pub(crate) is_general: bool,
 }
 
 impl ClientError {
-    fn invalid(message: String) -> Self {
+    pub(crate) fn invalid(message: String) -> Self {
         Self { status: None, code: None, message, is_general: false }
     }
 
@@ -134,9 +140,49 @@ impl Client {
         &self.url
     }
 
+    pub(crate) fn has_credentials(&self) -> bool {
+        self.authorization.is_some()
+    }
+
     /// Returns the parsed schema with this ID.
     pub(crate) fn schema(&self, id: i32) -> Result<Schema, ClientError> {
         self.cached(id, || self.build(id, &self.get(&format!("/schemas/ids/{id}"))?))
+    }
+
+    /// Returns the ID of the schema with this GUID.
+    pub(crate) fn id_of_guid(&self, guid: &str) -> Result<i32, ClientError> {
+        if let Some(id) = self.cache().guids.get(guid) {
+            return Ok(*id);
+        }
+        let named: Version = self.get_unless_failing(&format!("/schemas/guids/{guid}"))?;
+        let listed: Vec<Value> = self.get_unless_failing(&format!("/schemas/guids/{guid}/ids"))?;
+        for id in listed.iter().filter_map(|it| i32::deserialize(&it["id"]).ok()) {
+            // The list covers all of Confluent's contexts, each of which has its own IDs.
+            match self.get_unless_failing::<Version>(&format!("/schemas/ids/{id}")) {
+                Ok(found) if found.schema == named.schema && found.references == named.references => {
+                    insert_bounded(&mut self.cache().guids, guid.into(), id);
+                    return Ok(id);
+                }
+                Err(error) if !error.is_not_found() => return Err(error),
+                Ok(_) | Err(_) => {}
+            }
+        }
+        Err(ClientError::invalid("it has no ID in this context of the registry".into()))
+    }
+
+    /// Whether `test` accepts a subject, even a soft-deleted one, whose name starts with `prefix`.
+    pub(crate) fn has_subject(&self, prefix: &str, test: impl Fn(&str) -> bool) -> Result<bool, ClientError> {
+        Ok(self.find_listed(format!("/subjects?deleted=true&subjectPrefix={}", escape(prefix)), test)?.is_some())
+    }
+
+    /// Whether `test` accepts a subject, even a soft-deleted one, that has the schema `id`.
+    pub(crate) fn is_under(&self, id: i32, test: impl Fn(&str) -> bool) -> Result<bool, ClientError> {
+        Ok(self.find_listed(format!("/schemas/ids/{id}/versions?deleted=true"), test)?.is_some())
+    }
+
+    /// Returns the subject for which `subject` is an alias.
+    pub(crate) fn alias(&self, subject: &str) -> Result<Option<String>, ClientError> {
+        self.find_listed(format!("/config/{}", escape(subject)), |_| true)
     }
 
     /// Like [`Self::schema`], for a version that has already been fetched.
@@ -199,6 +245,39 @@ impl Client {
         let mut all: Vec<T> = self.get(path)?;
         all.sort();
         Ok(all)
+    }
+
+    /// Returns a subject that `test` accepts among those at `path`. A cached response that has one stays valid, so that
+    /// records can be read while the registry is down.
+    fn find_listed(&self, path: String, test: impl Fn(&str) -> bool) -> Result<Option<String>, ClientError> {
+        let find = |subjects: &[String]| subjects.iter().find(|subject| test(subject)).cloned();
+        match self.cache().listed.get(&path) {
+            Some((_, subjects)) if let Some(found) = find(subjects) => return Ok(Some(found)),
+            Some((at, _)) if at.elapsed() < LISTED_FOR => return Ok(None),
+            Some(_) | None => {}
+        }
+        let subjects = match self.get_unless_failing(&path) {
+            Ok(response) => subjects_in(&response),
+            Err(error) if error.is_not_found() => Vec::new(),
+            // A user may be allowed to read schemas, but not settings.
+            Err(error) if error.status == Some(403) && path.starts_with("/config/") => Vec::new(),
+            Err(error) => return Err(error),
+        };
+        let found = find(&subjects);
+        insert_bounded(&mut self.cache().listed, path, (Instant::now(), subjects));
+        Ok(found)
+    }
+
+    /// Like [`Self::get`], but does not wait again for a registry that has just failed.
+    fn get_unless_failing<T: DeserializeOwned>(&self, path: &str) -> Result<T, ClientError> {
+        if let Some((_, error)) = self.cache().failures.get(&None).filter(|(at, _)| at.elapsed() < RETRY_AFTER) {
+            return Err(error.clone());
+        }
+        let result = self.get(path);
+        if let Some(error) = result.as_ref().err().filter(|error| error.is_general && error.status != Some(403)) {
+            insert_bounded(&mut self.cache().failures, None, (Instant::now(), error.clone()));
+        }
+        result
     }
 
     fn cache(&self) -> MutexGuard<'_, Cache> {
@@ -276,9 +355,17 @@ impl Client {
     }
 }
 
+/// Returns the subjects in a list of names or of versions, or the alias in a configuration, without their contexts.
+fn subjects_in(response: &Value) -> Vec<String> {
+    let listed = response.as_array().into_iter().flatten().map(|item| item.get("subject").unwrap_or(item));
+    let names = listed.chain(response.get("alias")).filter_map(Value::as_str).filter(|name| !name.is_empty());
+    let in_context = |name: &str| Some(name.strip_prefix(":.")?.split_once(':')?.1.to_owned());
+    names.map(|name| in_context(name).unwrap_or_else(|| name.into())).collect()
+}
+
 /// Inserts an entry, and first evicts an arbitrary one if the map is full.
-fn insert_bounded<K: Copy + Eq + std::hash::Hash, V>(map: &mut HashMap<K, V>, key: K, value: V) {
-    if let Some(evicted) = map.keys().next().copied().filter(|_| map.len() >= MAX_CACHED) {
+fn insert_bounded<K: Clone + Eq + std::hash::Hash, V>(map: &mut HashMap<K, V>, key: K, value: V) {
+    if let Some(evicted) = map.keys().next().filter(|_| map.len() >= MAX_CACHED).cloned() {
         map.remove(&evicted);
     }
     map.insert(key, value);

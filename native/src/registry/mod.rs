@@ -3,6 +3,7 @@
 mod api;
 pub(crate) mod client;
 mod error;
+mod guid;
 mod record;
 mod references;
 mod state;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use super::references::Reference;
+use super::{guid, references::Reference};
 
 /// The start of the subject in a `NOOP` record that reserves an ID. Other registries ignore `NOOP` records.
 const RESERVED_PREFIX: &str = "kafka-lab:deleted-id:";
@@ -64,9 +64,11 @@ pub(super) struct Definition {
     pub(super) format: Format,
     pub(super) text: String,
     pub(super) references: Vec<Reference>,
-    /// The fields that another registry added to the record.
+    /// The further fields of the record: its `guid`, and those that another registry added.
     pub(super) other: Map<String, Value>,
     pub(super) fingerprint: Fingerprint,
+    /// The GUID that Confluent's registry gives this content.
+    pub(super) derived_guid: String,
     /// The fingerprints of the canonical and the normalized form, once the text has been parsed.
     pub(super) forms: OnceLock<[Fingerprint; 2]>,
 }
@@ -74,11 +76,30 @@ pub(super) struct Definition {
 impl Definition {
     pub(super) fn new(format: Format, text: String, references: Vec<Reference>, other: Map<String, Value>) -> Self {
         let fingerprint = fingerprint(format, &text, &references);
-        Self { format, text, references, other, fingerprint, forms: OnceLock::new() }
+        let derived_guid = guid::derive(&text, &references, &other);
+        Self { format, text, references, other, fingerprint, derived_guid, forms: OnceLock::new() }
     }
 
+    /// Returns a copy whose record stores `guid`.
+    pub(super) fn with_guid(&self, guid: &str) -> Self {
+        let mut other = self.other.clone();
+        other.insert("guid".into(), guid.into());
+        Self::new(self.format, self.text.clone(), self.references.clone(), other)
+    }
+
+    /// Returns the GUID in the record. Release 0.4.0 and Confluent's registry store none.
+    pub(super) fn stored_guid(&self) -> Option<&str> {
+        self.other.get("guid").and_then(Value::as_str)
+    }
+
+    /// Returns the GUID to report. Without a stored one, it is the fingerprint, which release 0.4.0 has reported.
     pub(super) fn guid(&self) -> &str {
-        self.other.get("guid").and_then(Value::as_str).unwrap_or(&self.fingerprint)
+        self.stored_guid().unwrap_or(&self.fingerprint)
+    }
+
+    /// Whether a record may name this schema by `guid`, because any registry may have reported that.
+    pub(super) fn is_known_as(&self, guid: &str) -> bool {
+        [self.guid(), &self.derived_guid, &self.fingerprint].iter().any(|known| known.eq_ignore_ascii_case(guid))
     }
 
     pub(super) fn is_contract(&self) -> bool {

@@ -43,6 +43,7 @@ impl State {
 
     /// Applies the committed record at `offset`.
     pub(super) fn apply(&mut self, offset: i64, raw_key: &[u8], record: Decoded) {
+        assert!(offset >= self.next_offset, "the record at offset {offset} is applied twice");
         self.unreadable.remove(raw_key);
         match record {
             Decoded::NoEffect => {}
@@ -112,7 +113,9 @@ impl State {
         let (old_id, place) = (old.map(|entry| entry.id), (subject, version));
         if old_id != new_id {
             if let Some(uses) = old_id.and_then(|id| self.uses.get_mut(&id)) {
+                let count = uses.len();
                 uses.retain(|other| *other != place);
+                assert_eq!(uses.len() + 1, count, "a version is listed once under its ID");
             }
             if let Some(id) = new_id {
                 self.uses.entry(id).or_default().push(place);
@@ -124,7 +127,17 @@ impl State {
     /// its key, or else an older record would outlast it.
     pub(super) fn encode(&self, changes: &[Change]) -> Vec<(Bytes, Option<String>)> {
         let mut records = Vec::new();
+        let mut reserved = BTreeSet::new();
         for change in changes {
+            if let Change::Schema { subject, version, entry: None } = change {
+                let removed = self.entry(subject, *version).expect("only a stored version is removed");
+                assert!(removed.is_deleted, "a soft deletion precedes the permanent one");
+                let is_reserved = reserved.contains(&removed.id);
+                assert!(is_reserved, "ID {} would be free again after compaction", removed.id);
+            }
+            if let Change::Reserve(id, _) = change {
+                reserved.insert(*id);
+            }
             let (key, value) = (change.key(), change.value());
             let others = self.encodings.get(&key).filter(|_| value.is_none()).into_iter().flatten();
             records.extend(others.map(|other| (other.clone(), None)));
@@ -141,6 +154,7 @@ impl State {
 
     /// Returns the versions of `subject`, oldest first.
     pub(super) fn versions(&self, subject: &str, with_deleted: bool) -> Vec<(i32, &Entry)> {
+        assert!(self.subjects.get(subject).is_none_or(|all| !all.is_empty()), "a listed subject has a version");
         let all = self.subjects.get(subject).into_iter().flatten();
         all.filter(|(_, entry)| with_deleted || !entry.is_deleted).map(|(version, entry)| (*version, entry)).collect()
     }
@@ -194,6 +208,7 @@ impl State {
 
     pub(super) fn next_id(&self) -> ApiResult<i32> {
         self.check_ids_known()?;
+        assert!(self.owners.keys().next_back().is_none_or(|id| *id <= self.highest_id), "the next ID was never used");
         self.highest_id.checked_add(1).ok_or_else(|| Code::NotPermitted.because("The highest possible ID is in use."))
     }
 

@@ -3,6 +3,7 @@
 mod api;
 mod commands;
 mod durability;
+mod identity;
 #[path = "../cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;

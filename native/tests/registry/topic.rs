@@ -34,7 +34,7 @@ fn dump(cluster: &TestCluster) -> String {
         .collect()
 }
 
-fn schema_key(subject: &str, version: i32) -> String {
+pub(crate) fn schema_key(subject: &str, version: i32) -> String {
     format!(r#"{{"keytype":"SCHEMA","subject":"{subject}","version":{version},"magic":1}}"#)
 }
 
@@ -47,7 +47,10 @@ fn the_records_have_confluents_format() {
     registry.ok("PUT /mode/b", json!({ "mode": "IMPORT" }));
     registry.delete("/subjects/a");
     let expected = [
-        [&schema_key("a", 1), r#"{"subject":"a","version":1,"id":1,"schema":"\"int\"","deleted":false}"#],
+        [
+            &schema_key("a", 1),
+            r#"{"subject":"a","version":1,"id":1,"schema":"\"int\"","deleted":false,"guid":"ef524ea1-b91e-7317-3d93-8ade36c1db32"}"#,
+        ],
         [r#"{"keytype":"CONFIG","subject":null,"magic":0}"#, r#"{"compatibilityLevel":"FULL"}"#],
         [r#"{"keytype":"MODE","subject":"b","magic":0}"#, r#"{"mode":"IMPORT"}"#],
         [r#"{"keytype":"DELETE_SUBJECT","subject":"a","magic":0}"#, r#"{"subject":"a","version":1}"#],

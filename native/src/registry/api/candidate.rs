@@ -104,6 +104,9 @@ impl Candidate {
             let message = format!("In its canonical form, the schema has more than {MAX_SCHEMA_BYTES} bytes.");
             return Err(Code::SchemaTooLarge.because(message));
         }
+        // The serializer counts messages as the normalized text has them, so the text as sent is another schema.
+        let is_other_schema = is_normalized && schema.normalizing_changes_indexes();
+        let as_sent = if is_other_schema { definition.fingerprint.clone() } else { as_sent };
         Ok(Self { schema, definition, as_sent, is_normalized })
     }
 
@@ -147,14 +150,19 @@ impl Candidate {
     }
 }
 
-/// Returns the fingerprints of a stored schema's canonical and normalized forms, unless it cannot be parsed.
+/// Returns the fingerprints of a stored schema's canonical and normalized forms, unless it cannot be parsed. A
+/// normalized form in which records would mean other messages does not count.
 fn forms<'a>(state: &State, stored: &'a Definition) -> Option<&'a [Fingerprint; 2]> {
     stored.forms.get().or_else(|| {
         let schema = state.parse(stored).ok()?;
         let mut sorted = stored.references.clone();
         sorted.sort();
         let canonical = fingerprint(stored.format, schema.text(), &stored.references);
-        let normalized = fingerprint(stored.format, &schema.normalized(), &sorted);
+        let normalized = if schema.normalizing_changes_indexes() {
+            canonical.clone()
+        } else {
+            fingerprint(stored.format, &schema.normalized(), &sorted)
+        };
         Some(stored.forms.get_or_init(|| [canonical, normalized]))
     })
 }

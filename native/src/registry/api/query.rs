@@ -82,15 +82,15 @@ pub(super) fn versions_of_id(call: &Call, id: &str) -> ApiResult<Value> {
 }
 
 pub(super) fn by_guid(call: &Call, guid: &str) -> ApiResult<Value> {
-    let state = read_unless_known(call, |state| with_guid(state, guid).next().is_some())?;
-    let entry = with_guid(&state, guid).next().ok_or_else(|| no_schema(guid))?;
+    let state = read_unless_known(call, |state| !with_guid(state, guid).is_empty())?;
+    let entry = with_guid(&state, guid).pop().ok_or_else(|| no_schema(guid))?;
     let mut described = describe(call, &state, &entry.definition)?;
     described["guid"] = json!(entry.definition.guid());
     Ok(described)
 }
 
 pub(super) fn ids_of_guid(call: &Call, guid: &str) -> ApiResult<Value> {
-    let ids: BTreeSet<i32> = with_guid(&*call.read()?, guid).map(|entry| entry.id).collect();
+    let ids: BTreeSet<i32> = with_guid(&*call.read()?, guid).iter().map(|entry| entry.id).collect();
     if ids.is_empty() {
         return Err(no_schema(guid));
     }
@@ -116,7 +116,11 @@ pub(super) fn describe_version(
 fn describe(call: &Call, state: &State, definition: &Definition) -> ApiResult<Value> {
     let format = call.parameter("format").unwrap_or_default().to_ascii_lowercase();
     let mut described = match (definition.format, format.as_str()) {
-        (Format::Protobuf, "serialized") => json!({ "schema": state.parse(definition)?.serialized() }),
+        // Readers of the records that were written with release 0.4.0 rely on the order that it served.
+        (Format::Protobuf, "serialized") if definition.stored_guid().is_none() => {
+            json!({ "schema": state.parse(definition)?.serialized() })
+        }
+        (Format::Protobuf, "serialized") => json!({ "schema": state.parse(definition)?.serialized_by_index() }),
         (Format::Avro, "resolved") if !definition.references.is_empty() => {
             return Err(ApiError::unsupported("format=resolved"));
         }
@@ -151,8 +155,13 @@ fn uses(call: &Call, id: &str) -> ApiResult<BTreeSet<(String, i32)>> {
     Ok(listed.map(|(subject, version, _)| (subject.into(), version)).collect())
 }
 
-fn with_guid<'a>(state: &'a State, guid: &str) -> impl Iterator<Item = &'a Entry> {
-    state.entries().map(|(.., entry)| entry).filter(move |entry| entry.definition.guid().eq_ignore_ascii_case(guid))
+/// Returns the versions of the one schema that `guid` names.
+fn with_guid<'a>(state: &'a State, guid: &str) -> Vec<&'a Entry> {
+    let known = || state.entries().map(|(.., entry)| entry).filter(|entry| entry.definition.is_known_as(guid));
+    // Confluent's hash leaves out the format, so two schemas can share it. The one that reports it comes first.
+    let owner = known().min_by_key(|entry| (!entry.definition.guid().eq_ignore_ascii_case(guid), entry.id));
+    let owner = owner.map(|entry| &entry.definition.fingerprint);
+    known().filter(|entry| Some(&entry.definition.fingerprint) == owner).collect()
 }
 
 fn no_schema(id: &str) -> ApiError {

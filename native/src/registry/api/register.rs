@@ -49,6 +49,10 @@ pub(super) fn register(call: &Call, name: &str) -> ApiResult<Value> {
             }
             let id = choose_id(state, &request, &definition, &as_sent)?;
             let version = choose_version(state, &subject, &request, id)?;
+            let replaced = state.entry(&subject, version);
+            assert!(replaced.is_none_or(|entry| entry.id == id), "version {version} would lose its schema");
+            let is_retired = state.owner(id).is_some() && state.definition(id).is_none();
+            assert!(!is_retired || request.id() == Some(id), "ID {id} would be given to another schema");
             let entry = Entry { id, definition: stored_form(state, id, &definition), is_deleted: false };
             let response = registered(call, version, &entry);
             Ok((vec![Change::Schema { subject: subject.clone(), version, entry: Some(entry) }], Some(response)))
@@ -179,9 +183,16 @@ fn choose_id(state: &State, request: &SchemaRequest, new: &Definition, as_sent: 
     }
 }
 
-/// Returns the text that `id` already has, if any, so that all its versions agree.
+/// Returns the text and GUID that `id` already has, if any, so that all its versions agree. Otherwise `new` gets its
+/// GUID.
 fn stored_form(state: &State, id: i32, new: &Arc<Definition>) -> Arc<Definition> {
-    state.uses(id).next_back().map_or(new, |(.., entry)| &entry.definition).clone()
+    if let Some((.., entry)) = state.uses(id).next_back() {
+        return entry.definition.clone();
+    }
+    // Confluent's hash leaves out the format, but a GUID must never stand for two schemas.
+    let is_rival = |other: &Definition| other.fingerprint != new.fingerprint && other.is_known_as(&new.derived_guid);
+    let is_taken = state.entries().any(|(.., entry)| is_rival(&entry.definition));
+    Arc::new(new.with_guid(if is_taken { &new.fingerprint } else { &new.derived_guid }))
 }
 
 fn choose_version(state: &State, subject: &str, request: &SchemaRequest, id: i32) -> ApiResult<i32> {

@@ -73,6 +73,7 @@ impl Store {
 
     /// Waits until no other request of this instance holds the turn of `subject`.
     pub(super) fn take_turn(&self, subject: &str, deadline: Instant) -> ApiResult<Turn<'_>> {
+        assert_ne!(subject, WRITER, "no subject has the name of the turn to write");
         self.turns.take(subject, deadline)
     }
 
@@ -138,7 +139,7 @@ impl Store {
             true => Ok(()),
             false => Err(Code::Timeout.because("the transaction's marker has not reached _schemas")),
         })?;
-        if self.reader.has_seen_commit() {
+        if self.reader.has_seen_commit(offset) {
             return Ok(response);
         }
         Err(commit.err().unwrap_or_else(|| Code::Timeout.because("the transaction was aborted")))

@@ -104,8 +104,10 @@ impl Reader {
         self.0.lock().watched = Some((offset, false));
     }
 
-    pub(super) fn has_seen_commit(&self) -> bool {
-        self.0.lock().watched.is_some_and(|(_, is_committed)| is_committed)
+    pub(super) fn has_seen_commit(&self, offset: i64) -> bool {
+        let (watched, is_committed) = self.0.lock().watched.expect("a write watches its offset before it commits");
+        assert_eq!(watched, offset, "an instance has one write in progress");
+        is_committed
     }
 }
 
@@ -146,6 +148,7 @@ impl Worker {
             };
             let error = self.catch_up().err();
             let mut progress = self.shared.lock();
+            assert!(progress.completed < ticket && ticket <= progress.requested, "a round serves new requests");
             (progress.completed, progress.error) = (ticket, error);
             self.shared.completed.notify_all();
         }
@@ -288,6 +291,7 @@ impl Fetched {
     fn apply(self, state: &mut State) {
         self.aborted.iter().for_each(|record| state.skip_aborted(record));
         self.committed.into_iter().for_each(|(offset, key, record)| state.apply(offset, &key, record));
+        assert!(self.next_offset > state.next_offset, "a state only moves forward");
         state.next_offset = self.next_offset;
     }
 }

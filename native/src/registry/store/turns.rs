@@ -25,7 +25,12 @@ impl Turns {
     pub(super) fn take(&self, name: &str, deadline: Instant) -> ApiResult<Turn<'_>> {
         let queues = || self.0.lock().expect("no holder panics");
         let turn = Turn { turns: self, name: name.into(), thread: thread::current() };
-        queues().entry(name.into()).or_default().push_back(thread::current());
+        {
+            let mut queues = queues();
+            let queue = queues.entry(name.into()).or_default();
+            assert!(queue.iter().all(|other| other.id() != turn.thread.id()), "a thread would wait for itself");
+            queue.push_back(thread::current());
+        }
         while queues()[name][0].id() != turn.thread.id() {
             let Some(left) = deadline.checked_duration_since(Instant::now()) else {
                 return Err(Code::Timeout.because("Nothing was written, because earlier writes are still waiting."));
