@@ -156,7 +156,7 @@ fn a_misread_record_is_explained_by_its_schema() {
         let field = |name| format!(r#"$(echo "$order" | sed -nE 's/.*"{name}":"?([^",}}]*).*/\1/p')"#);
         let [id, cents, currency] = ["id", "cents", "currency"].map(field);
         format!(
-            r#""$LAB" consume orders --group billing --schema-registry-url "$SCHEMA_REGISTRY_URL" | while read -r order; do
+            r#""$LAB" consume orders --group billing --decode | while read -r order; do
                 currency={currency}; curl -sd "{id} {cents} ${{currency:-{default}}}" "$KAFKA_LAB_EFFECT_URL"
             done"#
         )

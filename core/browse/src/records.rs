@@ -29,8 +29,34 @@ pub struct ReadRecords {
     pub filter: String,
     /// The number of records to return, at most [`MAX_RECORDS`]. 0 means 50.
     pub limit: usize,
+    pub schemas: Schemas,
 }
 call!(ReadRecords, "records/read", reads, Page);
+
+/// The schemas with which a key or value that starts with a schema ID may be decoded. Each includes the one before.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Schemas {
+    /// Those of the topic's subjects, or of the topic that a dead letter came from.
+    #[default]
+    Topic,
+    /// Also those of subjects that name no topic, as with `RecordNameStrategy`.
+    Shared,
+    Any,
+}
+
+impl Schemas {
+    pub const ALL: [Self; 3] = [Self::Topic, Self::Shared, Self::Any];
+
+    /// Returns the value of `consume --schemas`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Topic => "topic",
+            Self::Shared => "shared",
+            Self::Any => "any",
+        }
+    }
+}
 
 /// The start and the direction of a scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +95,7 @@ impl ReadRecords {
     pub fn command(&self, connection: &Connection) -> String {
         let count = (!matches!(self.seek, Seek::Since(_))).then(|| self.limit() as u64);
         let command = consume(&self.topic, self.partition, &self.seek, &self.filter, count);
-        command.flag("--exit", count.is_some()).flag("--json", true).decoding_line(connection)
+        command.flag("--exit", count.is_some()).flag("--json", true).decoding_line(connection, self.schemas)
     }
 }
 
@@ -91,8 +117,10 @@ fn consume(topic: &str, partition: Option<i32>, seek: &Seek, filter: &str, count
 
 impl Command {
     /// Like [`Self::line`], for a command that also uses the Schema Registry.
-    pub(crate) fn decoding_line(self, connection: &Connection) -> String {
-        self.options("--schema-registry-url", &connection.schema_registry_url).line(connection)
+    pub(crate) fn decoding_line(self, connection: &Connection, schemas: Schemas) -> String {
+        let url = &connection.schema_registry_url;
+        let command = self.options("--schemas", url.as_ref().map(|_| schemas.name()));
+        command.options("--schema-registry-url", url).line(connection)
     }
 }
 
@@ -251,6 +279,7 @@ pub struct GetRecord {
     pub offset: i64,
     /// The number of bytes to return of the key and of the value, at most [`MAX_CONTENT_BYTES`]. 0 means 64 KiB.
     pub max_bytes: usize,
+    pub schemas: Schemas,
 }
 call!(GetRecord, "records/get", reads, FoundRecord);
 
@@ -258,7 +287,8 @@ impl GetRecord {
     pub fn command(&self, connection: &Connection) -> String {
         let Self { topic, partition, offset, .. } = self;
         let (partition, seek) = (Some(*partition), Seek::Offset(*offset));
-        ReadRecords { topic: topic.clone(), partition, seek, filter: String::new(), limit: 1 }.command(connection)
+        ReadRecords { topic: topic.clone(), partition, seek, filter: String::new(), limit: 1, schemas: self.schemas }
+            .command(connection)
     }
 }
 
@@ -287,6 +317,7 @@ pub struct Export {
     /// The number of records, or `None` for all.
     pub limit: Option<u64>,
     pub format: ExportFormat,
+    pub schemas: Schemas,
 }
 call!(Export, "records/export", reads, Download);
 
@@ -318,7 +349,7 @@ impl Export {
             ExportFormat::Raw => "--raw",
         };
         let command = consume(&self.topic, self.partition, &self.seek, &self.filter, self.limit);
-        let line = command.flag("--exit", true).flag(flag, true).decoding_line(connection);
+        let line = command.flag("--exit", true).flag(flag, true).decoding_line(connection, self.schemas);
         format!("{line} > {}", quote(&self.file_name()))
     }
 }

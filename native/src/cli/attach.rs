@@ -41,7 +41,8 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
         println!("the page is read-only; --allow-writes lets it change the cluster");
     }
     let command_config = args.bootstrap.client_config()?;
-    let access = Access::new(address, command_config.is_some() || args.registry.has_credentials());
+    let has_credentials = registry.as_ref().is_some_and(|registry| registry.has_credentials());
+    let access = Access::new(address, command_config.is_some() || has_credentials);
     println!("{}", access.announcement_of("topics"));
     let browser = Browser::attached(handle, command_config, registry);
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;

@@ -3,12 +3,19 @@
 mod output;
 mod scan;
 
-use std::{io::IsTerminal, sync::Arc, time::Duration};
+use std::{
+    io::IsTerminal,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
-use clap::{ArgGroup, Args};
-use lab_browse::{Filter, records::Cursor};
+use clap::{ArgGroup, Args, ValueEnum};
+use lab_browse::{
+    Filter,
+    records::{Cursor, Schemas, State},
+};
 use lab_core::{
-    client::{ConsumerConfig, GroupProtocol},
+    client::{ConsumerConfig, FetchedRecord, GroupProtocol},
     command::OffsetReset,
     id::TopicPartition,
     tool::{ConsumeCommand, ConsumeEvent, ConsumeOptions, Out, Polled, Tool},
@@ -19,7 +26,7 @@ use self::output::Output;
 use super::{
     Bootstrap, print,
     program::{self, Limits},
-    schemas::RegistryArgs,
+    schemas::{self, RegistryArgs},
 };
 use crate::{
     base::{
@@ -27,9 +34,9 @@ use crate::{
         random::random_u64,
     },
     client::{
-        admin::{Client, Target, endpoints, kafka_error},
+        admin::{Client, Connections, Target, endpoints, kafka_error},
         clients,
-        records::{Decoder, Record},
+        records::{Decoder, Record, States},
     },
 };
 
@@ -74,11 +81,22 @@ pub(super) struct ConsumeArgs {
     /// Also print transaction markers, and label the records of transactions as committed, aborted or open
     #[arg(long, conflicts_with = "group")]
     transactions: bool,
+    /// The consumer's isolation.level [default: read_uncommitted]
+    #[arg(long, value_name = "LEVEL")]
+    isolation_level: Option<IsolationLevel>,
     #[command(flatten)]
     bootstrap: Bootstrap,
     #[command(flatten)]
     registry: RegistryArgs,
-    /// Do not decode Avro, Protobuf and JSON Schema, even if there is a Schema Registry
+    /// Print Avro, Protobuf and JSON Schema as JSON, also into a pipe or a file [default: at a terminal, and with
+    /// --schemas or --schema-registry-url]
+    #[arg(long, conflicts_with = "no_decode")]
+    decode: bool,
+    /// Decode with these schemas: topic (those of the topic's subjects), shared (also those of subjects that name no
+    /// topic) or any [default: topic, or shared with --schema-registry-url]
+    #[arg(long, value_name = "WHICH", value_parser = which_schemas, conflicts_with = "no_decode")]
+    schemas: Option<Schemas>,
+    /// Use no Schema Registry, neither at a terminal nor for --filter
     #[arg(long)]
     no_decode: bool,
     /// Print each record as a JSON object, which `produce --input json` reads back
@@ -92,7 +110,37 @@ pub(super) struct ConsumeArgs {
     raw: bool,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[value(rename_all = "snake_case")]
+enum IsolationLevel {
+    /// Also print the records of aborted and open transactions
+    ReadUncommitted,
+    /// Leave out aborted records, and read no further than the first open transaction
+    ReadCommitted,
+}
+
 impl ConsumeArgs {
+    fn is_read_committed(&self) -> bool {
+        self.isolation_level == Some(IsolationLevel::ReadCommitted)
+    }
+
+    /// Whether records are printed decoded. A program gets the stored bytes unless the command line requests otherwise.
+    fn decodes(&self) -> bool {
+        let is_requested = self.decode || self.schemas.is_some() || self.registry.is_given();
+        !self.no_decode && !self.raw && (is_requested || std::io::stdout().is_terminal())
+    }
+
+    /// Returns the decoder for the output and for the filter, which tests decoded fields whatever is printed.
+    fn decoder(&self) -> Outcome<Decoder> {
+        let is_needed = self.decodes() || (self.filter.is_some() && !self.no_decode);
+        let registry = if is_needed { self.registry.client(&self.bootstrap)? } else { None };
+        if is_needed && registry.is_none() && (self.decode || self.schemas.is_some()) {
+            return Err(schemas::missing(if self.decode { "--decode" } else { "--schemas" }));
+        }
+        let default = if self.registry.is_given() { Schemas::Shared } else { Schemas::Topic };
+        Ok(Decoder::new(registry, &self.topic, self.schemas.unwrap_or(default)))
+    }
+
     /// Whether the command needs the browser's scan rather than a consumer.
     fn scans(&self) -> bool {
         let has_range = self.last.is_some() || self.from_offsets.is_some() || self.until_offsets.is_some();
@@ -108,6 +156,10 @@ fn cursor(text: &str) -> Result<Cursor, String> {
     };
     let positions: Option<Cursor> = text.split_terminator(',').map(position).collect();
     positions.ok_or_else(|| "expected partitions with their offsets, such as 0:120,1:95".into())
+}
+
+fn which_schemas(text: &str) -> Result<Schemas, String> {
+    Schemas::ALL.into_iter().find(|it| it.name() == text).ok_or_else(|| "expected topic, shared or any".into())
 }
 
 fn group_protocol(text: &str) -> Result<GroupProtocol, String> {
@@ -165,11 +217,7 @@ fn wait_for_topic(bootstrap: &Target, topic: &str) -> Outcome {
 pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     let bootstrap = args.bootstrap.target_as(lab_core::tool::ClientRole::Consumer)?;
     let filter = args.filter.clone().unwrap_or_default();
-    if args.group.is_some() && filter.uses_state() {
-        return Err(Failure::usage("a group's consumer does not know the state of a transaction")
-            .next("Leave out --group, or the condition on `state`."));
-    }
-    let decoder = Decoder::new(if args.no_decode { None } else { args.registry.client(&args.bootstrap)? });
+    let decoder = args.decoder()?;
     if !args.exit && std::io::stderr().is_terminal() {
         wait_for_topic(&bootstrap, &args.topic)?;
     }
@@ -177,6 +225,13 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     if args.scans() {
         return scan::run(args, &bootstrap, filter, &decoder);
     }
+    let outcomes = if args.is_read_committed() {
+        Outcomes::Committed
+    } else if args.json || filter.uses_state() {
+        Outcomes::LookedUp(Box::new(Mutex::new(States::new(Connections::new(&bootstrap), &args.topic))))
+    } else {
+        Outcomes::Unneeded
+    };
     let Target { bootstrap, security } = bootstrap;
     let config = ConsumerConfig {
         name: "kafka-lab-consume".into(),
@@ -188,6 +243,7 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         topics: if args.partition.is_empty() { vec![args.topic.clone()] } else { Vec::new() },
         partitions: args.partition.iter().map(|p| TopicPartition::new(args.topic.as_str(), *p)).collect(),
         auto_offset_reset: args.from,
+        read_committed: args.is_read_committed(),
         allow_auto_topic_creation: false,
         // Fetching waits until the buffer is empty, so memory is bounded by `fetch.max.bytes` for records of any size.
         max_buffered_records: 1,
@@ -201,7 +257,7 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
         close_timeout_ms: clients::CLOSE_WITHIN.as_millis() as u64,
         ..ConsumeOptions::default()
     };
-    let command = Arc::new(Consume { filter, decoder, output: Output::of(args) });
+    let command = Arc::new(Consume { filter, decoder, outcomes, output: Output::of(args) });
     clients::block_on(async {
         let tool = program::start(|ctx| Tool::start_consuming(config, command, options, ctx));
         let limits = Limits { retries: Some(RETRY_TIMEOUT), ..Limits::LAB_COMMAND };
@@ -212,16 +268,47 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
 struct Consume {
     filter: Filter,
     decoder: Decoder,
+    outcomes: Outcomes,
     output: Output,
+}
+
+/// The source of the state of a transactional record.
+enum Outcomes {
+    /// The consumer returns only committed records.
+    Committed,
+    LookedUp(Box<Mutex<States>>),
+    /// Neither the output nor the filter has the state.
+    Unneeded,
+}
+
+impl Consume {
+    fn record<'a>(&'a self, record: &'a FetchedRecord) -> Result<Record<'a>, String> {
+        let state = match &self.outcomes {
+            _ if !record.is_transactional => State::Plain,
+            Outcomes::Committed => State::Committed,
+            Outcomes::Unneeded => State::Unstable,
+            Outcomes::LookedUp(states) => {
+                let mut states = states.lock().unwrap_or_else(PoisonError::into_inner);
+                let state = states.of(record.partition.partition, record.offset);
+                state.map_err(|failure| format!("the outcome of its transaction is unknown: {}", failure.cause()))?
+            }
+        };
+        Ok(Record::consumed(record, state, &self.decoder))
+    }
 }
 
 impl ConsumeCommand for Consume {
     fn accepts(&self, Polled { record, .. }: &Polled) -> bool {
-        self.filter.matches(&Record::consumed(record, &self.decoder))
+        if !self.filter.uses_state() {
+            return self.filter.matches(&Record::consumed(record, State::Unstable, &self.decoder));
+        }
+        // A record that cannot be tested must not be committed as left out. `line` reports the error.
+        self.record(record).ok().is_none_or(|record| self.filter.matches(&record))
     }
 
     fn line(&self, Polled { record, .. }: &Polled) -> Result<Vec<u8>, String> {
-        Ok(self.output.line(&Record::consumed(record, &self.decoder)))
+        let record = self.record(record)?;
+        Ok(self.output.line(&record))
     }
 
     fn report(&self, event: ConsumeEvent, out: &mut Out) {

@@ -14,6 +14,7 @@ use tokio::{
 use super::{
     DEV_BOOTSTRAP, DEV_DIR, pair, print,
     schema_registry::{self, RegistryOptions},
+    schemas,
     signals::Signals,
     up,
 };
@@ -105,7 +106,10 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
         command.args(arguments).kill_on_drop(true);
         command.envs(["KAFKA_BOOTSTRAP_SERVERS", DEV_BOOTSTRAP].map(|name| (name, cluster.bootstrap_servers())));
         command.env("KAFKA_LAB_API", api).env("KAFKA_LAB_TOKEN", token);
-        command.envs(registry.as_ref().map(|registry| (schema_registry::URL_VARIABLE, registry.url())));
+        command.envs(registry.as_ref().map(|registry| (schemas::SHARED_URL, registry.url())));
+        for name in schemas::OWN_VARIABLES {
+            command.env_remove(name);
+        }
         command.env(DEV_DIR, std::path::absolute(cluster.dir()).doing(|| "cannot find the current directory".into())?);
         super::dev_security::set_variables(&mut command, &cluster)?;
         let child = command.spawn().map_err(|error| {

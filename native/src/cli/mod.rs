@@ -31,6 +31,7 @@ mod request_faults;
 mod schema_registry;
 mod schemas;
 mod scram;
+mod selection;
 mod serve;
 mod signals;
 mod simulate;
@@ -49,10 +50,10 @@ use lab_core::{
     view::{Action, DirectoryFault},
 };
 
+use self::selection::{Bootstrap, DEV_BOOTSTRAP, DEV_DIR, Dir};
 use crate::{
     base::failure::{Failure, Outcome},
-    client::admin::{Security, Target},
-    cluster::{http::Files, supervisor::layout},
+    cluster::http::Files,
 };
 
 /// Apache Kafka reimplemented in Rust: simulate it in the browser, or run a real cluster on this machine.
@@ -199,43 +200,6 @@ enum Command {
 }
 
 #[derive(Debug, Args)]
-struct Dir {
-    /// Directory of the cluster [default: $KAFKA_LAB_DIR, else kafka-lab in your user data directory]
-    #[arg(long, value_name = "DIR")]
-    dir: Option<PathBuf>,
-}
-
-impl Dir {
-    fn path(&self) -> PathBuf {
-        self.dir.clone().or_else(dir_from_environment).unwrap_or_else(layout::default_dir)
-    }
-
-    /// Like [`Self::path`], for a command that changes the running cluster. Does not fall back to the default cluster
-    /// while the environment points clients at another one.
-    fn path_to_change(&self) -> Outcome<PathBuf> {
-        let is_named = self.dir.is_some() || dir_from_environment().is_some();
-        let clients = std::env::var(DEV_BOOTSTRAP).ok().filter(|list| !is_named && !list.is_empty());
-        let Some((clients, file)) = clients.and_then(|clients| Some((clients, running_default()?))) else {
-            return Ok(self.path());
-        };
-        let normalize = |address: &str| address.trim().replace("localhost:", "127.0.0.1:");
-        if clients.split(',').any(|address| file.brokers().any(|it| normalize(&it.address) == normalize(address))) {
-            return Ok(self.path());
-        }
-        Err(Failure::new(format!(
-            "{DEV_BOOTSTRAP} is {clients}, which is not the cluster in {}",
-            self.path().display()
-        ))
-        .next(format!("Nothing was changed. Select a cluster with --dir or {DEV_DIR}."))
-        .escaped())
-    }
-}
-
-fn dir_from_environment() -> Option<PathBuf> {
-    std::env::var_os(DEV_DIR).filter(|dir| !dir.is_empty()).map(PathBuf::from)
-}
-
-#[derive(Debug, Args)]
 struct OneNode {
     /// Node ID
     id: i32,
@@ -251,79 +215,6 @@ struct Running {
     /// Print the action and the resulting node or link state as JSON
     #[arg(long)]
     json: bool,
-}
-
-/// The environment variable through which `kafka-lab dev` passes its cluster's bootstrap address to other `kafka-lab`
-/// commands. Those commands ignore `KAFKA_BOOTSTRAP_SERVERS`, because it may name a production cluster.
-const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
-/// The environment variable that replaces the default of `--dir`. `kafka-lab dev` sets it to its cluster's directory.
-const DEV_DIR: &str = "KAFKA_LAB_DIR";
-
-/// The cluster to connect to.
-#[derive(Clone, Debug, Default, Args)]
-struct Bootstrap {
-    /// Bootstrap brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the cluster in $KAFKA_LAB_DIR, else
-    /// bootstrap.servers in --command-config, else the running cluster of kafka-lab up, else 127.0.0.1:9092]
-    #[arg(long, visible_alias = "bootstrap-server", value_name = "HOST:PORT,...")]
-    bootstrap: Option<String>,
-    /// Use the cluster that kafka-lab up runs in this directory
-    #[arg(long, value_name = "DIR", conflicts_with = "bootstrap")]
-    dir: Option<PathBuf>,
-    /// Client properties file with security.protocol and the ssl.* and sasl.* settings of a secured cluster
-    #[arg(long, value_name = "FILE")]
-    command_config: Option<PathBuf>,
-}
-
-impl Bootstrap {
-    fn target(&self) -> Outcome<Target> {
-        Ok(Target { security: self.security()?, bootstrap: self.address()? })
-    }
-
-    /// Like [`Self::target`], for a producer or consumer, whose records some client properties would change.
-    fn target_as(&self, role: lab_core::tool::ClientRole) -> Outcome<Target> {
-        let security = self.client_config()?.map(|file| Security::from_file_as(&file, role)).transpose()?;
-        Ok(Target { security: security.unwrap_or_default(), bootstrap: self.address()? })
-    }
-
-    fn security(&self) -> Outcome<Security> {
-        self.client_config()?.as_deref().map_or_else(|| Ok(Security::default()), Security::from_file)
-    }
-
-    /// Returns the file of `--command-config`, or else the administrator's file if the command selects a secured cluster
-    /// by its directory. Those credentials are never sent to an address that the user named.
-    fn client_config(&self) -> Outcome<Option<PathBuf>> {
-        Ok(match (&self.command_config, &self.selected_dir()) {
-            (Some(file), _) => Some(file.clone()),
-            (None, Some(dir)) => layout::read(dir)?.and_then(|file| file.admin_config(dir)),
-            (None, None) if self.has_address() => None,
-            (None, None) => running_default().and_then(|file| file.admin_config(&layout::default_dir())),
-        })
-    }
-
-    fn has_address(&self) -> bool {
-        self.bootstrap.is_some() || std::env::var_os(DEV_BOOTSTRAP).is_some()
-    }
-
-    /// Returns the directory of `--dir`, or else that of the environment unless an address is given.
-    fn selected_dir(&self) -> Option<PathBuf> {
-        self.dir.clone().or_else(|| dir_from_environment().filter(|_| !self.has_address()))
-    }
-
-    fn address(&self) -> Outcome<String> {
-        if let Some(dir) = &self.selected_dir() {
-            // The ports in cluster.json may belong to another cluster: the directory may be a copy, or left by a crash.
-            return Ok(faults::status_of(dir)?.bootstrap);
-        }
-        let given = self.bootstrap.clone().or_else(|| std::env::var(DEV_BOOTSTRAP).ok());
-        let given = given.or_else(|| crate::client::admin::bootstrap_in(self.command_config.as_deref()?));
-        let address = given.or_else(|| running_default().map(|file| file.bootstrap));
-        Ok(address.unwrap_or_else(|| "127.0.0.1:9092".into()))
-    }
-}
-
-/// Returns the cluster in the default directory, if it is running.
-fn running_default() -> Option<layout::ClusterFile> {
-    layout::read(&layout::default_dir()).ok().flatten().filter(|file| file.supervisor_pid.is_some())
 }
 
 /// Returns the definition of all commands and options, from which the command reference is generated.

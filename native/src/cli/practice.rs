@@ -12,7 +12,7 @@ use std::{
 use clap::{Args, Parser, Subcommand, value_parser};
 use lab_lessons::exercise::{GET_KAFKA, contains};
 
-use super::{Cli, DEV_BOOTSTRAP, DEV_DIR, faults, pair};
+use super::{Cli, DEV_BOOTSTRAP, DEV_DIR, faults, pair, schemas};
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
@@ -48,7 +48,6 @@ const BY_DIRECTORY: [&str; 15] = [
 /// The subcommands that are Kafka clients and select their cluster with `--bootstrap`. `kafka-lab practice` adds that
 /// option when it runs one of them.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
-const REGISTRY_URL: &str = "SCHEMA_REGISTRY_URL";
 const UNTIL_TIMEOUT: Duration = Duration::from_secs(90);
 /// The time limit for one attempt of a command under `practice --until`. A client that picked a dead broker can block
 /// for a minute, so it is faster to retry with a new client.
@@ -175,7 +174,10 @@ fn execute(dir: &Path, command: &[OsString], broker: Option<i32>) -> Outcome {
     let mut process = Command::new(program);
     process.args(&command[1..]).envs(["KAFKA_BOOTSTRAP_SERVERS", DEV_BOOTSTRAP].map(|name| (name, &addresses)));
     // An inherited URL would lead to the learner's own registry.
-    process.env_remove(REGISTRY_URL).envs(status.schema_registry.map(|url| (REGISTRY_URL, url)));
+    for name in schemas::OWN_VARIABLES.into_iter().chain([schemas::SHARED_URL]) {
+        process.env_remove(name);
+    }
+    process.envs(status.schema_registry.map(|url| (schemas::SHARED_URL, url)));
     // Without LOG_DIR, Kafka's scripts write their logs into the distribution.
     let error = process.env(DEV_DIR, dir).env("LOG_DIR", dir.join("logs")).exec();
     let cause = format!("cannot run {}: {error}", program.display());
@@ -235,10 +237,6 @@ fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<
         let status = status(dir)?;
         line.insert(at, format!("--bootstrap={}", bootstrap(&status, broker)?).into());
         let has_option = |option: &str| words.iter().any(|word| word.to_string_lossy().starts_with(option));
-        // Otherwise $SCHEMA_REGISTRY_URL would take precedence over the practice cluster's registry.
-        if ["produce", "consume"].contains(&&*name) && !has_option("--schema-registry-url") {
-            line.extend(status.schema_registry.map(|url| format!("--schema-registry-url={url}").into()));
-        }
         // A tool's own --command-config overrides this default.
         let is_given = name != "tool" && has_option("--command-config");
         if let Some(admin) = layout::read(dir)?.and_then(|file| file.admin_config(dir)).filter(|_| !is_given) {

@@ -6,16 +6,14 @@ use clap::Args;
 use tokio::{runtime::Builder, select, task::spawn_blocking};
 use tracing::warn;
 
-use super::{Bootstrap, dir_from_environment, signals::Signals, up::print_flushed};
+use super::{Bootstrap, signals::Signals, up::print_flushed};
 use crate::{
     base::failure::{Failure, Outcome, While},
-    client::admin::{Target, endpoints},
-    cluster::supervisor::{Handle, layout, practice},
+    client::admin::Target,
+    cluster::supervisor::Handle,
     registry::{self, Listener, Registry},
 };
 
-/// The environment variable in which `dev` and `practice run` pass the registry's URL to a command.
-pub(super) const URL_VARIABLE: &str = "SCHEMA_REGISTRY_URL";
 const DEFAULT_PORT: u16 = 8081;
 
 #[derive(Debug, Args)]
@@ -130,15 +128,4 @@ pub(super) fn run(args: &SchemaRegistryArgs) -> Outcome {
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Outcome<T> + Send + 'static) -> Outcome<T> {
     spawn_blocking(work).await.doing(|| "cannot start the Schema Registry".into())?
-}
-
-/// Returns the URL of the registry of the cluster that `bootstrap` selects, if that is a running local cluster.
-pub(super) fn of_cluster(bootstrap: &Bootstrap) -> Option<String> {
-    let selected = endpoints(&bootstrap.address().ok()?.replace("localhost:", "127.0.0.1:")).ok()?;
-    let dirs = [bootstrap.dir.clone(), dir_from_environment(), Some(layout::default_dir()), practice::dir(None).ok()];
-    let mut clusters = dirs.into_iter().flatten().filter_map(|dir| layout::read(&dir).ok()?);
-    clusters.find_map(|file| {
-        let brokers = endpoints(&file.bootstrap.replace("localhost:", "127.0.0.1:")).ok()?;
-        file.schema_registry.filter(|_| brokers.iter().any(|broker| selected.contains(broker)))
-    })
 }

@@ -1,6 +1,7 @@
 //! The options with which `produce`, `consume` and `attach` find a Schema Registry and choose schemas.
 
 use std::{
+    cell::LazyCell,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -8,51 +9,95 @@ use std::{
 use clap::Args;
 use lab_formats::Format;
 
-use super::{Bootstrap, print, schema_registry};
+use super::{Bootstrap, print, selection::is_selected_by_environment};
 use crate::{
     base::failure::{Failure, Outcome, While},
     client::records::Encoder,
     registry::client::Client,
 };
 
-const URL: &str = "SCHEMA_REGISTRY_URL";
-const USER_INFO: &str = "SCHEMA_REGISTRY_USER_INFO";
+/// The variables of the lab's own commands.
+const OWN_URL: &str = "KAFKA_LAB_SCHEMA_REGISTRY_URL";
+const OWN_USER_INFO: &str = "KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO";
+/// The variables that a command does not inherit through `dev` or `practice run`, because they belong to another cluster.
+pub(super) const OWN_VARIABLES: [&str; 2] = [OWN_URL, OWN_USER_INFO];
+/// The variables of other programs, which may lead to a production registry. `dev` and `practice run` set the first.
+pub(super) const SHARED_URL: &str = "SCHEMA_REGISTRY_URL";
+const SHARED_USER_INFO: &str = "SCHEMA_REGISTRY_USER_INFO";
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct RegistryArgs {
-    /// The Schema Registry for Avro, Protobuf and JSON Schema. $SCHEMA_REGISTRY_USER_INFO may hold USER:PASSWORD
-    /// [default: $SCHEMA_REGISTRY_URL, else the registry of the running cluster of up or dev]
+    /// The Schema Registry for Avro, Protobuf and JSON Schema. $KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO may hold
+    /// USER:PASSWORD [default: the registry of the selected cluster of up or dev, else $KAFKA_LAB_SCHEMA_REGISTRY_URL,
+    /// else $SCHEMA_REGISTRY_URL if --bootstrap names another cluster]
     #[arg(long, value_name = "URL")]
     schema_registry_url: Option<String>,
 }
 
-fn variable(name: &str) -> Option<String> {
+pub(super) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
 impl RegistryArgs {
-    fn named_url(&self) -> Option<String> {
-        self.schema_registry_url.clone().or_else(|| variable(URL))
+    pub(super) fn is_given(&self) -> bool {
+        self.schema_registry_url.is_some()
     }
 
+    /// Returns a client of the registry that belongs to the selected cluster, and prints an address that came from the
+    /// environment. Call it only if the command uses a registry.
     pub(super) fn client(&self, bootstrap: &Bootstrap) -> Outcome<Option<Arc<Client>>> {
-        let client = match self.named_url() {
-            Some(url) => Some(Client::new(&url, variable(USER_INFO).as_deref())),
-            None => schema_registry::of_cluster(bootstrap).map(|url| Client::new(&url, None)),
-        };
-        match client.transpose() {
-            // The variable may be meant for another program, which accepts a list or a bare host.
-            Err(failure) if self.schema_registry_url.is_none() => {
-                print::note(&format!("{URL} is ignored: {}", failure.cause()));
-                Ok(None)
+        let local = bootstrap.local_cluster();
+        let local_url = local.as_ref().and_then(|file| file.schema_registry.as_ref());
+        let client = match (&self.schema_registry_url, local_url, variable(OWN_URL)) {
+            (Some(url), ..) if Some(url) != local_url => Client::new(url, user_info_for(url).as_deref())?,
+            (Some(url), ..) | (None, Some(url), _) => Client::new(url, None)?,
+            (None, None, Some(url)) => {
+                let client = Client::new(&url, variable(OWN_USER_INFO).as_deref());
+                announced(client.map_err(|failure| failure.next(format!("Correct {OWN_URL}.")))?, OWN_URL)
             }
-            client => Ok(client?.map(Arc::new)),
-        }
+            (None, None, None) => {
+                let is_foreign = bootstrap.bootstrap.is_some() && local.is_none() && !is_selected_by_environment();
+                return Ok(of_other_programs(is_foreign).map(Arc::new));
+            }
+        };
+        Ok(Some(Arc::new(client)))
     }
+}
 
-    pub(super) fn has_credentials(&self) -> bool {
-        self.named_url().is_some_and(|url| url.contains('@') || variable(USER_INFO).is_some())
-    }
+/// Returns the failure of a command for which `what` needs a registry, but that has none.
+pub(super) fn missing(what: &str) -> Failure {
+    Failure::usage(format!("{what} needs a Schema Registry"))
+        .next(format!("Pass --schema-registry-url, set {OWN_URL}, or start the cluster with --schema-registry."))
+}
+
+/// Returns the credentials for the URL of `--schema-registry-url`.
+fn user_info_for(url: &str) -> Option<String> {
+    // Credentials that were set together with another URL belong to that registry.
+    let is_other =
+        |other: String| !other.split(',').any(|it| it.trim().trim_end_matches('/') == url.trim_end_matches('/'));
+    let of = |url_name, name| variable(name).filter(|_| !variable(url_name).is_some_and(is_other));
+    let is_inherited = is_selected_by_environment();
+    of(OWN_URL, OWN_USER_INFO).or_else(|| of(SHARED_URL, SHARED_USER_INFO).filter(|_| !is_inherited))
+}
+
+/// Returns the registry of `SCHEMA_REGISTRY_URL` if the cluster `is_foreign`: named by its address, and not the lab's.
+/// Otherwise nothing suggests that the two belong together.
+fn of_other_programs(is_foreign: bool) -> Option<Client> {
+    let url = variable(SHARED_URL)?;
+    let user_info = variable(OWN_USER_INFO).or_else(|| variable(SHARED_USER_INFO));
+    let why = match is_foreign.then(|| Client::new(&url, user_info.as_deref())) {
+        Some(Ok(client)) => return Some(announced(client, SHARED_URL)),
+        // Other programs may accept a list or a bare host.
+        Some(Err(failure)) => failure.cause().to_owned(),
+        None => "it may belong to another cluster; pass --schema-registry-url to use it".into(),
+    };
+    print::note(&format!("{SHARED_URL} is ignored: {why}"));
+    None
+}
+
+fn announced(client: Client, source: &str) -> Client {
+    print::note(&format!("using the Schema Registry at {}, from {source}", client.url()));
+    client
 }
 
 #[derive(Clone, Debug, Args)]
@@ -84,12 +129,13 @@ pub(super) struct SchemaArgs {
 }
 
 impl SchemaArgs {
-    /// Returns the encoders of keys and of values. `registry` is called only if one is needed.
+    /// Returns the encoders of keys and of values. `find_registry` is called only if one is needed.
     pub(super) fn encoders(
         &self,
         topic: &str,
-        registry: impl Fn() -> Outcome<Option<Arc<Client>>>,
+        find_registry: impl FnOnce() -> Outcome<Option<Arc<Client>>>,
     ) -> Outcome<[Option<Encoder>; 2]> {
+        let registry = LazyCell::new(find_registry);
         let encoder = |part: &str,
                        subject: &Option<String>,
                        file: &Option<PathBuf>,
@@ -100,10 +146,7 @@ impl SchemaArgs {
                     Failure::usage(format!("--{part}-message needs a schema, such as that of --{part}-subject"));
                 return if message.is_some() { Err(unused) } else { Ok(None) };
             }
-            let registry = registry()?.ok_or_else(|| {
-                Failure::usage(format!("the schema of the {part}s needs a Schema Registry"))
-                    .next(format!("Pass --schema-registry-url, or set {URL}."))
-            })?;
+            let registry = (*registry).clone()?.ok_or_else(|| missing(&format!("the schema of the {part}s")))?;
             let subject = subject.clone().unwrap_or_else(|| format!("{topic}-{part}"));
             let id = match (id, file) {
                 (Some(id), _) => id,

@@ -58,7 +58,7 @@ async fn run_tool(words: &[String], cluster: &Bootstrap) -> Outcome {
         if is_elsewhere && cluster.command_config.is_none() { Security::default() } else { cluster.security()? };
     let (id, seed) = (NodeId(NodeId::FIRST_CLIENT), random_u64());
     let client = AdminConfig { id, seed, security: security.client(), ..AdminConfig::default() };
-    let host = host::System { cluster, tls: security.tls.into() };
+    let host = host::System { cluster, words, tls: security.tls.into() };
     let tool = program::start(|ctx| Tool::start_program(words, client, &host, ctx));
     program::run(tool.with_tls(host.tls.into_inner()), Limits::KAFKA_TOOL).await?.outcome()
 }

@@ -124,7 +124,10 @@ impl Driver<'_> {
                     ));
                 }
                 if let Some(registry) = &self.registry {
-                    env.push(("SCHEMA_REGISTRY_URL", registry.serve(run, self.inbox.clone(), &mut self.tasks).await?));
+                    let url = registry.serve(run, self.inbox.clone(), &mut self.tasks).await?;
+                    env.extend(
+                        ["SCHEMA_REGISTRY_URL", "KAFKA_LAB_SCHEMA_REGISTRY_URL"].map(|name| (name, url.clone())),
+                    );
                 }
                 self.programs.push(Program::start(run, self.command, env, stdin, self.inbox.clone(), &mut self.tasks)?);
             }

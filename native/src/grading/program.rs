@@ -64,6 +64,7 @@ impl Program {
     ) -> Outcome<Self> {
         let (program, id) = (&command[0], format!("{:016x}", random_u64()));
         let mut builder = Command::new(program);
+        builder.env_remove("KAFKA_LAB_SCHEMA_REGISTRY_URL").env_remove("KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO");
         builder.args(&command[1..]).envs(env).env(MARKER, &id).process_group(0);
         // The variables of an enclosing `dev` would lead to another cluster.
         builder.env_remove("KAFKA_LAB_DIR").env_remove("KAFKA_LAB_API").env_remove("KAFKA_LAB_TOKEN");

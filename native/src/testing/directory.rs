@@ -4,7 +4,7 @@
 use std::{
     fs::{self, File},
     os::unix::fs::{MetadataExt, PermissionsExt},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use rustix::process::geteuid;
@@ -25,7 +25,7 @@ pub(super) struct Directory {
 impl Directory {
     pub(super) fn create() -> Outcome<Self> {
         let parent = std::env::temp_dir();
-        remove_abandoned(&parent);
+        remove_abandoned();
         let create = || -> std::io::Result<Self> {
             let private = fs::Permissions::from_mode(0o700);
             let dir = tempfile::Builder::new().prefix(PREFIX).permissions(private).tempdir_in(&parent)?;
@@ -47,16 +47,23 @@ impl Directory {
     }
 }
 
-/// Deletes the current user's test cluster directories in `parent` that were left behind by a process that has ended.
-fn remove_abandoned(parent: &Path) {
-    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-        let is_ours = entry.file_name().to_string_lossy().starts_with(PREFIX)
-            && entry.metadata().is_ok_and(|found| found.is_dir() && found.uid() == geteuid().as_raw());
-        if is_ours
-            && let Ok(lock) = File::open(entry.path().join(LOCK_FILE))
+/// Returns the directories of the current user's test clusters, whether or not they still run.
+pub(crate) fn own_directories() -> Vec<PathBuf> {
+    let is_ours = |entry: &fs::DirEntry| {
+        entry.file_name().to_string_lossy().starts_with(PREFIX)
+            && entry.metadata().is_ok_and(|found| found.is_dir() && found.uid() == geteuid().as_raw())
+    };
+    let entries = fs::read_dir(std::env::temp_dir()).into_iter().flatten().flatten();
+    entries.filter(is_ours).map(|entry| entry.path()).collect()
+}
+
+/// Deletes the current user's test cluster directories that were left behind by a process that has ended.
+fn remove_abandoned() {
+    for dir in own_directories() {
+        if let Ok(lock) = File::open(dir.join(LOCK_FILE))
             && lock.try_lock().is_ok()
         {
-            let _ = fs::remove_dir_all(entry.path());
+            let _ = fs::remove_dir_all(dir);
         }
     }
 }

@@ -27,6 +27,7 @@ use lab_core::{
 pub use lab_grader::fault::RequestFault;
 
 use self::directory::Directory;
+pub(crate) use self::directory::own_directories;
 pub use crate::cluster::supervisor::faults::ActiveFault;
 use crate::{
     base::{

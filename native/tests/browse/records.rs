@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{Browser, lab, topics, unique};
 
-fn fill(browser: &Browser, topic: &str, records: impl IntoIterator<Item = Value>) {
+pub fn fill(browser: &Browser, topic: &str, records: impl IntoIterator<Item = Value>) {
     let lines: String = records.into_iter().map(|record| format!("{record}\n")).collect();
     std::fs::write(browser.dir.path().join("input"), lines).unwrap();
     browser.shell(&format!("kafka-lab produce {topic} --input json --bootstrap $B < input"));
@@ -51,7 +51,7 @@ fn keys(records: &[Record]) -> Vec<i64> {
     records.iter().map(|record| record.key.as_ref().unwrap().text.parse().unwrap()).collect()
 }
 
-fn printed(lines: &str) -> Vec<Value> {
+pub fn printed(lines: &str) -> Vec<Value> {
     lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
@@ -181,6 +181,26 @@ fn transactions_are_shown_with_their_outcomes() {
     browser.shell(&browser.call(&Export { topic: topic.clone(), ..Export::default() }).command);
     let output = browser.try_shell(&format!("kafka-lab produce {copy} --input json --bootstrap $B < {topic}.jsonl"));
     assert_eq!(lab::stderr(&output), "7 marker(s) and uncommitted record(s) were left out\n4 record(s) stored\n");
+    assert_consume_knows_the_states(&browser, &topic);
+}
+
+/// Checks both read paths of `consume` on the topic of [`transactions_are_shown_with_their_outcomes`].
+fn assert_consume_knows_the_states(browser: &Browser, topic: &str) {
+    let consume = |options: &str| format!("kafka-lab consume {topic} --exit --bootstrap $B {options}");
+    let states = |options: &str| {
+        let records = printed(&browser.shell(&consume(&format!("--json {options}"))));
+        records.iter().map(|record| record["state"].as_str().unwrap_or("-")).collect::<Vec<_>>().join(" ")
+    };
+    for path in ["", "--group GROUP", "--last 9"] {
+        let states = |options: &str| states(&format!("{} {options}", path.replace("GROUP", &unique("g"))));
+        assert_eq!(states(""), "committed aborted open aborted - - committed", "{path}");
+        assert_eq!(states("--isolation-level read_committed"), "committed", "{path}");
+        assert_eq!(states("--filter 'state == open'"), "open", "{path}");
+    }
+    let warnings = |options| lab::stderr(&browser.try_shell(&consume(options)));
+    assert!(warnings("").contains("aborted and open records are printed too"));
+    assert!(warnings("--json").contains("offset 4 is in a transaction that is not known to be committed"));
+    assert_eq!(warnings("--isolation-level read_uncommitted"), "");
 }
 
 fn awkward_records(topic: &str) -> Vec<Produce> {
@@ -271,7 +291,7 @@ fn a_large_record_is_cut_in_responses_and_whole_in_a_download() {
     let sizes: Vec<_> =
         records.iter().flat_map(|it| &it.value).map(|it| (it.size, it.text.len(), it.is_truncated)).collect();
     assert_eq!(sizes, [(1_500_000, 512, true); 2]);
-    let position = GetRecord { topic: topic.clone(), partition: 5, offset: 1, max_bytes: 1001 };
+    let position = GetRecord { topic: topic.clone(), partition: 5, offset: 1, max_bytes: 1001, ..GetRecord::default() };
     assert_eq!(browser.call(&position).record.value.unwrap().text, "é".repeat(500));
     let (seek, format) = (Seek::Offset(1), ExportFormat::Raw);
     let download =

@@ -1,11 +1,11 @@
-//! The option `--schema-registry` of `up` and `dev`.
+//! The option `--schema-registry` of `up` and `dev`, and the registry that a command selects.
 
-use std::net::TcpListener;
+use std::{io::ErrorKind, net::TcpListener};
 
 use serde_json::json;
 
 use crate::{
-    Registry,
+    Registry, cluster,
     lab::{Cluster, lab, run, signal, stderr},
     record,
 };
@@ -54,4 +54,59 @@ fn a_port_in_use_is_reported_before_a_cluster_is_created() {
     let output = run(&["up", "--no-page", "--schema-registry", &port, "--dir", dir.path().to_str().unwrap()]);
     assert!(stderr(&output).contains(&format!("port {port} of 127.0.0.1 is in use")), "{}", stderr(&output));
     assert_eq!(dir.path().read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn commands_inside_dev_never_contact_an_inherited_registry() {
+    let (inherited, dir) = (TcpListener::bind("127.0.0.1:0").unwrap(), tempfile::tempdir().unwrap());
+    let url = format!("http://{}", inherited.local_addr().unwrap());
+    std::fs::write(dir.path().join("n.avsc"), "\"int\"").unwrap();
+    let script = r#""$0" produce t --value-schema n.avsc --value 7 || echo no registry
+        echo '{"value_hex":"000000000110"}' | "$0" produce t --input json
+        "$0" consume t --exit --decode --bootstrap "$KAFKA_BOOTSTRAP_SERVERS" || echo no registry
+        "$0" consume t --exit --filter 'value == 9'"#;
+    for (options, expected) in [(&[][..], "no registry\nno registry\n"), (&["--schema-registry"], "7\n8\n")] {
+        let mut command =
+            lab(&[&["dev", "--port", "0", "--topic", "t"], options, &["--", "sh", "-c", script]].concat());
+        let program = std::path::absolute(command.get_program()).unwrap();
+        command.envs(["SCHEMA_REGISTRY_URL", "KAFKA_LAB_SCHEMA_REGISTRY_URL"].map(|name| (name, &url)));
+        let output = command.arg(program).current_dir(dir.path()).output().unwrap();
+        assert!(output.status.success() && output.stdout.ends_with(expected.as_bytes()), "{output:?}");
+        assert_eq!(stderr(&output).matches(", from KAFKA_LAB_BOOTSTRAP\n").count(), 3, "{output:?}");
+    }
+    inherited.set_nonblocking(true).unwrap();
+    assert_eq!(inherited.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
+}
+
+#[test]
+fn an_address_from_a_file_or_a_variable_is_printed() {
+    let (cluster, dir) = (cluster(), tempfile::tempdir().unwrap());
+    let (registry, servers) = (Registry::start(&cluster), cluster.bootstrap_servers());
+    registry.register("t-value", json!({ "schema": "\"int\"" }));
+    std::fs::write(dir.path().join("c"), format!("bootstrap.servers={servers}\n")).unwrap();
+    let run = |line: &str, variable: &str, is_foreign: bool| {
+        let mut command = lab(&line.split(' ').collect::<Vec<_>>());
+        command.current_dir(dir.path()).env(variable, registry.url.replace("//", "//user:secret@"));
+        // A command finds a test cluster in the temporary directory.
+        command.envs(is_foreign.then_some(("TMPDIR", dir.path())));
+        let output = command.output().unwrap();
+        (output.status.code().unwrap(), stderr(&output))
+    };
+    let (shared, own) = ("SCHEMA_REGISTRY_URL", "KAFKA_LAB_SCHEMA_REGISTRY_URL");
+    let using = |variable| format!("using the Schema Registry at {}, from {variable}\n", registry.url);
+    let from_file = format!("using the cluster at {servers}, from bootstrap.servers in ");
+    let produce = |how: &str| format!("produce t --value-subject t-value --value 7 {how}");
+    let (by_address, by_file) = (produce(&format!("--bootstrap {servers}")), produce("--command-config c"));
+    for (line, variable, is_foreign, status, note) in [
+        (&*by_address, shared, true, 0, using(shared)),
+        (&by_address, shared, false, 2, format!("{shared} is ignored")),
+        (&by_address, own, false, 0, using(own)),
+        (&by_file, shared, true, 2, format!("{from_file}c\n{shared} is ignored")),
+        ("topics list --command-config c", shared, true, 0, format!("{from_file}c\n")),
+        ("tool kafka-topics --list --command-config c", shared, true, 0, from_file.clone()),
+    ] {
+        let printed = run(line, variable, is_foreign);
+        assert!(printed.0 == status && printed.1.starts_with(&note), "{line}: {printed:?}");
+    }
+    assert_eq!(run(&format!("tool kafka-topics --list --bootstrap-server {servers}"), own, true), (0, String::new()));
 }

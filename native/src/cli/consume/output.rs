@@ -2,13 +2,16 @@
 
 use std::{
     io::IsTerminal,
-    sync::atomic::{AtomicUsize, Ordering},
+    sync::{
+        Once,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 use lab_browse::records::{ExportFormat, State};
 use lab_core::printable::printable;
 
-use super::{ConsumeArgs, print};
+use super::{ConsumeArgs, print, schemas};
 use crate::client::records::{Decoded, Record, lines};
 
 /// The number of records for which the reason why they are not decoded is reported.
@@ -20,7 +23,15 @@ pub(super) struct Output {
     pub(super) format: Option<ExportFormat>,
     labels_transactions: bool,
     to_terminal: bool,
+    decodes: bool,
+    /// Whether `SCHEMA_REGISTRY_URL` is set, so that the user may expect a pipe to be decoded.
+    may_expect_decoding: bool,
+    /// Whether the user has chosen how to treat the records of transactions.
+    expects_transactions: bool,
     warnings: AtomicUsize,
+    /// The hints about schemas and about transactions, each of which is printed once.
+    schema_hint: Once,
+    transaction_hint: Once,
 }
 
 impl Output {
@@ -31,11 +42,19 @@ impl Output {
             format: formats.into_iter().find(|(is_set, _)| *is_set).map(|(_, format)| format),
             labels_transactions: args.transactions,
             to_terminal: std::io::stdout().is_terminal(),
+            decodes: args.decodes(),
+            may_expect_decoding: !args.no_decode && !args.raw && schemas::variable(schemas::SHARED_URL).is_some(),
+            expects_transactions: args.transactions || args.isolation_level.is_some(),
             warnings: AtomicUsize::new(0),
+            schema_hint: Once::new(),
+            transaction_hint: Once::new(),
         }
     }
 
     pub(super) fn line(&self, record: &Record<'_>) -> Vec<u8> {
+        let record = if self.decodes { record } else { &record.as_stored() };
+        self.hint_at_schemas(record);
+        self.hint_at_transactions(record);
         // JSON has a field for the reason.
         if self.format != Some(ExportFormat::Json) {
             self.warn(record);
@@ -57,6 +76,40 @@ impl Output {
         line
     }
 
+    fn hint_at_schemas(&self, record: &Record<'_>) {
+        let has_id = record.value.bytes.and_then(lab_formats::schema_id).is_some();
+        let hint = if record.value.is_foreign() || (self.format.is_some() && record.key.is_foreign()) {
+            "is printed as it is stored, because the topic uses no schema with its ID; --schemas any tries every schema"
+        } else if has_id && !self.decodes && self.may_expect_decoding {
+            "is printed as it is stored; --decode prints records with a schema as JSON"
+        } else {
+            return;
+        };
+        self.schema_hint.call_once(|| self.note(record, hint));
+    }
+
+    /// Warns of records that a copy of the output would commit, or that it would lose although they may yet commit.
+    fn hint_at_transactions(&self, record: &Record<'_>) {
+        let has_state = matches!(self.format, Some(ExportFormat::Json | ExportFormat::Csv));
+        let hint = match record.state {
+            _ if self.expects_transactions => return,
+            State::Open | State::Unstable if self.format == Some(ExportFormat::Json) => {
+                "is in a transaction that is not known to be committed, so `produce --input json` leaves it out; \
+                 --isolation-level read_committed waits for the outcome"
+            }
+            State::Aborted | State::Open | State::Unstable if !has_state => {
+                "is in a transaction, and aborted and open records are printed too; --isolation-level read_committed \
+                 leaves them out"
+            }
+            _ => return,
+        };
+        self.transaction_hint.call_once(|| self.note(record, hint));
+    }
+
+    fn note(&self, record: &Record<'_>, text: &str) {
+        print::note(&format!("{}-{} offset {} {text}", self.topic, record.partition, record.offset));
+    }
+
     fn warn(&self, record: &Record<'_>) {
         let decoded = (self.format != Some(ExportFormat::Raw)).then(|| record.value.decoded()).flatten();
         let why = match (record.problem, decoded) {
@@ -65,9 +118,7 @@ impl Output {
             _ => return,
         };
         match self.warnings.fetch_add(1, Ordering::Relaxed) {
-            ..MAX_WARNINGS => {
-                print::note(&format!("{}-{} offset {} {why}", self.topic, record.partition, record.offset))
-            }
+            ..MAX_WARNINGS => self.note(record, &why),
             MAX_WARNINGS => print::note("further records cannot be decoded either; --json shows the reason for each"),
             _ => {}
         }

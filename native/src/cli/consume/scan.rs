@@ -38,6 +38,7 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: Filter, decoder: 
         filter,
         is_backward: args.last.is_some(),
         skips_markers: !args.transactions,
+        is_read_committed: args.is_read_committed(),
     };
     // A reader such as `head` may leave while no record matches.
     let reader_left = thread::spawn(|| {

@@ -10,7 +10,7 @@ use crate::{
     base::failure::Outcome,
     client::{
         admin::{Connections, Target},
-        records::{Encoder, lines, offsets},
+        records::{Encoder, Role, lines, offsets},
     },
 };
 
@@ -70,6 +70,11 @@ impl Parser {
     /// Adds the topic, partition and headers of the options.
     fn addressed(&self, mut record: Record) -> Record {
         record.headers.extend(self.args.header.iter().map(|(name, value)| (name.clone(), Some(value.clone().into()))));
+        for (role, encoder) in [Role::Key, Role::Value].into_iter().zip(&self.encoders) {
+            if encoder.is_some() {
+                role.remove_header(&mut record);
+            }
+        }
         Record { topic: self.args.topic.clone(), partition: self.args.partition.or(record.partition), ..record }
     }
 }

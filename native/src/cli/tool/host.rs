@@ -13,7 +13,7 @@ use crate::{
         properties,
         tls::{Connector, Properties},
     },
-    cli::Bootstrap,
+    cli::{Bootstrap, selection},
     client::admin,
 };
 
@@ -24,6 +24,8 @@ const MAX_FILE_BYTES: u64 = 64 << 20;
 pub(super) struct System<'a> {
     /// The `--bootstrap` and `--dir` options given before the tool's name, which select the cluster.
     pub(super) cluster: &'a Bootstrap,
+    /// The tool's name and arguments.
+    pub(super) words: &'a [String],
     /// The TLS configuration of those options, until the tool's own properties replace it.
     pub(super) tls: RefCell<Option<Connector>>,
 }
@@ -69,6 +71,9 @@ impl Host for System<'_> {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());
             endpoint.ok_or_else(|| format!("Invalid url in bootstrap.servers: {address}. Expected HOST:PORT."))
         };
+        if !named.iter().all(|address| self.words.iter().any(|word| word.contains(address))) {
+            selection::announce(&format!("at {}", named.join(",")), "bootstrap.servers in the client's properties");
+        }
         let named: Vec<Endpoint> = named.iter().map(parse).collect::<Result<_, _>>()?;
         if !named.is_empty() && self.cluster.bootstrap.is_none() && self.cluster.dir.is_none() {
             return Ok(named);

@@ -98,7 +98,7 @@ impl Security {
 
 /// Returns the `bootstrap.servers` of a client properties file, if it is readable and sets them.
 pub(crate) fn bootstrap_in(path: &Path) -> Option<String> {
-    let (_, servers) = read_client_file(path).ok()?.pairs.into_iter().find(|(key, _)| key == "bootstrap.servers")?;
+    let (_, servers) = read_client_file(path).ok()?.pairs.into_iter().rfind(|(key, _)| key == "bootstrap.servers")?;
     Some(servers.trim().to_owned())
 }
 

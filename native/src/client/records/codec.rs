@@ -6,35 +6,77 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::live::from_hex;
-use lab_formats::{Format, Schema};
+use lab_browse::records::Schemas;
+use lab_core::{client::Record as NewRecord, live::from_hex};
+use lab_formats::{Envelope, Format, Schema, SchemaId};
 
-use crate::registry::client::Client;
+use super::{record::Headers, subjects::Subjects};
+use crate::registry::client::{Client, ClientError};
 
 /// The number of unknown schema IDs that are looked up in a second. Binary data that starts with a zero byte, such as
 /// a 64-bit key, would otherwise cost one request for each record.
 const UNKNOWN_IDS: usize = 20;
 
-/// Decodes Confluent's wire format, if there is a Schema Registry.
+/// One of the two parts of a record that can have a schema.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Key,
+    Value,
+}
+
+impl Role {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Key => "key",
+            Self::Value => "value",
+        }
+    }
+
+    /// Returns the header that can name this part's schema, in place of a prefix.
+    fn header(self) -> &'static str {
+        match self {
+            Self::Key => "__key_schema_id",
+            Self::Value => "__value_schema_id",
+        }
+    }
+
+    /// Removes that header from a record whose part an [`Encoder`] has written. A deserializer would otherwise take
+    /// the new prefix for payload.
+    pub(crate) fn remove_header(self, record: &mut NewRecord) {
+        record.headers.retain(|(name, _)| name != self.header());
+    }
+}
+
+/// Decodes the keys and values of one topic from Confluent's wire format, if there is a Schema Registry.
 #[derive(Default)]
 pub(crate) struct Decoder {
     registry: Option<Arc<Client>>,
+    topic: String,
+    schemas: Schemas,
     lookups: Mutex<Lookups>,
 }
 
 #[derive(Default)]
 struct Lookups {
-    /// The schemas that were found, newest first.
-    known: Vec<(i32, Schema)>,
+    /// The schemas that were found, with their IDs, newest first.
+    known: Vec<(SchemaId, (i32, Schema))>,
     /// The IDs that failed since the time, with the reasons.
-    unknown: (Option<Instant>, Vec<(i32, String)>),
+    unknown: (Option<Instant>, Vec<(SchemaId, ClientError)>),
 }
 
-/// The result of decoding bytes that start with a schema ID.
+/// The way in which a key or value is read.
+pub(super) enum Reading {
+    /// It names no schema, or there is no registry.
+    Plain,
+    /// It starts like a schema ID, but not that of a schema which the topic uses.
+    Foreign,
+    Decoded(Decoded),
+}
+
+/// The result of decoding bytes that are meant to have a schema.
 pub(crate) struct Decoded {
-    pub(crate) id: i32,
-    /// The schema's format, if the registry has it.
-    pub(crate) format: Option<Format>,
+    /// The schema's ID and format, if the registry has it.
+    pub(crate) schema: Option<(i32, Format)>,
     /// The Protobuf message type.
     pub(crate) message: Option<String>,
     /// The JSON, or the reason why there is none.
@@ -42,45 +84,86 @@ pub(crate) struct Decoded {
 }
 
 impl Decoder {
-    pub(crate) fn new(registry: Option<Arc<Client>>) -> Self {
-        Self { registry, lookups: Mutex::default() }
+    pub(crate) fn new(registry: Option<Arc<Client>>, topic: &str, schemas: Schemas) -> Self {
+        Self { registry, topic: topic.into(), schemas, lookups: Mutex::default() }
     }
 
-    pub(super) fn decode(&self, bytes: &[u8]) -> Option<Decoded> {
-        let (registry, id) = (self.registry.as_ref()?, lab_formats::schema_id(bytes)?);
-        let schema = self.lookups.lock().unwrap_or_else(PoisonError::into_inner).schema(registry, id);
-        let format = schema.as_ref().ok().map(Schema::format);
-        let decode =
-            |schema: Schema| schema.decode(bytes).map_err(|error| format!("schema {id} does not fit: {error}"));
-        Some(match schema.and_then(decode) {
-            Ok(decoded) => Decoded { id, format, message: decoded.message, json: Ok(decoded.json) },
-            Err(why) => Decoded { id, format, message: None, json: Err(why) },
-        })
-    }
-}
-
-impl Lookups {
-    fn schema(&mut self, registry: &Client, id: i32) -> Result<Schema, String> {
-        if let Some((_, schema)) = self.known.iter().find(|(known, _)| *known == id) {
-            return Ok(schema.clone());
+    /// Reads `bytes`, which are the key or the value of a record with these `headers`.
+    pub(super) fn read(&self, headers: &Headers<'_>, role: Role, bytes: &[u8]) -> Reading {
+        let Some(registry) = &self.registry else { return Reading::Plain };
+        let failed = |why: String| Reading::Decoded(Decoded { schema: None, message: None, json: Err(why) });
+        // The last header wins over a prefix, unless its value is null (`DualSchemaIdDeserializer`).
+        let header = headers.iter().filter(|(name, _)| *name == role.header().as_bytes()).last();
+        let (envelope, found) = match (header.and_then(|(_, value)| value), Envelope::prefixed(bytes)) {
+            (Some(header), _) => match Envelope::with_header(header, bytes) {
+                // Unlike a prefix, this header cannot be a coincidence, so it shows that the topic uses the schema.
+                Some(envelope) => (envelope, self.look_up(registry, envelope.id).map(Some)),
+                None => return failed(format!("the header {} holds no schema ID or GUID", role.header())),
+            },
+            (None, Some(envelope)) => {
+                let subjects = Subjects::new(registry, &self.topic, headers, role, self.schemas);
+                (envelope, self.look_up_among(registry, &subjects, envelope.id))
+            }
+            (None, None) => return Reading::Plain,
+        };
+        match found {
+            Ok(Some((id, schema))) => {
+                let (message, json) = match schema.decode_envelope(&envelope) {
+                    Ok(decoded) => (decoded.message, Ok(decoded.json)),
+                    Err(error) => (None, Err(format!("schema {id} does not fit: {error}"))),
+                };
+                Reading::Decoded(Decoded { schema: Some((id, schema.format())), message, json })
+            }
+            Ok(None) => Reading::Foreign,
+            Err(error) => failed(format!("cannot get schema {}: {error}", envelope.id)),
         }
-        let (since, unknown) = &mut self.unknown;
+    }
+
+    /// Returns the schema that a prefix names, if one of `subjects` has it.
+    fn look_up_among(
+        &self,
+        registry: &Client,
+        subjects: &Subjects<'_>,
+        name: SchemaId,
+    ) -> Result<Option<(i32, Schema)>, ClientError> {
+        let is_expected = subjects.expects_schema()?;
+        if !is_expected && !subjects.includes_shared() {
+            return Ok(None);
+        }
+        match self.look_up(registry, name) {
+            Ok((id, schema)) => Ok(subjects.include(id)?.then_some((id, schema))),
+            Err(error) if is_expected || error.is_general => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
+
+    fn look_up(&self, registry: &Client, name: SchemaId) -> Result<(i32, Schema), ClientError> {
+        let lookups = &mut *self.lookups.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, found)) = lookups.known.iter().find(|(known, _)| *known == name) {
+            return Ok(found.clone());
+        }
+        let (since, unknown) = &mut lookups.unknown;
         if since.is_none_or(|since| since.elapsed() > Duration::from_secs(1)) {
             (*since, *unknown) = (Some(Instant::now()), Vec::new());
         }
-        if let Some((_, why)) = unknown.iter().find(|(known, _)| *known == id) {
-            return Err(why.clone());
+        if let Some((_, error)) = unknown.iter().find(|(known, _)| *known == name) {
+            return Err(error.clone());
         }
         if unknown.len() >= UNKNOWN_IDS {
-            return Err(format!("schema {id} was not looked up, because the registry lacks the IDs of many records"));
+            let why = "it was not looked up, because the registry lacks the IDs of many records";
+            return Err(ClientError::invalid(why.into()));
         }
-        let found = registry.schema(id).map_err(|error| format!("cannot get schema {id}: {error}"));
+        let id = match name {
+            SchemaId::Number(id) => Ok(id),
+            SchemaId::Guid(_) => registry.id_of_guid(&name.to_string()),
+        };
+        let found = id.and_then(|id| Ok((id, registry.schema(id)?)));
         match &found {
-            Ok(schema) => {
-                self.known.truncate(99);
-                self.known.insert(0, (id, schema.clone()));
+            Ok(found) => {
+                lookups.known.truncate(99);
+                lookups.known.insert(0, (name, found.clone()));
             }
-            Err(why) => unknown.push((id, why.clone())),
+            Err(error) => unknown.push((name, error.clone())),
         }
         found
     }

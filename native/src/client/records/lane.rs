@@ -139,6 +139,9 @@ impl Lane {
         if header.is_control() && (selection.query.skips_markers || !state.is_marker()) {
             return true;
         }
+        if selection.query.is_read_committed && state == State::Aborted {
+            return true;
+        }
         let (body, mut starts) = match unpack(batch) {
             Ok(unpacked) => unpacked,
             // No filter can tell whether it holds a match, so it is always reported.

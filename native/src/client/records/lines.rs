@@ -63,7 +63,9 @@ fn to_object(topic: &str, record: &Record<'_>) -> Value {
             object[format!("{name}_hex")] = to_hex(bytes).into();
         }
         match part.decoded() {
-            Some(Decoded { json: Ok(_), id, .. }) => object[format!("{name}_schema_id")] = json!(id),
+            Some(Decoded { json: Ok(_), schema, .. }) => {
+                object[format!("{name}_schema_id")] = json!(schema.map(|(id, _)| id));
+            }
             Some(Decoded { json: Err(why), .. }) => object[format!("{name}_error")] = json!(why),
             None => {}
         }

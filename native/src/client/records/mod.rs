@@ -10,11 +10,14 @@ pub(crate) mod lines;
 pub(crate) mod offsets;
 mod record;
 mod scan;
+mod states;
 mod stream;
+mod subjects;
 
 pub(crate) use self::{
-    codec::{Decoded, Decoder, Encoder, bytes_of_hex, text_of},
+    codec::{Decoded, Decoder, Encoder, Role, bytes_of_hex, text_of},
     record::{Entry, Part, Record},
     scan::{Query, Scan, Start, Step},
+    states::States,
     stream::stream,
 };

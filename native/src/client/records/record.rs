@@ -12,7 +12,7 @@ use lab_core::{
     wire::batch::{BatchHeader, BorrowedRecord},
 };
 
-use super::codec::{Decoded, Decoder};
+use super::codec::{Decoded, Decoder, Reading, Role};
 
 /// A record that a scan has selected.
 #[derive(Debug)]
@@ -48,17 +48,17 @@ impl Entry {
     /// Returns the record at this position, with the contents of `parsed`.
     pub(super) fn with<'a>(&self, parsed: Option<BorrowedRecord<'a>>, decoder: &'a Decoder) -> Record<'a> {
         let parsed = parsed.filter(|_| !self.state.is_marker());
+        let headers = Headers { encoded: parsed, consumed: &[] };
         Record {
             partition: self.partition,
             offset: self.offset,
             timestamp: self.timestamp,
             leader_epoch: self.batch.partition_leader_epoch,
             state: self.state,
-            key: Part::new(parsed.and_then(|parsed| parsed.key), decoder),
-            value: Part::new(parsed.and_then(|parsed| parsed.value), decoder),
+            key: Part::new(Role::Key, parsed.and_then(|parsed| parsed.key), headers, Some(decoder)),
+            value: Part::new(Role::Value, parsed.and_then(|parsed| parsed.value), headers, Some(decoder)),
             problem: None,
-            encoded: parsed,
-            headers: &[],
+            headers,
         }
     }
 }
@@ -73,50 +73,81 @@ pub(crate) struct Record<'a> {
     pub(crate) value: Part<'a>,
     /// The reason why the batch is [corrupt](State::Corrupt).
     pub(crate) problem: Option<&'a str>,
+    headers: Headers<'a>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Headers<'a> {
     /// The source of the headers of a scanned record.
     encoded: Option<BorrowedRecord<'a>>,
     /// The headers of a consumed record.
-    headers: &'a [(String, Option<Bytes>)],
+    consumed: &'a [(String, Option<Bytes>)],
+}
+
+impl Headers<'_> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
+        let consumed = self.consumed.iter().map(|(name, value)| (name.as_bytes(), value.as_deref()));
+        self.encoded.iter().flat_map(|record| record.headers()).chain(consumed)
+    }
 }
 
 impl<'a> Record<'a> {
-    /// Returns a consumer's record. A consumer does not know the state of a transaction.
-    pub(crate) fn consumed(record: &'a FetchedRecord, decoder: &'a Decoder) -> Self {
+    /// Returns a consumer's record. A consumer does not know its `state`, which [`States`](super::States) finds.
+    pub(crate) fn consumed(record: &'a FetchedRecord, state: State, decoder: &'a Decoder) -> Self {
+        let headers = Headers { encoded: None, consumed: &record.headers };
         Self {
             partition: record.partition.partition,
             offset: record.offset,
             timestamp: record.timestamp,
             leader_epoch: record.leader_epoch,
-            state: State::Plain,
-            key: Part::new(record.key.as_deref(), decoder),
-            value: Part::new(record.value.as_deref(), decoder),
+            state,
+            key: Part::new(Role::Key, record.key.as_deref(), headers, Some(decoder)),
+            value: Part::new(Role::Value, record.value.as_deref(), headers, Some(decoder)),
             problem: None,
-            encoded: None,
-            headers: &record.headers,
+            headers,
         }
     }
 
+    /// Returns the same record, of which nothing is decoded.
+    pub(crate) fn as_stored(&self) -> Self {
+        let stored = |part: &Part<'a>| Part::new(part.role, part.bytes, self.headers, None);
+        Self { key: stored(&self.key), value: stored(&self.value), ..*self }
+    }
+
     pub(crate) fn headers(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
-        let consumed = self.headers.iter().map(|(name, value)| (name.as_bytes(), value.as_deref()));
-        self.encoded.iter().flat_map(|record| record.headers()).chain(consumed)
+        self.headers.iter()
     }
 }
 
 /// A key or a value, which is decoded when that is first needed.
 pub(crate) struct Part<'a> {
     pub(crate) bytes: Option<&'a [u8]>,
-    decoder: &'a Decoder,
-    decoded: OnceCell<Option<Decoded>>,
+    role: Role,
+    headers: Headers<'a>,
+    decoder: Option<&'a Decoder>,
+    reading: OnceCell<Reading>,
 }
 
 impl<'a> Part<'a> {
-    fn new(bytes: Option<&'a [u8]>, decoder: &'a Decoder) -> Self {
-        Self { bytes, decoder, decoded: OnceCell::new() }
+    fn new(role: Role, bytes: Option<&'a [u8]>, headers: Headers<'a>, decoder: Option<&'a Decoder>) -> Self {
+        Self { bytes, role, headers, decoder, reading: OnceCell::new() }
     }
 
-    /// Returns the result of decoding, or `None` if the bytes name no schema or there is no registry.
+    fn reading(&self) -> &Reading {
+        self.reading.get_or_init(|| match (self.decoder, self.bytes) {
+            (Some(decoder), Some(bytes)) => decoder.read(&self.headers, self.role, bytes),
+            (None, _) | (_, None) => Reading::Plain,
+        })
+    }
+
+    /// Returns the result of decoding, or `None` if the bytes name no schema of the topic or there is no registry.
     pub(crate) fn decoded(&self) -> Option<&Decoded> {
-        self.decoded.get_or_init(|| self.decoder.decode(self.bytes?)).as_ref()
+        if let Reading::Decoded(decoded) = self.reading() { Some(decoded) } else { None }
+    }
+
+    /// Whether the bytes start like a schema ID, but not that of a schema which the topic uses.
+    pub(crate) fn is_foreign(&self) -> bool {
+        matches!(self.reading(), Reading::Foreign)
     }
 
     /// Returns the decoded JSON, or else the stored bytes.

@@ -41,6 +41,8 @@ pub(crate) struct Query {
     pub(crate) filter: Filter,
     pub(crate) is_backward: bool,
     pub(crate) skips_markers: bool,
+    /// Whether to leave out aborted records and to end at the last stable offsets, as `read_committed` does (KIP-98).
+    pub(crate) is_read_committed: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -73,6 +75,7 @@ impl Query {
             filter,
             is_backward: seek.is_backward(),
             skips_markers: false,
+            is_read_committed: false,
         })
     }
 }
@@ -318,7 +321,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
         let Ok(([start, last_stable, end], [at_time])) = both.map_err(|it| problems.push((partition, it))) else {
             continue;
         };
-        let end = end.max(start);
+        let end = if query.is_read_committed { last_stable } else { end }.max(start);
         let from = match &query.from {
             Start::Offset(offset) => *offset,
             Start::Time(_) if at_time >= 0 => at_time,

@@ -9,7 +9,7 @@ use super::{Decoder, Entry, Query, Record, Scan, Start, Step};
 use crate::{base::failure::Outcome, client::admin::Connections};
 
 /// The time for which a partition is retried before the stream fails.
-const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 /// The interval at which the stream lets its caller cancel, and looks for new records.
 const TICK: Duration = Duration::from_millis(200);
 

@@ -62,18 +62,22 @@ pub(super) fn show(
 
 fn content(part: &Part<'_>, expected: Option<&SchemaRef>, detail: Detail) -> Option<Content> {
     let bytes = part.bytes?;
-    let Some(Decoded { id, format, message, json }) = part.decoded() else {
+    let Some(Decoded { schema, message, json }) = part.decoded() else {
         let content = plain(bytes, detail);
         let kind = match content.format {
             Format::Text => "plain text",
             Format::Json => "plain JSON",
             Format::Bytes => "bytes",
         };
-        let problem = expected.map(|schema| format!("Not {}: {kind}, with no schema ID", schema.format));
+        let problem = expected
+            .filter(|_| !part.is_foreign())
+            .map(|schema| format!("Not {}: {kind}, with no schema ID", schema.format));
         return Some(Content { problem, ..content });
     };
-    let subject = expected.filter(|schema| schema.id == *id).and_then(|schema| schema.subject.clone());
-    let schema = format.map(|format| SchemaRef { message: message.clone(), ..schema_ref(*id, format, subject) });
+    let schema = schema.map(|(id, format)| {
+        let subject = expected.filter(|schema| schema.id == id).and_then(|schema| schema.subject.clone());
+        SchemaRef { message: message.clone(), ..schema_ref(id, format, subject) }
+    });
     Some(match json {
         Ok(json) => Content { schema, ..text(bytes, json, Format::Json, detail) },
         Err(why) => Content { schema, problem: Some(shorten(why.as_bytes(), 500)), ..plain(bytes, detail) },

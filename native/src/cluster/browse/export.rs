@@ -73,7 +73,7 @@ pub(super) fn download_route(browser: Browser) -> Router {
 fn prepare(session: &mut Session, request: Export) -> Outcome<Download> {
     let query = Query::new(&request.topic, request.partition, &request.seek, &request.filter)?;
     // The page can show an error now, whereas a failed download shows no reason.
-    let decoder = session.decoder();
+    let decoder = session.decoder(&request.topic, request.schemas);
     if let Some((_, failure)) = Scan::start(&mut session.cluster, &query, &decoder, 1, Duration::ZERO)?.problems.pop() {
         return Err(failure);
     }
@@ -121,7 +121,8 @@ fn download(browser: Browser, secret: String) -> Response {
 
 /// Sends the file to `chunks` no faster than the client reads it, and stops when the client has gone.
 fn write(browser: &Browser, ticket: Ticket, chunks: &mpsc::Sender<io::Result<Vec<u8>>>) -> Outcome {
-    let (Ticket { request, query, .. }, decoder) = (ticket, browser.session()?.decoder());
+    let Ticket { request, query, .. } = ticket;
+    let decoder = browser.session()?.decoder(&request.topic, request.schemas);
     let mut chunk = lines::heading(request.format).to_vec();
     let send = |chunk: &mut Vec<u8>| chunk.is_empty() || chunks.blocking_send(Ok(std::mem::take(chunk))).is_ok();
     // Unlike a page, an export waits for a failover.

@@ -9,7 +9,7 @@ use crate::{
     base::failure::{Failure, Outcome},
     client::{
         clients::send_one,
-        records::{Encoder, bytes_of_hex, offsets},
+        records::{Encoder, Role, bytes_of_hex, offsets},
     },
 };
 
@@ -32,7 +32,7 @@ fn produce(session: &mut Session, request: Produce) -> Outcome<Produced> {
         Payload::Schema { .. } => Err(format!("the header {name} cannot have a schema")),
         value => Ok((name.clone(), encode(session, &format!("header {name}"), value)?)),
     };
-    let record = Record {
+    let mut record = Record {
         topic: request.topic.clone(),
         partition: request.partition,
         key: encode(session, "key", &request.key).map_err(Failure::usage)?,
@@ -40,6 +40,11 @@ fn produce(session: &mut Session, request: Produce) -> Outcome<Produced> {
         headers: request.headers.iter().map(header).collect::<Result<_, _>>().map_err(Failure::usage)?,
         timestamp: None,
     };
+    for (role, payload) in [(Role::Key, &request.key), (Role::Value, &request.value)] {
+        if matches!(payload, Payload::Schema { .. }) {
+            role.remove_header(&mut record);
+        }
+    }
     let acks = match request.acks {
         Acks::All => client::Acks::All,
         Acks::Leader => client::Acks::Leader,

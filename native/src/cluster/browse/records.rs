@@ -46,7 +46,7 @@ pub(super) fn read(session: &mut Session, request: ReadRecords) -> Outcome<Page>
 }
 
 fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Outcome<Page> {
-    let (decoder, command) = (session.decoder(), request.command(&session.connection()));
+    let (decoder, command) = (session.decoder(&request.topic, request.schemas), request.command(&session.connection()));
     let expected = subjects::of_topic(session, &request.topic);
     let mut scan = Scan::start(&mut session.cluster, query, &decoder, request.limit() as u64, PATIENCE)?;
     let (mut records, until) = (Vec::new(), Instant::now() + SLICE);
@@ -60,10 +60,10 @@ fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Out
 }
 
 pub(super) fn get(session: &mut Session, request: GetRecord) -> Outcome<FoundRecord> {
-    let GetRecord { ref topic, partition, offset, max_bytes } = request;
+    let GetRecord { ref topic, partition, offset, max_bytes, schemas } = request;
     let mut query = Query::new(topic, Some(partition), &Seek::Offset(offset), "")?;
     query.until = Some(vec![(partition, offset.saturating_add(1))]);
-    let (decoder, expected) = (session.decoder(), subjects::of_topic(session, topic));
+    let (decoder, expected) = (session.decoder(topic, schemas), subjects::of_topic(session, topic));
     let mut scan = Scan::start(&mut session.cluster, &query, &decoder, 1, PATIENCE)?;
     let Step::Match(entry) = scan.next(Instant::now() + Duration::from_secs(60))? else {
         if let Some((_, failure)) = scan.problems.pop() {

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::Connection;
+use lab_browse::{Connection, records::Schemas};
 
 use super::{export::Tickets, subjects::Subjects};
 use crate::{
@@ -151,8 +151,8 @@ impl Session {
         })
     }
 
-    pub(super) fn decoder(&self) -> Decoder {
-        Decoder::new(self.registry.clone())
+    pub(super) fn decoder(&self, topic: &str, schemas: Schemas) -> Decoder {
+        Decoder::new(self.registry.clone(), topic, schemas)
     }
 }
 

@@ -244,6 +244,12 @@ pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
     Ok(Some(file))
 }
 
+/// Returns the brokers in the cluster file of `dir`, without contacting its supervisor.
+pub(crate) fn bootstrap_of(dir: &Path) -> Option<String> {
+    let bytes = fs::read(dir.join(CLUSTER_FILE)).ok()?;
+    serde_json::from_slice::<ClusterFile>(&bytes).ok().map(|file| file.bootstrap)
+}
+
 pub(super) fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
     dir.join(format!("node-{id}"))
 }

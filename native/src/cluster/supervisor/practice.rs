@@ -41,6 +41,13 @@ pub(crate) fn dir(name: Option<&str>) -> Outcome<PathBuf> {
     Ok(main.join(format!("{NAMED_PREFIX}{name}")))
 }
 
+/// Returns the directories of the main practice cluster and of the named ones.
+pub(crate) fn dirs() -> Vec<PathBuf> {
+    let Ok(main) = dir(None) else { return Vec::new() };
+    let entries = fs::read_dir(&main).into_iter().flatten().flatten().map(|entry| entry.path());
+    entries.filter(|dir| name(dir).is_some()).chain([main]).collect()
+}
+
 /// Returns the name of the practice cluster in `dir`, unless it is the main one.
 pub(crate) fn name(dir: &Path) -> Option<&str> {
     dir.file_name()?.to_str()?.strip_prefix(NAMED_PREFIX)

@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_browse::{
     Filter,
-    records::{Cursor, Page, ReadRecords, Record, Seek, State},
+    records::{Cursor, Page, ReadRecords, Record, Schemas, Seek, State},
 };
 use yew::prelude::*;
 
@@ -36,6 +36,7 @@ pub(crate) struct Reading {
     pub position: String,
     pub partition: Option<i32>,
     pub filter: String,
+    pub schemas: Schemas,
     /// The page that Earlier or Later has led to.
     pub page: Option<Seek>,
     /// Whether the last change was a key press, which more may follow.
@@ -60,7 +61,14 @@ impl Reading {
             ),
         };
         let filter = self.filter.trim().to_owned();
-        Ok(ReadRecords { topic: topic.into(), partition: self.partition, seek, filter, limit: PAGE_RECORDS })
+        Ok(ReadRecords {
+            topic: topic.into(),
+            partition: self.partition,
+            seek,
+            filter,
+            limit: PAGE_RECORDS,
+            schemas: self.schemas,
+        })
     }
 }
 

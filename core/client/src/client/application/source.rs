@@ -33,6 +33,7 @@ fn record(ctx: &Ctx<'_>, name: &str, offset: i64, row: Row) -> FetchedRecord {
         key: Some(Bytes::from(row.key)).filter(|key| !key.is_empty()),
         value: Some(row.value.into()),
         headers: vec![(ID.into(), Some(row.id.into()))],
+        is_transactional: false,
     }
 }
 

@@ -337,6 +337,7 @@ fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch
             key: record.key,
             value: record.value,
             headers: record.headers.into_iter().map(|h| (h.key, h.value)).collect(),
+            is_transactional: header.is_transactional(),
         });
     }
     position.fetch_offset = Some(header.next_offset());

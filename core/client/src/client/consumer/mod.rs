@@ -48,6 +48,8 @@ pub struct FetchedRecord {
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
     pub headers: Vec<(String, Option<Bytes>)>,
+    /// Whether the record was written in a transaction, whatever its outcome.
+    pub is_transactional: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -165,7 +167,16 @@ impl Consumer {
 
     /// Whether the application has consumed every assigned partition up to the last known high watermark.
     pub fn at_end(&self) -> bool {
-        let at_end = |p: &Position| p.high_watermark >= 0 && p.position().is_some_and(|o| o >= p.high_watermark);
+        self.has_reached(|position| position.high_watermark)
+    }
+
+    /// Like [`Self::at_end`], but a `read_committed` consumer ends at the last stable offsets, as with `endOffsets`.
+    pub(crate) fn at_readable_end(&self) -> bool {
+        if self.config.read_committed { self.has_reached(|position| position.readable_end) } else { self.at_end() }
+    }
+
+    fn has_reached(&self, end: fn(&Position) -> i64) -> bool {
+        let at_end = |p: &Position| end(p) >= 0 && p.position().is_some_and(|o| o >= end(p));
         let known = self.config.topics.iter().all(|topic| self.metadata.topic(topic).is_some());
         known && !self.positions.is_empty() && self.positions.values().all(at_end)
     }

@@ -197,6 +197,7 @@ fn read_records(
                 key: record.key,
                 value: record.value,
                 headers: record.headers.into_iter().map(|header| (header.key, header.value)).collect(),
+                is_transactional: batch.header.is_transactional(),
             };
             records.insert(fetched.offset, (fetched, batch.header.is_log_append_time()));
         }

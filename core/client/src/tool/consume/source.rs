@@ -88,7 +88,7 @@ impl Source {
     }
 
     pub fn at_end(&self) -> bool {
-        matches!(self, Self::Offsets(consumer) if consumer.at_end())
+        matches!(self, Self::Offsets(consumer) if consumer.at_readable_end())
     }
 
     /// Describes a batch that the consumer cannot read, and therefore cannot get past.

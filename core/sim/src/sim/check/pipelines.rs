@@ -180,5 +180,6 @@ fn fetched(partition: &TopicPartition, record: lab_protocol::wire::batch::Record
         key: record.key,
         value: record.value,
         headers: record.headers.into_iter().map(|header| (header.key, header.value)).collect(),
+        is_transactional: false,
     }
 }

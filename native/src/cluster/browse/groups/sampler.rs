@@ -227,7 +227,7 @@ pub(super) fn evidence(session: &mut Session, topic: &str, partition: i32, from:
         partition: Some(partition),
         seek,
         limit,
-        filter: String::new(),
+        ..ReadRecords::default()
     };
     let mut all = records::read(session, request(Seek::Before(vec![(partition, from)]), HANDLED_RECORDS))?.records;
     all.reverse();

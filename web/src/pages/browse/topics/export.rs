@@ -67,8 +67,15 @@ fn ExportDialog(DialogProps { listing, on_close }: &DialogProps) -> Html {
         _ => (Seek::Oldest, None, "all records up to the present end".into()),
     };
     let (topic, partition, filter) = (read.topic.clone(), read.partition, read.filter.clone());
-    let request =
-        Export { topic, partition, seek, filter, limit: limit.map(|it| it as u64), format: FORMATS[format].0 };
+    let request = Export {
+        topic,
+        partition,
+        seek,
+        filter,
+        limit: limit.map(|it| it as u64),
+        format: FORMATS[format].0,
+        schemas: read.schemas,
+    };
     let commands = vec![request.command(cluster.connection())];
     html! {
         <Dialog title="Export records" on_close={on_close.clone()}>

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use lab_browse::{
     filter::literal,
     groups::TopicGroup,
-    records::{Content, Export, ExportFormat, Format, GetRecord, Record, Seek, State},
+    records::{Content, Export, ExportFormat, Format, GetRecord, Record, Schemas, Seek, State},
     topics::Topic,
 };
 use yew::prelude::*;
@@ -40,6 +40,7 @@ pub(super) struct RecordProps {
     pub groups: Rc<Vec<TopicGroup>>,
     pub partition: i32,
     pub offset: i64,
+    pub schemas: Schemas,
     /// Receives the filter that selects the record's key.
     pub on_follow: Callback<String>,
     pub on_edit: Callback<Draft>,
@@ -50,7 +51,7 @@ pub(super) struct RecordProps {
 pub(super) fn RecordPanel(props: &RecordProps) -> Html {
     let (name, partition, offset) = (&props.topic.summary.name, props.partition, props.offset);
     let (max_bytes, action) = (use_state(|| 0), use_action());
-    let request = GetRecord { topic: name.clone(), partition, offset, max_bytes: *max_bytes };
+    let request = GetRecord { topic: name.clone(), partition, offset, max_bytes: *max_bytes, schemas: props.schemas };
     let found = use_search(Some(request.clone()), 0);
     let link = link(name, partition, offset).into();
     let (tools, copied) = use_copy_button(&link, &"Copy a link to this record".into(), "link");
@@ -78,7 +79,7 @@ pub(super) fn RecordPanel(props: &RecordProps) -> Html {
         }
     });
     let (topic, seek, format) = (name.clone(), Seek::Offset(offset), ExportFormat::Raw);
-    let export = Export { topic, partition: Some(partition), seek, filter: String::new(), limit: Some(1), format };
+    let export = Export { topic, partition: Some(partition), seek, limit: Some(1), format, ..Export::default() };
     let on_save = download(&action, export, Callback::noop()).reform(drop);
     let on_more = (*max_bytes == 0).then(|| edit(&max_bytes, |it, _| *it = MAX_EDITED_BYTES));
     let heading = html! { <>{ format!("{name}-{partition} ") }<span>{ "offset " }</span>{ number(offset) }</> };

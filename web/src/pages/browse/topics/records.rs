@@ -2,7 +2,11 @@
 
 use std::rc::Rc;
 
-use lab_browse::{filter::EXAMPLES, records::Seek, topics::Topic};
+use lab_browse::{
+    filter::EXAMPLES,
+    records::{Schemas, Seek},
+    topics::Topic,
+};
 use yew::prelude::*;
 
 use super::{export::ExportButton, table::Table};
@@ -65,6 +69,7 @@ pub(super) fn Records(props: &RecordsProps) -> Html {
         <div class="ui-card br-sheet br-records">
             <div class="br-tools">
                 { controls(reading, &props.topic.summary.name, props.topic.partitions.len()) }
+                if cluster.connection().schema_registry_url.is_some() { { schemas(reading) } }
                 <FilterField reading={reading.clone()} />
                 if latest.is_live() { { icon_button(glyph, label, edit(&is_paused, |it, _| *it = !*it)) } }
             </div>
@@ -117,6 +122,18 @@ fn controls(reading: &UseStateHandle<Reading>, topic: &str, partitions: usize) -
             { select("Partition", &names.collect::<Vec<_>>(), reading.partition.map_or(0, |it| it.max(0) as usize + 1), on_partition) }
         </>
     }
+}
+
+/// Renders the choice of the schemas that may decode the records.
+fn schemas(reading: &UseStateHandle<Reading>) -> Html {
+    let name = |schemas| match schemas {
+        Schemas::Topic => "Topic's schemas".to_owned(),
+        Schemas::Shared => "Shared schemas".to_owned(),
+        Schemas::Any => "Any schema".to_owned(),
+    };
+    let current = Schemas::ALL.iter().position(|it| *it == reading.schemas).unwrap_or_default();
+    let on_choose = edit(reading, |reading, index: usize| reading.schemas = Schemas::ALL[index]);
+    select("Decode with", &Schemas::ALL.map(name), current, on_choose)
 }
 
 /// Returns Kafka's name of a partition, or a shorter one if that would not fit in a control.

@@ -100,11 +100,11 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
             let on_edit = edit(&side, |side, draft| *side = Side::Produce(Rc::new(draft)));
             let close = on_close.clone();
             let on_follow = edit(&reading, move |reading, filter| {
-                *reading = Reading { filter, ..Reading::default() };
+                *reading = Reading { filter, schemas: reading.schemas, ..Reading::default() };
                 close.emit(());
             });
             let (key, on_close) = (format!("{partition}@{offset}"), on_close.clone());
-            html! { <RecordPanel {key} topic={topic.clone()} groups={groups.clone()} {partition} {offset} {on_follow} {on_edit} {on_close} /> }
+            html! { <RecordPanel {key} topic={topic.clone()} groups={groups.clone()} {partition} {offset} schemas={reading.schemas} {on_follow} {on_edit} {on_close} /> }
         }
         Side::Produce(draft) => html! {
             <ProducePanel topic={topic.clone()} {draft} kept={kept.clone()} {on_change} on_open={on_open.clone()} on_close={on_close.clone()} />
