@@ -1,5 +1,6 @@
 //! The language that selects records: plain text, or conditions on keys, headers and JSON fields.
 
+mod meaning;
 mod parse;
 
 use std::{cmp::Ordering, fmt};
@@ -164,7 +165,9 @@ impl Condition {
     fn holds(&self, record: &dyn Fields) -> bool {
         match self {
             Self::Text(text) => {
-                let has = |bytes: Option<&[u8]>| bytes.is_some_and(|bytes| contains_in_any_case(bytes, text));
+                let has = |bytes: Option<&[u8]>| {
+                    bytes.is_some_and(|bytes| meaning::any(bytes, |meant| contains_in_any_case(meant, text)))
+                };
                 has(record.key())
                     || has(record.value())
                     || record.any_header(&|name, value| has(Some(name)) || has(value))
@@ -183,14 +186,14 @@ impl Field {
         let content = |bytes: Option<&[u8]>, path: &[Step]| match bytes {
             // A marker is not a tombstone.
             None if record.state().is_marker() => false,
-            _ if path.is_empty() => test.accepts(bytes) && (bytes.is_some() || !matches!(test, Test::Exists)),
-            bytes => bytes.is_some_and(|json| passes_at(json, path, test)),
+            _ if path.is_empty() => test.accepts_stored(bytes) && (bytes.is_some() || !matches!(test, Test::Exists)),
+            bytes => bytes.is_some_and(|json| passes_at(&meaning::without_mark(json), path, test)),
         };
         match self {
             Self::Key(path) => content(record.key(), path),
             Self::Value(path) => content(record.value(), path),
             Self::Header(expected) => {
-                record.any_header(&|name, value| name == expected.as_bytes() && test.accepts(value))
+                record.any_header(&|name, value| name == expected.as_bytes() && test.accepts_stored(value))
             }
             Self::Partition => number(record.partition().into()),
             Self::Offset => number(record.offset()),
@@ -220,9 +223,22 @@ impl Test {
     /// Whether a field that is present passes. `None` is null.
     fn accepts(&self, field: Option<&[u8]>) -> bool {
         match self {
-            Self::Contains(text) => field.is_some_and(|field| memmem::find(field, text.as_bytes()).is_some()),
+            Self::Contains(text) => {
+                field.is_some_and(|field| meaning::any(field, |meant| memmem::find(meant, text.as_bytes()).is_some()))
+            }
             _ => self.compares(|literal| literal.order_of(field)),
         }
+    }
+
+    /// Like [`Self::accepts`], for a whole key, value or header, which equals both its bytes and what they mean.
+    fn accepts_stored(&self, field: Option<&[u8]>) -> bool {
+        let Some(stored) = field.filter(|_| !matches!(self, Self::Contains(_))) else { return self.accepts(field) };
+        self.compares(|literal| {
+            match meaning::any(stored, |meant| literal.order_of(Some(meant)) == Some(Ordering::Equal)) {
+                true => Some(Ordering::Equal),
+                false => literal.order_of(Some(&meaning::content(stored))),
+            }
+        })
     }
 
     fn compares(&self, order_to: impl Fn(&Literal) -> Option<Ordering>) -> bool {

@@ -62,6 +62,76 @@ fn filters_select_by_text_and_by_field() {
     }
 }
 
+/// A record with the same bytes in its key, its value or its header `h`, as `.0` says.
+struct Stored<'a>(&'a str, &'a [u8]);
+
+impl Fields for Stored<'_> {
+    fn partition(&self) -> i32 {
+        0
+    }
+    fn offset(&self) -> i64 {
+        0
+    }
+    fn timestamp(&self) -> i64 {
+        0
+    }
+    fn state(&self) -> State {
+        State::Plain
+    }
+    fn size(&self) -> usize {
+        self.1.len()
+    }
+    fn key(&self) -> Option<&[u8]> {
+        (self.0 == "key").then_some(self.1)
+    }
+    fn value(&self) -> Option<&[u8]> {
+        (self.0 == "value").then_some(self.1)
+    }
+    fn any_header(&self, test: HeaderTest<'_>) -> bool {
+        self.0 == "header.h" && test(b"h", Some(self.1))
+    }
+}
+
+#[test]
+fn a_search_matches_what_the_bytes_mean() {
+    let python = br#"{"city": "M\u00fcnchen", "mood": "\ud83d\ude00", "path": "eu\/de", "say": "a \"b\"\tc"}"#;
+    let envelope = br#"{"payload": "{\"city\": \"M\\u00FCnchen\"}"}"#;
+    let marked = "\u{feff}{\"id\": 7, \"city\": \"München\"}";
+    let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+    let cases: [(&[u8], &str, &str); 11] = [
+        (
+            python,
+            r#"MÜNCHEN; 😀; eu/de; a "b"; "b\"\tc"; "city": "München"; M\u00fc; PART contains München"#,
+            "Munchen",
+        ),
+        (envelope, "München; PART contains München", "PART contains münchen"),
+        (br#"INFO got {"city":"M\u00fcnchen"#, "München", "München\""),
+        (br#""M\u00fcnchen""#, "PART == München; PART > Ma", "PART != München"),
+        (br#"{"a":"\u00fc"}"#, r#"PART == '{"a":"ü"}'; PART == '{"a":"\u00fc"}'"#, "PART == ü"),
+        (br#"{"a": "\ud800 \u12 \x \u00e9\\u00e8"}"#, r"é; \ud800 \u12 \x", "\u{fffd}"),
+        (br"C:\u00fcsers\new", r"\new", "üsers"),
+        (b"\xef\xbb\xbf42", "PART == 42; PART > 5; PART == 0xefbbbf3432", "PART != 42"),
+        (marked.as_bytes(), "münchen", "PART == 7"),
+        (&little, "münchen", "PART == 7"),
+        (&big, "münchen", "PART == 7"),
+    ];
+    for part in ["key", "value", "header.h"] {
+        let matches = |filter: &str, bytes: &[u8]| {
+            Filter::parse(&filter.replace("PART", part)).unwrap().matches(&Stored(part, bytes))
+        };
+        for (bytes, hits, miss) in cases {
+            hits.split(';').for_each(|filter| assert!(matches(filter, bytes), "{part}: {filter}"));
+            assert!(!matches(miss, bytes), "{part}: {miss}");
+            // Truncated text does not panic.
+            (0..bytes.len()).for_each(|end| assert!(!matches("'absent' or PART == absent", &bytes[..end])));
+        }
+        for bytes in [marked.as_bytes(), &little, &big] {
+            assert_eq!(matches("PART.id == 7 and PART.city == München", bytes), part != "header.h");
+        }
+    }
+}
+
 #[test]
 fn a_marker_is_not_a_tombstone() {
     assert!(matches("value == null and not value exists", &Sample(None, State::Plain)));
