@@ -4,6 +4,7 @@ mod diagnosis;
 mod evidence;
 mod history;
 mod reset;
+mod suspects;
 #[cfg(test)]
 mod tests;
 
@@ -13,9 +14,15 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     evidence::Evidence,
     history::History,
-    reset::{CancelReset, Change, ExportOffsets, Method, Plan, PreviewReset, ResetOffsets, ResetState, Target},
+    reset::{
+        CancelReset, Change, ExportOffsets, Method, MovingTarget, Plan, PreviewReset, ResetOffsets, ResetState, Target,
+    },
 };
-use crate::{Command, Connection, Done, api::call};
+use crate::{
+    Command, Connection, Done,
+    api::call,
+    records::{Export, Seek},
+};
 
 /// The most groups in a list, and the most members and partitions in a group's description.
 pub const MAX_ROWS: usize = 200;
@@ -255,10 +262,38 @@ pub struct Finding {
     pub partition: Option<(String, i32)>,
     /// The offset of the record to look at in that partition.
     pub record: Option<i64>,
-    /// Whether skipping that record may help.
+    /// Whether skipping that record may help, and passes no other record.
     pub can_skip: bool,
+    /// The other records that skipping it would pass, if skipping may help and there are any.
+    #[serde(default)]
+    pub others: Option<Others>,
     /// The name of the lesson that explains the finding.
     pub lesson: String,
+}
+
+/// The records between a group's offset and a record that may block it. It is unknown whether they were processed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Others {
+    /// The offset of the first.
+    pub from: i64,
+    pub count: usize,
+}
+
+impl Finding {
+    /// Returns the export of the record and the others that skipping it would pass.
+    pub fn export(&self) -> Option<Export> {
+        let (topic, partition) = self.partition.clone()?;
+        let Others { from, count } = self.others?;
+        let delivered = "state != aborted and state != commit_marker and state != abort_marker";
+        Some(Export {
+            topic,
+            partition: Some(partition),
+            seek: Seek::Offset(from),
+            filter: format!("offset <= {} and {delivered}", self.record?),
+            limit: Some(count as u64 + 1),
+            ..Export::default()
+        })
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -226,6 +226,11 @@ impl State {
     pub fn is_marker(self) -> bool {
         matches!(self, Self::CommitMarker | Self::AbortMarker)
     }
+
+    /// Whether the entry is a record that consumers of either isolation level are given, now or once it is committed.
+    pub fn is_delivered(self) -> bool {
+        !self.is_marker() && self != Self::Aborted
+    }
 }
 
 /// A key, a value or a header's value.

@@ -1,6 +1,9 @@
 //! Describing groups, and resetting, exporting and restoring their offsets.
 
-use std::process::{Child, Stdio};
+use std::{
+    io::{BufRead, BufReader},
+    process::{Child, Stdio},
+};
 
 use kafka_lab::{
     admin::Client,
@@ -9,8 +12,8 @@ use kafka_lab::{
 use lab_browse::{
     cluster::DescribeCluster,
     groups::{
-        CancelReset, DeleteGroup, DescribeGroup, ExportOffsets, Group, Kind, ListGroups, Method, Plan, PreviewReset,
-        ResetOffsets, ResetState, Status, Target, TopicGroups,
+        CancelReset, DeleteGroup, DescribeGroup, ExportOffsets, Finding, Group, Kind, ListGroups, Method, Others, Plan,
+        PreviewReset, ResetOffsets, ResetState, Status, Target, TopicGroups,
     },
 };
 use lab_core::{
@@ -157,7 +160,8 @@ fn a_reset_and_its_command_commit_what_was_previewed() {
         (Some(1), Target::Latest, [5, 10]),
         (Some(0), Target::Shift(-2), [3, 5]),
         (Some(1), Target::Skip(None), [5, 6]),
-        (Some(1), Target::Skip(Some(7)), [5, 8]),
+        (Some(1), Target::Skip(Some(5)), [5, 6]),
+        (Some(1), Target::SkipWithOthers { record: 7, others: 2 }, [5, 8]),
     ] {
         reset(&browser, &group, &topic, Target::Offset(5));
         let plan = browser.call(&request(&group, &topic, partition, to));
@@ -174,13 +178,15 @@ fn a_reset_and_its_command_commit_what_was_previewed() {
         });
     browser.shell(&format!("seq 3 | kafka-lab produce {topic} --partition 0 --bootstrap $B"));
     browser.call(&latest);
-    browser.assert_rejects(&skip, 400, "has changed from 5 to 10");
-    let deletion = format!(r#"{{"version":1,"partitions":[{{"topic":"{topic}","partition":0,"offset":11}}]}}"#);
+    assert_eq!(offsets(&browser, &group), [13, 10], "the end is looked up when the reset is applied");
+    browser.assert_rejects(&skip, 400, "has changed from 5 to 13");
+    browser.shell(&format!("seq 3 | kafka-lab produce {topic} --partition 0 --bootstrap $B"));
+    let deletion = format!(r#"{{"version":1,"partitions":[{{"topic":"{topic}","partition":0,"offset":14}}]}}"#);
     browser.shell(&format!(
         "echo '{deletion}' >d.json; kafka-lab tool kafka-delete-records --bootstrap-server $B --offset-json-file d.json"
     ));
     browser.assert_rejects(&earliest, 400, "offset 0 is outside");
-    assert_eq!(offsets(&browser, &group), [10, 10]);
+    assert_eq!(offsets(&browser, &group), [13, 10]);
     until(&browser, &group, |group| group.findings[0].title.ends_with("is out of range"));
     for (partition, to, words) in [
         (Some(1), Target::Skip(None), "no record was found"),
@@ -190,6 +196,76 @@ fn a_reset_and_its_command_commit_what_was_previewed() {
     ] {
         browser.assert_rejects(&request(&group, &topic, partition, to), 400, words);
     }
+}
+
+#[test]
+fn a_skip_passes_only_as_many_records_as_it_names() {
+    let browser = Browser::start();
+    let (topic, group) = (orders(&browser), unique("g"));
+    let skip = |to| request(&group, &topic, Some(0), to);
+    lab::until("a coordinator", || browser.try_call(&skip(Target::Skip(Some(0)))).ok());
+    browser.assert_rejects(&skip(Target::Skip(Some(3))), 400, "would also skip 3 other records");
+    reset(&browser, &group, &topic, Target::Offset(5));
+    browser.assert_rejects(&skip(Target::Skip(Some(6))), 400, "would also skip 1 other record.");
+    browser.assert_rejects(&skip(Target::SkipWithOthers { record: 8, others: 2 }), 400, "3 other records");
+
+    let others = Some(Others { from: 5, count: 3 });
+    let finding = Finding { partition: Some((topic.clone(), 0)), record: Some(8), others, ..Finding::default() };
+    let (_, file) = browser.http(&browser.call(&finding.export().unwrap()).url, &[], None);
+    let offset = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["offset"].as_i64().unwrap();
+    assert_eq!(String::from_utf8(file).unwrap().lines().map(offset).collect::<Vec<_>>(), [5, 6, 7, 8]);
+}
+
+#[test]
+fn a_reset_that_is_applied_later_does_not_change_direction() {
+    let browser = Browser::start();
+    let (topic, group) = (orders(&browser), unique("g"));
+    let preview = |to| ResetOffsets { plan: browser.call(&request(&group, &topic, Some(0), to)), method: Method::Now };
+    reset(&browser, &group, &topic, Target::Offset(5));
+    let file = Target::File(format!("{topic},0,7").into());
+    let [forward, restore, backward, future] =
+        [Target::Offset(7), file, Target::Offset(2), Target::Time(i64::MAX)].map(preview);
+    reset(&browser, &group, &topic, Target::Offset(1));
+    browser.assert_rejects(&backward, 400, "would now move the group forward");
+    reset(&browser, &group, &topic, Target::Offset(9));
+    browser.assert_rejects(&forward, 400, "would now move the group backward");
+    browser.assert_rejects(&restore, 400, "would now move the group backward");
+    browser.call(&backward);
+    let applied = ResetState::Applied(format!("{topic}-0 from offset 9 to offset 2"));
+    assert_eq!(until(&browser, &group, |_| true).reset, Some(applied));
+    browser.shell(&format!("seq 3 | kafka-lab produce {topic} --partition 0 --bootstrap $B"));
+    browser.call(&future);
+    assert_eq!(offsets(&browser, &group), [13, 9]);
+}
+
+#[test]
+fn a_waiting_reset_to_the_latest_offset_uses_the_end_at_that_time() {
+    let browser = Browser::start();
+    let (topic, by_command, by_page) = (orders(&browser), unique("command"), unique("page"));
+    let groups = [&by_command, &by_page];
+    let members = groups.map(|group| Consumer::join(&browser, &topic, group, "consumer"));
+    for group in groups {
+        until(&browser, group, |group| group.members.len() == 1);
+    }
+    let plan = browser.call(&request(&by_page, &topic, Some(0), Target::Latest));
+    let shown = browser.call(&ResetOffsets { plan, method: Method::WhenEmpty }).command;
+    assert!(shown.contains("--partition 0 --to latest --wait"), "{shown}");
+    let reset = ["groups", "reset-offsets", &by_command, "--topic", &topic, "--partition", "0", "--to", "latest"];
+    let mut command = lab::lab(&[&reset[..], &["--wait", "--json", "--bootstrap", &browser.bootstrap]].concat());
+    let mut command = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut notes = BufReader::new(command.stderr.take().unwrap()).lines();
+    assert!(notes.any(|line| line.unwrap().contains("waiting until")));
+
+    browser.shell(&format!("seq 10 | kafka-lab produce {topic} --partition 0 --bootstrap $B"));
+    for (member, group) in members.iter().zip(groups) {
+        until(&browser, group, |group| group.partitions.first().is_some_and(|it| it.offset == Some(20)));
+        lab::signal(member.0.id(), "TERM");
+    }
+    let printed: serde_json::Value = serde_json::from_slice(&command.wait_with_output().unwrap().stdout).unwrap();
+    assert_eq!([&printed["offsets"][0]["from"], &printed["offsets"][0]["to"]], [20, 20]);
+    let applied = until(&browser, &by_page, |group| !matches!(group.reset, Some(ResetState::Waiting(_))));
+    assert_eq!(applied.reset, Some(ResetState::Applied(format!("{topic}-0 from offset 20 to offset 20"))));
+    assert_eq!(groups.map(|group| offsets(&browser, group)[0]), [20, 20]);
 }
 
 #[test]
@@ -301,9 +377,8 @@ fn a_marker_is_not_lag_and_an_open_transaction_is_named() {
     let console = ["tool", "kafka-console-consumer", "--bootstrap-server", &browser.bootstrap, "--topic", &topic];
     let _member =
         Consumer::start(&[&console[..], &["--group", &group, "--isolation-level", "read_committed"]].concat());
-    let finding = until(&browser, &group, |group| group.summary.status == Some(Status::Stalled)).findings.remove(0);
-    assert!(
-        finding.title.contains("open transaction") && finding.record == Some(4) && !finding.can_skip,
-        "{finding:?}"
-    );
+    let is_named = |finding: &Finding| finding.title.contains("open transaction");
+    let group = until(&browser, &group, |group| group.findings.iter().any(is_named));
+    let finding = group.findings.into_iter().find(is_named).unwrap();
+    assert!(finding.record == Some(4) && !finding.can_skip, "{finding:?}");
 }

@@ -55,6 +55,7 @@ async fn recover(server: &Server, bootstrap: &str, kafka: &Kafka) {
         Process(java(kafka).arg(source).arg(bootstrap).stdout(File::create(&output).unwrap()).spawn().unwrap());
 
     let page = Page::open(&server.url("/#groups"), 1440, 900).await;
+    // The server sees no frequent commits of this group, so it watches for a minute.
     until_text(&page, "table[aria-label=Groups] tbody tr:has([href='#group=billing'])", "Stalled").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
     follow(&page, "billing").await;

@@ -5,7 +5,8 @@
 
 use super::{
     Evidence, Finding, History, Kind, Level, Log, Partition, Status,
-    history::{Track, WINDOW_MS},
+    history::{RARE_COMMITS_MS, Track, WINDOW_MS},
+    suspects,
 };
 
 /// The duration from which a rebalance is a problem rather than a note.
@@ -24,9 +25,17 @@ pub(super) fn diagnose(history: &History) -> Vec<Finding> {
     for rule in rules {
         // Each partition is explained by the first rule that applies to it, and each rule is reported once.
         let mut found = Vec::new();
-        cases.retain(|case| rule(case).map(|finding| found.push(finding)).is_none());
+        let mut unexplained = Vec::new();
+        for case in cases {
+            match rule(&case) {
+                Some(finding) => found.push((suspects::distance(case.track.evidence.as_ref()), finding)),
+                None => unexplained.push(case),
+            }
+        }
+        cases = unexplained;
         let others = found.len().saturating_sub(1) as i64;
-        let Some(mut finding) = found.into_iter().min_by_key(|finding| !finding.can_skip) else { continue };
+        // A consumer that is stuck on one partition stalls its others too.
+        let Some((_, mut finding)) = found.into_iter().min_by_key(|(distance, _)| *distance) else { continue };
         if others > 0 {
             finding.observation += &format!(" This finding also applies to {}.", counted(others, "other partition"));
         }
@@ -68,29 +77,24 @@ impl<'a> Case<'a> {
         format!("has not moved from {} for {bound}{}", number(offset), duration(self.partition.unchanged_ms))
     }
 
-    /// Adds the record that is most likely to block the group, which would read from `from`.
-    fn with_suspect(&self, finding: Finding, from: i64) -> Finding {
-        let Some(Evidence { next: Some(next), suspect, .. }) = &self.track.evidence else { return finding };
-        let (record, cause) = match suspect {
-            Some((offset, why)) if offset == next => (*offset, format!("The likely cause is the next record, which {why}.")),
-            Some((offset, why)) => (
-                *offset,
-                format!(
-                    "A possible cause is the record at offset {}, which {why}. A consumer that fails on it may not \
-                     have committed the {} before it.",
-                    number(*offset),
-                    counted(offset - from, "offset")
-                ),
-            ),
-            None => (
-                *next,
-                "No waiting record stands out from those around it. The consumer may be failing on one of them, waiting \
-                 for another system, or committing rarely: its log will show which."
-                    .into(),
-            ),
-        };
-        let advice = format!("{cause} {}", finding.advice).trim_end().into();
-        Finding { advice, record: Some(record), can_skip: suspect.is_some(), ..finding }
+    /// Adds the record that may block the group to `finding`.
+    fn with_suspect(&self, finding: Finding) -> Finding {
+        match &self.track.evidence {
+            Some(evidence) => suspects::add(finding, evidence),
+            None => finding,
+        }
+    }
+
+    fn has_suspect(&self) -> bool {
+        self.track.evidence.as_ref().is_some_and(Evidence::has_suspect)
+    }
+
+    /// Returns a sentence about the consumer's commit interval, if that is unknown and may explain a standstill.
+    fn unknown_interval(&self) -> &'static str {
+        match self.track.has_seen_commit || self.history.restarts(self.track).is_some() {
+            true => "",
+            false => " No commit was seen yet, so the consumer may just commit rarely.",
+        }
     }
 }
 
@@ -142,20 +146,24 @@ fn out_of_range(case: &Case) -> Option<Finding> {
 }
 
 fn open_transaction(case: &Case) -> Option<Finding> {
-    let offset = case.partition.offset.filter(|_| case.partition.status == Some(Status::Stalled))?;
+    let is_stalled = case.partition.status == Some(Status::Stalled);
+    let is_watched = case.partition.status.is_none() && case.partition.owner.is_some();
+    let offset =
+        case.partition.offset.filter(|_| is_stalled || (is_watched && case.partition.unchanged_ms >= WINDOW_MS))?;
     let next = case.track.evidence.as_ref().and_then(|evidence| evidence.next).unwrap_or(offset);
     // A group that has committed beyond the last stable offset does not wait for it.
     if case.log.stable >= case.log.end || !(offset..=next).contains(&case.log.stable) {
         return None;
     }
+    let (verb, level) = if is_stalled { ("is stalled", Level::Problem) } else { ("may be waiting", Level::Note) };
     let finding = case.finding(
-        format!("{} is stalled at an open transaction in {}", case.group, case.partition.name()),
+        format!("{} {verb} at an open transaction in {}", case.group, case.partition.name()),
         format!("its offset {}, and the last stable offset is {}.", case.standstill(offset), number(case.log.stable)),
         "A consumer with isolation.level=read_committed waits there until the transaction is committed, is aborted or \
          times out, so skipping records would not help it. kafka-transactions find-hanging looks for a hanging one.",
         "transaction-internals",
     );
-    Some(Finding { record: Some(case.log.stable), ..finding })
+    Some(Finding { level, record: Some(case.log.stable), ..finding })
 }
 
 fn stalled(case: &Case) -> Option<Finding> {
@@ -170,24 +178,29 @@ fn stalled(case: &Case) -> Option<Finding> {
         (None, None) => format!("the group has members, but its offset {standstill}."),
     };
     let title = format!("{} is stalled on {}", case.group, case.partition.name());
-    let advice = "More consumers would not help: a partition has one owner.";
-    Some(case.with_suspect(case.finding(title, observation, advice, "poison-pill"), offset))
+    let advice = format!("More consumers would not help: a partition has one owner.{}", case.unknown_interval());
+    Some(case.with_suspect(case.finding(title, observation, advice, "poison-pill")))
 }
 
 fn never_committed(case: &Case) -> Option<Finding> {
     let is_waiting = case.partition.offset.is_none() && case.log.start < case.log.end && case.kind != Kind::Share;
-    if !is_waiting || case.partition.unchanged_ms < WINDOW_MS {
+    let is_crash_loop = case.history.restarts(case.track).is_some();
+    if !is_waiting || case.partition.unchanged_ms < if is_crash_loop { WINDOW_MS } else { RARE_COMMITS_MS } {
         return None;
     }
     let finding = case.finding(
         format!("{} has no committed offset in {}", case.group, case.partition.name()),
-        format!("the partition has records, and was first seen assigned {} ago.", duration(case.partition.unchanged_ms)),
-        "This is harmless if the consumer started at the end (auto.offset.reset=latest) and has had nothing to read, or \
-         if it stores its offsets elsewhere.",
+        format!(
+            "the partition has records, and was first seen assigned {} ago.",
+            duration(case.partition.unchanged_ms)
+        ),
+        "Its position is therefore unknown. This is harmless if the consumer started at the end \
+         (auto.offset.reset=latest) and has had nothing to read, or if it stores its offsets elsewhere.",
         "where-a-group-begins",
     );
-    Some(match case.track.evidence.as_ref().is_some_and(|evidence| evidence.suspect.is_some()) {
-        true => case.with_suspect(finding, case.log.start),
+    // Only a crash loop shows that anything is wrong.
+    Some(match is_crash_loop && case.has_suspect() {
+        true => case.with_suspect(finding),
         false => Finding { level: Level::Note, ..finding },
     })
 }
@@ -200,7 +213,10 @@ fn stopped(case: &Case) -> Option<Finding> {
         Kind::OffsetsOnly => case.finding(
             format!("{group} has stopped committing in {name}"),
             format!("the lag is {lag}, and the offset {standstill}."),
-            "No consumer has joined this group, so Kafka cannot tell whether one is running.",
+            format!(
+                "No consumer has joined this group, so Kafka cannot tell whether one is running.{}",
+                case.unknown_interval()
+            ),
             "committed-means-next",
         ),
         _ if case.history.group.is_active() => case.finding(
@@ -217,16 +233,12 @@ fn stopped(case: &Case) -> Option<Finding> {
         ),
     };
     // A crash leaves the same trace as a shutdown, and so does a crash loop whose runs fall between the samples.
-    let Some(Evidence { next: Some(next), suspect: Some((record, why)), .. }) = &case.track.evidence else {
+    if !case.has_suspect() {
         return Some(finding);
-    };
-    let place =
-        if record == next { "the next record".into() } else { format!("the record at offset {}", number(*record)) };
-    let advice = format!(
-        "{} If its consumer crashed, or keeps crashing as soon as it starts, look at {place}, which {why}.",
-        finding.advice
-    );
-    Some(Finding { advice, record: Some(*record), can_skip: true, ..finding })
+    }
+    let advice = format!("{} It is unknown whether its consumer was stopped or has crashed.", finding.advice);
+    let suspected = case.with_suspect(Finding { advice: String::new(), ..finding });
+    Some(Finding { advice: format!("{advice} {}", suspected.advice), ..suspected })
 }
 
 fn falling_behind(case: &Case) -> Option<Finding> {
@@ -275,7 +287,7 @@ fn idle_members(history: &History) -> Option<Finding> {
 fn overview(history: &History) -> Finding {
     let (group, name) = (&history.group, &history.group.summary.name);
     let lag = group.summary.lag.map(number);
-    let has_advanced = group.partitions.iter().filter_map(|it| history.track(it)).any(Track::has_advanced);
+    let is_new = |it: &Partition| it.owner.is_some() && it.offset.is_none() && it.unchanged_ms < RARE_COMMITS_MS;
     match (group.summary.kind, lag, group.summary.status) {
         (Kind::Connect, ..) => Finding {
             advice:
@@ -297,6 +309,7 @@ fn overview(history: &History) -> Finding {
                 "share-groups",
             )
         },
+        (_, None, _) if group.partitions.iter().any(is_new) => watching(history, None),
         (_, None, _) => {
             note(format!("{name} has no lag to show"), "it has committed no offsets.".into(), "committed-means-next")
         }
@@ -306,23 +319,41 @@ fn overview(history: &History) -> Finding {
         (_, Some(lag), Some(_)) => {
             Finding { level: Level::Good, ..note(format!("{name} is keeping up"), format!("its lag is {lag}."), "lag") }
         }
-        (_, Some(lag), None) => {
-            let progress = if has_advanced { ", and it has committed new offsets" } else { "" };
-            let advice = format!("A diagnosis needs at least {} of samples.", duration(WINDOW_MS));
-            Finding { advice, ..note(format!("Watching {name}"), format!("its lag is {lag}{progress}."), "lag") }
-        }
+        (_, Some(lag), None) => watching(history, Some(lag)),
     }
 }
 
+/// Describes a group whose samples do not yet allow a verdict.
+fn watching(history: &History, lag: Option<String>) -> Finding {
+    let tracked = || history.group.partitions.iter().filter_map(|it| Some((it, history.track(it)?)));
+    let unjudged = || tracked().filter(|(partition, _)| partition.status.is_none());
+    let progress = match unjudged().find(|(_, track)| !track.has_seen_commit) {
+        Some(_) if tracked().all(|(_, track)| !track.has_seen_commit) => "no commit seen yet".into(),
+        Some((partition, _)) => format!("no commit seen yet in {}", partition.name()),
+        None => "it has committed new offsets".into(),
+    };
+    let observation = match lag {
+        Some(lag) => format!("{progress}, and its lag is {lag}."),
+        None => format!("{progress}."),
+    };
+    let advice = match unjudged().map(|(_, track)| track.window_ms()).max().unwrap_or(WINDOW_MS) {
+        RARE_COMMITS_MS => {
+            "Some consumers commit only once a minute, so a diagnosis takes a little longer than that.".into()
+        }
+        window_ms => format!("A diagnosis needs at least {} of samples.", duration(window_ms)),
+    };
+    Finding { advice, ..note(format!("Watching {}", history.group.summary.name), observation, "lag") }
+}
+
 /// Formats a number with thousands separators.
-fn number(value: i64) -> String {
+pub(super) fn number(value: i64) -> String {
     match value {
         -999..=999 => value.to_string(),
         _ => format!("{},{:03}", number(value / 1000), (value % 1000).abs()),
     }
 }
 
-fn counted(count: i64, noun: &str) -> String {
+pub(super) fn counted(count: i64, noun: &str) -> String {
     format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
 }
 

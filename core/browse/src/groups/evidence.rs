@@ -20,22 +20,38 @@ pub struct Evidence {
     pub(super) until: i64,
     /// The first record from there that is neither a marker nor aborted.
     pub(super) next: Option<i64>,
-    /// The first record from there that differs from nearly all others, and a predicate that says how.
-    pub(super) suspect: Option<(i64, String)>,
+    /// The first record from there that differs from nearly all others.
+    pub(super) suspect: Option<Suspect>,
+    /// The number of records that wait before the suspect.
+    pub(super) before_suspect: usize,
+    /// The record just before `from`, if it differs from nearly all others. The group may not have processed it,
+    /// because librdkafka by default stores an offset when it hands the record over (`enable.auto.offset.store`).
+    pub(super) previous: Option<Suspect>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Suspect {
+    pub(super) offset: i64,
+    /// A predicate that says how the record differs.
+    pub(super) difference: String,
 }
 
 impl Evidence {
     /// Examines `records`, which are all records from somewhat before `from` up to `until`, in order.
     pub fn of(records: &[Record], from: i64, until: i64) -> Self {
-        let is_delivered = |record: &&Record| !record.state.is_marker() && record.state != State::Aborted;
-        let records: Vec<&Record> = records.iter().filter(is_delivered).collect();
-        let next = records.iter().map(|record| record.offset).find(|offset| *offset >= from);
-        Self { from, until, next, suspect: suspect(&records, from) }
+        let records: Vec<&Record> = records.iter().filter(|record| record.state.is_delivered()).collect();
+        let shapes: Vec<(i64, Shape)> = records.iter().map(|record| (record.offset, Shape::of(record))).collect();
+        let waiting = &records[records.partition_point(|record| record.offset < from)..];
+        let corrupt = waiting.iter().find(|record| record.state == State::Corrupt);
+        let corrupt = corrupt.map(|it| Suspect { offset: it.offset, difference: "is in a corrupt batch".into() });
+        let suspect = corrupt.into_iter().chain(first_outlier(&shapes, from)).min_by_key(|it| it.offset);
+        let before_suspect = suspect.as_ref().map_or(0, |it| waiting.partition_point(|other| other.offset < it.offset));
+        let previous = first_outlier(&shapes, from.saturating_sub(1)).filter(|it| it.offset < from);
+        Self { from, until, next: waiting.first().map(|record| record.offset), suspect, before_suspect, previous }
     }
 
-    /// Returns the offset of the next record that the group would be given.
-    pub fn next(&self) -> Option<i64> {
-        self.next
+    pub(super) fn has_suspect(&self) -> bool {
+        self.suspect.is_some() || self.previous.is_some()
     }
 }
 
@@ -84,21 +100,18 @@ fn fields(json: &str) -> Option<BTreeMap<String, &'static str>> {
     Some(object.iter().map(|(name, value)| (name.clone(), kind(value))).collect())
 }
 
-fn suspect(records: &[&Record], from: i64) -> Option<(i64, String)> {
-    let shapes: Vec<(i64, Shape)> = records.iter().map(|record| (record.offset, Shape::of(record))).collect();
-    let corrupt = records.iter().find(|record| record.state == State::Corrupt && record.offset >= from);
-    let corrupt = corrupt.map(|record| (record.offset, "is in a corrupt batch".to_owned()));
-    let format = outlier(&shapes, from, |shape| Some(shape.format.clone()));
+/// Returns the first record at or after `from` whose format or fields are rare.
+fn first_outlier(shapes: &[(i64, Shape)], from: i64) -> Option<Suspect> {
+    let format = outlier(shapes, from, |shape| Some(shape.format.clone()));
     let names: BTreeSet<&String> =
         shapes.iter().flat_map(|(_, shape)| shape.fields.iter().flatten()).map(|it| it.0).collect();
-    let fields =
-        names.into_iter().take(MAX_FIELDS).filter_map(|name| outlier(&shapes, from, |shape| shape.field(name)));
-    corrupt.into_iter().chain(format).chain(fields).min_by_key(|(offset, _)| *offset)
+    let fields = names.into_iter().take(MAX_FIELDS).filter_map(|name| outlier(shapes, from, |shape| shape.field(name)));
+    format.into_iter().chain(fields).min_by_key(|it| it.offset)
 }
 
 /// Returns the first record at or after `from` whose `property` is rare. A property of a record before `from` does not
-/// count, because the group has handled it.
-fn outlier(shapes: &[(i64, Shape)], from: i64, property: impl Fn(&Shape) -> Option<String>) -> Option<(i64, String)> {
+/// count, because the group has got past it.
+fn outlier(shapes: &[(i64, Shape)], from: i64, property: impl Fn(&Shape) -> Option<String>) -> Option<Suspect> {
     let values: Vec<(i64, String)> = shapes.iter().filter_map(|(at, shape)| Some((*at, property(shape)?))).collect();
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for (_, value) in &values {
@@ -111,5 +124,5 @@ fn outlier(shapes: &[(i64, Shape)], from: i64, property: impl Fn(&Shape) -> Opti
     }
     let (handled, waiting) = values.split_at(values.partition_point(|(offset, _)| *offset < from));
     let (offset, value) = waiting.iter().find(|(_, it)| it != usual && handled.iter().all(|(_, other)| other != it))?;
-    Some((*offset, format!("{value}, whereas the typical record around it {usual}")))
+    Some(Suspect { offset: *offset, difference: format!("{value}, whereas the typical record around it {usual}") })
 }

@@ -10,6 +10,9 @@ use lab_runtime::metrics::{LagSample, LagStatus};
 use super::{Evidence, Group, Kind, MAX_ROWS, Partition, Position, Sample, Status, Summary, TopicGroup, diagnosis};
 
 pub(super) const WINDOW_MS: i64 = LagStatus::WINDOW_SECONDS as i64 * 1000;
+/// The window until a consumer is known to commit more often: the 60 s of a Connect sink (`offset.flush.interval.ms`),
+/// and the longest pause between samples.
+pub(super) const RARE_COMMITS_MS: i64 = 65_000;
 /// The limit to which the window grows for a consumer that commits rarely.
 const MAX_WINDOW_MS: i64 = 150_000;
 const KEPT_MS: i64 = 600_000;
@@ -49,6 +52,12 @@ pub(super) struct Track {
     waiting_since_ms: Option<i64>,
     /// The time for which the previous offset had a lag, which estimates the consumer's commit interval.
     last_wait_ms: i64,
+    /// The time between the last two offset commits that were seen, which is at least the consumer's commit interval.
+    commit_gap_ms: Option<i64>,
+    /// Whether the offset has appeared or advanced while it was watched, since the last reset.
+    pub(super) has_seen_commit: bool,
+    /// Whether a consumer may be running normally, and so be just waiting for its next offset commit.
+    may_commit_later: bool,
     /// The last time at which the partition had an owner or an offset.
     used_at_ms: i64,
     pub(super) evidence: Option<Evidence>,
@@ -67,8 +76,10 @@ impl Track {
     }
 
     /// Returns the length of the window. Kafka Streams commits only every 30 s by default, and Connect every 60 s.
-    fn window_ms(&self) -> i64 {
-        (2 * self.last_wait_ms).clamp(WINDOW_MS, MAX_WINDOW_MS)
+    pub(super) fn window_ms(&self) -> i64 {
+        let interval_ms = self.commit_gap_ms.map_or(RARE_COMMITS_MS, |gap_ms| (2 * gap_ms).min(RARE_COMMITS_MS));
+        let least_ms = if self.may_commit_later { interval_ms.max(WINDOW_MS) } else { WINDOW_MS };
+        (2 * self.last_wait_ms).clamp(least_ms, MAX_WINDOW_MS)
     }
 
     /// Returns the samples from the last one that is at least a window old, or else all that may be judged.
@@ -83,8 +94,13 @@ impl Track {
         // A consumer that commits the offset after its last record never passes a transaction's marker.
         let is_done = self.evidence.as_ref().is_some_and(|found| found.next.is_none() && found.until >= last.end);
         // A lag of zero anywhere in the window is `Ok`, so the rest of the window is not needed.
-        if is_done || self.window().iter().any(|sample| sample.offset == sample.end) {
+        let caught_up = self.window().iter().rfind(|sample| sample.offset == sample.end);
+        if is_done || caught_up.is_some_and(|sample| self.has_advanced() || last.at_ms - sample.at_ms <= WINDOW_MS) {
             return Some(Status::Ok);
+        }
+        // Without a commit, a lag of zero long ago does not show that the group keeps up.
+        if caught_up.is_some() {
+            return None;
         }
         let samples: Vec<_> = self.window().iter().map(|it| LagSample { committed: it.offset, end: it.end }).collect();
         LagStatus::of(&samples, has_owner).filter(|_| last.at_ms - first.at_ms >= self.window_ms()).map(Status::from)
@@ -148,7 +164,10 @@ impl History {
 
     /// Judges the lag only by the samples from `at_ms` on. Otherwise, a reset would look like the group's progress.
     pub fn restart_window(&mut self, at_ms: i64) {
-        self.tracks.values_mut().for_each(|track| track.judged_since_ms = at_ms);
+        for track in self.tracks.values_mut() {
+            track.judged_since_ms = at_ms;
+            track.has_seen_commit = false;
+        }
         self.judge();
     }
 
@@ -168,15 +187,22 @@ impl History {
     }
 
     fn track_partition(&mut self, partition: &Partition, at_ms: i64) {
-        let new = || Track { judged_since_ms: at_ms, unchanged_since_ms: at_ms, ..Track::default() };
+        let offset = partition.offset;
+        let new = || Track { offset, judged_since_ms: at_ms, unchanged_since_ms: at_ms, ..Track::default() };
         let track = self.tracks.entry(key(partition)).or_insert_with(new);
         if track.offset != partition.offset {
             // An offset that moves backward was reset. The first sample after a known reset shows its offset.
             let waited_ms = track.waiting_since_ms.take().map_or(0, |since_ms| at_ms - since_ms);
             if partition.offset < track.offset || track.window().is_empty() {
                 (track.judged_since_ms, track.last_wait_ms) = (at_ms, 0);
+                track.has_seen_commit = track.offset.is_none();
             } else {
+                // The time before the first commit that is seen may be any part of the interval.
+                if track.has_advanced() {
+                    track.commit_gap_ms = Some(at_ms - track.unchanged_since_ms);
+                }
                 track.last_wait_ms = waited_ms;
+                track.has_seen_commit = true;
             }
             (track.offset, track.unchanged_since_ms, track.evidence) = (partition.offset, at_ms, None);
         }
@@ -196,8 +222,11 @@ impl History {
         let mut partitions = std::mem::take(&mut self.group.partitions);
         for partition in &mut partitions {
             let Some(track) = self.track(partition) else { continue };
-            let has_owner = partition.owner.is_some() || hides_owners || self.restarts(track).is_some();
-            partition.status = track.status(has_owner).filter(|_| kind != Kind::Share);
+            let is_crash_loop = self.restarts(track).is_some();
+            let is_owned = partition.owner.is_some() || hides_owners;
+            let track = self.tracks.get_mut(&key(partition)).expect("it was just found");
+            track.may_commit_later = (is_owned || kind == Kind::OffsetsOnly) && !is_crash_loop;
+            partition.status = track.status(is_owned || is_crash_loop).filter(|_| kind != Kind::Share);
             partition.unchanged_ms = self.at_ms - track.unchanged_since_ms;
         }
         // The group is not known to be OK while one of its partitions is still being watched.
@@ -227,7 +256,7 @@ impl History {
                 Some(partition.offset.unwrap_or(log.start)).filter(|from| (log.start..log.end).contains(from))?;
             // New records can reveal a suspect, until enough of them have been compared.
             let is_settled =
-                |found: &Evidence| found.suspect.is_some() || (found.next.is_some() && found.until - from >= 20);
+                |found: &Evidence| found.has_suspect() || (found.next.is_some() && found.until - from >= 20);
             let is_known = |found: &Evidence| found.from == from && (found.until >= log.end || is_settled(found));
             let is_missing = !self.track(partition)?.evidence.as_ref().is_some_and(is_known);
             (is_missing && partition.unchanged_ms >= EVIDENCE_AFTER_MS).then_some((partition, from))

@@ -27,13 +27,19 @@ pub enum Target {
     /// The first record at or after this time, in Unix milliseconds.
     Time(i64),
     Shift(i64),
-    /// Just past the record at this offset of one partition. `None` means the next record that the group would read.
+    /// Just past one record of one partition, which must be the next that the group would read. The offset, if it is
+    /// given, must be that record's.
     Skip(Option<i64>),
+    /// Just past the record at the offset `record`, provided that exactly `others` records wait before it.
+    SkipWithOthers {
+        record: i64,
+        others: usize,
+    },
     /// The offsets in a file of Kafka's CSV format, whichever topic is selected.
     File(Vec<u8>),
 }
 
-/// The exact offsets that a reset commits.
+/// The offsets that a reset commits.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     pub group: String,
@@ -42,6 +48,19 @@ pub struct Plan {
     pub is_relative: bool,
     /// A message for each way in which the plan differs from the request.
     pub notes: Vec<String>,
+    /// The target, if it must be resolved again when the plan is applied.
+    #[serde(default)]
+    pub moving: Option<MovingTarget>,
+}
+
+/// A target whose offset grows with the log: the end, or a time that no record has reached yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MovingTarget {
+    /// The time in Unix milliseconds, or `None` for the end.
+    pub time: Option<i64>,
+    /// The topic and the partition that were requested, for the equivalent command.
+    pub topic: Option<String>,
+    pub partition: Option<i32>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,9 +106,13 @@ impl ResetOffsets {
             let command = command.flag("--wait", self.method == Method::WhenEmpty);
             command.flag("--remove-members", self.method == Method::RemoveMembers).line(connection)
         };
+        let reset = Command::new("groups reset-offsets").operand(&self.plan.group);
+        if let Some(MovingTarget { time, topic, partition }) = &self.plan.moving {
+            let to = time.map_or("latest".into(), |time| format!("@{time}"));
+            return line(reset.options("--topic", topic).options("--partition", partition).option("--to", to));
+        }
         if let [Change { topic, partition, to, .. }] = &self.plan.changes[..] {
-            let command = Command::new("groups reset-offsets").operand(&self.plan.group).option("--topic", topic);
-            return line(command.option("--partition", partition).option("--to", to));
+            return line(reset.option("--topic", topic).option("--partition", partition).option("--to", to));
         }
         let rows = self.plan.changes.iter().map(|it| quote(&format!("{},{},{}", it.topic, it.partition, it.to)));
         let restore = Command::new("groups restore-offsets").operand(&self.plan.group).option("--from-file", "-");
@@ -103,7 +126,7 @@ impl ResetOffsets {
 pub enum ResetState {
     /// The server waits for the group to be empty. The text describes the plan.
     Waiting(String),
-    /// The offsets were committed. The text describes the plan.
+    /// The offsets were committed. The text describes them, and those that they replaced.
     Applied(String),
     /// The server has stopped waiting, for this reason.
     Failed(String),

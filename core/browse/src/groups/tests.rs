@@ -51,8 +51,8 @@ fn first(history: &History) -> Finding {
 
 #[test]
 fn a_stalled_group_is_linked_to_the_record_that_stands_out() {
-    assert_eq!(first(&watch(14, |_| group(2, 6))).title, "Watching g");
-    let stalled = || watch(15, |_| group(2, 6));
+    assert_eq!(first(&watch(64, |_| group(2, 6))).title, "Watching g");
+    let stalled = || watch(65, |_| group(2, 6));
     for (values, record, cause) in [
         ([JSON, JSON, "{oops", JSON, JSON, JSON], 2, "The likely cause is the next record, which is invalid JSON"),
         ([JSON, JSON, "marker", "null", JSON, JSON], 3, "The likely cause is the next record, which is a tombstone"),
@@ -64,9 +64,9 @@ fn a_stalled_group_is_linked_to_the_record_that_stands_out() {
         ([JSON, JSON, "{}", JSON, JSON, JSON], 2, "The likely cause is the next record, which lacks the field amount"),
     ] {
         let finding = first(&examined(stalled(), &values));
-        assert_eq!(finding.observation, "app owns it, but its offset has not moved from 2 for at least 15 seconds.");
+        assert_eq!(finding.observation, "app owns it, but its offset has not moved from 2 for at least 65 seconds.");
         assert!(finding.advice.starts_with(cause), "{}", finding.advice);
-        assert_eq!((finding.record, finding.can_skip), (Some(record), true));
+        assert_eq!((finding.record, finding.can_skip), (Some(record), cause.contains("next record")));
     }
 }
 
@@ -75,7 +75,7 @@ fn no_record_is_blamed_without_evidence() {
     let mut handled = [JSON; 30];
     (handled[0], handled[2]) = ("null", "null");
     for values in [&[JSON; 6][..], &handled, &[JSON, "a", "b", JSON, "c", JSON]] {
-        let finding = first(&examined(watch(15, |_| group(2, values.len() as i64)), values));
+        let finding = first(&examined(watch(65, |_| group(2, values.len() as i64)), values));
         assert!(finding.advice.starts_with("No waiting record stands out") && !finding.can_skip, "{finding:?}");
     }
 }
@@ -114,20 +114,23 @@ fn a_crash_loop_is_stalled_even_between_its_runs() {
 fn a_reset_does_not_count_as_progress() {
     let mut history = watch(20, |_| group(2, 6));
     history.restart_window(20_500);
-    for second in 21..36 {
+    for second in 21..86 {
         history.observe(group(3, 6), second * 1000);
-        assert_eq!((history.summary().status, first(&history).observation.as_str()), (None, "its lag is 3."));
+        assert_eq!(
+            (history.summary().status, first(&history).observation.as_str()),
+            (None, "no commit seen yet, and its lag is 3.")
+        );
     }
-    history.observe(group(3, 6), 36_000);
+    history.observe(group(3, 6), 86_000);
     assert_eq!(history.summary().status, Some(Status::Stalled));
-    history.observe(group(6, 6), 37_000);
+    history.observe(group(6, 6), 87_000);
     assert_eq!(first(&history).title, "g is keeping up");
 }
 
 #[test]
 fn each_condition_has_its_own_finding() {
     let changed = |change: fn(&mut Group)| {
-        watch(15, |_| {
+        watch(65, |_| {
             let mut group = group(2, 6);
             change(&mut group);
             group
@@ -193,4 +196,99 @@ fn a_streams_group_is_not_ready_and_a_standby_is_not_idle() {
     assert_eq!(watch(1, |_| streams.clone()).describe().findings[1].title, "1 member is idle");
     streams.summary.state = "NotReady".into();
     assert_eq!(first(&watch(1, |_| streams.clone())).title, "g is not ready");
+}
+
+/// Returns 40 orders, of which the one at `invalid` is not JSON, and the one at `unusual` has a null optional field.
+fn orders(invalid: usize, unusual: usize) -> Vec<&'static str> {
+    let mut values = vec![r#"{"coupon":"A"}"#; 40];
+    values[unusual] = r#"{"coupon":null}"#;
+    values[invalid] = "oops";
+    values
+}
+
+#[test]
+fn a_skip_is_one_click_only_if_it_passes_one_record_however_the_consumer_commits() {
+    let mut transactional = orders(12, 25);
+    transactional[11] = "marker";
+    let mut with_markers = transactional.clone();
+    with_markers[7] = "marker";
+    // Each consumer fails at offset 12. The numbers are its committed offset, and the other records that a skip passes.
+    for (style, values, committed, can_skip, others) in [
+        ("Java's auto-commit, failing to deserialize", orders(12, 25), 12, true, None),
+        ("Java's auto-commit, failing in its handler", orders(12, 25), 0, false, Some(12)),
+        ("commitSync for each record", orders(12, 25), 12, true, None),
+        ("commitSync for each batch of 10", orders(12, 25), 10, false, Some(2)),
+        ("librdkafka's stored offsets", orders(12, 25), 13, false, None),
+        ("librdkafka's stored offsets, before an unusual record", orders(12, 13), 13, false, None),
+        ("a sink that committed a minute ago", orders(12, 25), 4, false, Some(8)),
+        ("a transaction for each record", transactional, 11, true, None),
+        ("a transaction for each batch", with_markers, 7, false, Some(3)),
+    ] {
+        let finding = first(&examined(watch(65, |_| group(committed, 40)), &values));
+        let offered = (finding.record, finding.can_skip, finding.others.map(|others| others.count));
+        assert_eq!(offered, (Some(12), can_skip, others), "{style}");
+        assert_eq!(finding.export().and_then(|export| export.limit), others.map(|count| count as u64 + 1), "{style}");
+        for unknown in ["not the record on which a consumer is working", "No commit was seen yet"] {
+            assert!(finding.advice.contains(unknown), "{style}: {}", finding.advice);
+        }
+        let stopped = first(&examined(watch(15, |_| emptied(group(committed, 40))), &values));
+        assert_eq!((stopped.record, stopped.can_skip, stopped.others), (Some(12), can_skip, finding.others), "{style}");
+    }
+}
+
+#[test]
+fn a_healthy_consumer_is_never_stalled_whenever_the_watch_begins() {
+    // A record arrives every `pause` seconds. The consumer commits all of them every `interval` seconds.
+    for (interval, pause) in [(1, 1), (5, 1), (30, 1), (60, 1), (60, 57), (61, 1)] {
+        for (begin, kind) in (0..interval).step_by(7).flat_map(|it| [(it, Kind::Classic), (it, Kind::OffsetsOnly)]) {
+            let mut history = History::default();
+            for second in begin..300 {
+                let mut group = group(second / interval * interval / pause, second / pause + i64::from(pause == 1));
+                if kind == Kind::OffsetsOnly {
+                    group = emptied(group);
+                    group.summary.kind = kind;
+                }
+                history.observe(group, second * 1000);
+                let finding = first(&history);
+                assert_ne!(finding.level, Level::Problem, "{interval} {pause} {begin} {second}: {finding:?}");
+            }
+            assert_eq!(history.summary().status, Some(Status::Ok));
+        }
+    }
+}
+
+#[test]
+fn a_stall_takes_a_minute_to_diagnose_unless_frequent_commits_were_seen() {
+    let unknown = |seconds| examined(watch(seconds, |_| group(12, 40)), &orders(12, 25));
+    let watching = first(&unknown(60));
+    assert_eq!((watching.observation.as_str(), watching.record), ("no commit seen yet, and its lag is 28.", None));
+    assert_eq!([64, 65].map(|seconds| unknown(seconds).summary().status), [None, Some(Status::Stalled)]);
+
+    let was_idle = watch(40, |second| group(12, if second < 5 { 12 } else { 40 }));
+    assert_eq!(first(&was_idle).observation, watching.observation);
+
+    let frequent = |seconds| watch(seconds, |second| group(second.min(10) / 5, 40));
+    assert_eq!([24, 25].map(|seconds| frequent(seconds).summary().status), [Status::Ok, Status::Stalled].map(Some));
+    assert!(!first(&frequent(25)).advice.contains("No commit"));
+}
+
+#[test]
+fn a_consumer_that_never_commits_has_an_unknown_position() {
+    let uncommitted = |_| {
+        let mut group = group(0, 40);
+        group.partitions[0].offset = None;
+        group.partitions[0].lag = None;
+        group
+    };
+    assert_eq!(first(&watch(60, uncommitted)).observation, "no commit seen yet.");
+    let findings = examined(watch(65, uncommitted), &orders(0, 25)).describe().findings;
+    assert!(findings.iter().all(|it| it.level == Level::Note && !it.can_skip && it.others.is_none()), "{findings:?}");
+    assert!(findings.iter().any(|it| it.advice.starts_with("Its position is therefore unknown")), "{findings:?}");
+
+    let crash_loop = watch(15, |second| {
+        let mut group = uncommitted(second);
+        group.members[0].id = format!("run {}", second / 4);
+        group
+    });
+    assert!(first(&examined(crash_loop, &orders(0, 25))).can_skip);
 }

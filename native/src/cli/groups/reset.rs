@@ -139,9 +139,18 @@ impl ApplyArgs {
             plans.iter().try_for_each(|plan| reset::check_empty(cluster, &plan.group))?;
         }
         // Printing comes last, so that a closed pipe cannot leave some of the groups out.
-        let mut applied = 0;
-        let outcome = plans.iter().try_for_each(|plan| self.apply(cluster, plan, method).map(|()| applied += 1));
-        for plan in &plans[..applied] {
+        let mut applied = Vec::new();
+        let mut outcome = Ok(());
+        for plan in plans {
+            match self.apply(cluster, plan, method) {
+                Ok(changes) => applied.push(Plan { changes, ..plan.clone() }),
+                Err(failure) => {
+                    outcome = Err(failure);
+                    break;
+                }
+            }
+        }
+        for plan in &applied {
             if plans.len() > 1 && !self.json {
                 print::line(&format!("group {}:", plan.group));
             }
@@ -150,10 +159,10 @@ impl ApplyArgs {
         outcome
     }
 
-    fn apply(&self, cluster: &mut Connections, plan: &Plan, method: Method) -> Outcome {
+    fn apply(&self, cluster: &mut Connections, plan: &Plan, method: Method) -> Outcome<Vec<Change>> {
         plan.notes.iter().for_each(|note| print::note(note));
         if self.dry_run {
-            return Ok(());
+            return Ok(plan.changes.clone());
         }
         if self.wait && reset::check_empty(cluster, &plan.group).is_err() {
             print::note(&format!("waiting until group {} has no members", plan.group));

@@ -1,4 +1,6 @@
-//! Computes a plan of new offsets, and applies exactly that plan, if necessary despite the group's members.
+//! Computes a plan of new offsets, and applies it, if necessary despite the group's members.
+//!
+//! Minutes may pass in between, so a plan is compared with the group and the logs again just before its offset commit.
 
 use std::{
     collections::BTreeSet,
@@ -6,13 +8,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::groups::{Change, Method, Plan};
+use lab_browse::groups::{Change, Method, MovingTarget, Plan};
 use lab_core::{
     id::TopicPartition,
     tool::admin::GroupDescription,
     tool::admin::{
-        self, AdminError, CommittedOffset, Destination, EARLIEST, LATEST, Member, Offsets, OffsetsFile,
-        OnPartitionError, ResetTarget, Transport, with_group_coordinator,
+        self, AdminError, CommittedOffset, CommittedOffsets, Destination, EARLIEST, LATEST, Member, Offsets,
+        OffsetsFile, OnPartitionError, ResetTarget, Transport, with_group_coordinator,
     },
     view::GroupType,
     wire::{
@@ -74,8 +76,18 @@ pub(crate) fn plan(cluster: &mut Connections, group: &str, scope: Scope<'_>, tar
         });
         let plan =
             Plan { group: group.into(), is_relative: matches!(target, ResetTarget::Shift(_)), ..Plan::default() };
-        fill(cluster, plan, requested.collect(), &offsets)
+        let plan = fill(cluster, plan, requested.collect(), &offsets)?;
+        Ok(Plan { moving: moving_target(scope, target), ..plan })
     })
+}
+
+fn moving_target(scope: Scope<'_>, target: ResetTarget) -> Option<MovingTarget> {
+    let time = match target {
+        ResetTarget::Latest => None,
+        ResetTarget::Time(at_ms) => Some(at_ms),
+        ResetTarget::Earliest | ResetTarget::Offset(_) | ResetTarget::Shift(_) | ResetTarget::Current => return None,
+    };
+    Some(MovingTarget { time, topic: scope.topic.map(str::to_owned), partition: scope.partition })
 }
 
 /// Computes the reset that restores a group's offsets from `file`. Every partition in it must exist.
@@ -134,14 +146,17 @@ fn bounds(cluster: &mut Connections, partitions: &BTreeSet<TopicPartition>) -> O
     Ok((starts, admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Skip)?))
 }
 
-/// Commits the offsets of `plan`. Blocks for as long as `method` allows.
-pub(crate) fn apply(cluster: &mut Connections, plan: &Plan, method: Method) -> Outcome {
+/// Commits the offsets of `plan`, and returns the changes that it really made. Blocks for as long as `method` allows.
+pub(crate) fn apply(cluster: &mut Connections, plan: &Plan, method: Method) -> Outcome<Vec<Change>> {
     let (began, mut removed_at) = (Instant::now(), None::<Instant>);
     loop {
         // A member that is waiting for a JoinGroup response rejoins as soon as it is removed, and may be faster than
         // the offset commit. A member of a stable group notices only at its next heartbeat.
         let removes = method == Method::RemoveMembers && removed_at.is_none_or(|at| at.elapsed() >= REMOVAL_PAUSE);
-        let Attempt::HasMembers(state) = attempt(cluster, plan, removes)? else { return Ok(()) };
+        let state = match attempt(cluster, plan, removes)? {
+            Attempt::Applied(changes) => return Ok(changes),
+            Attempt::HasMembers(state) => state,
+        };
         removed_at = removes.then(Instant::now).or(removed_at);
         match method {
             Method::Now => return Err(has_members(&plan.group, &state)),
@@ -172,7 +187,8 @@ pub(crate) fn check_empty(cluster: &mut Connections, group: &str) -> Outcome {
 }
 
 pub(crate) enum Attempt {
-    Applied,
+    /// These offsets were committed. Each `from` is the offset that was replaced.
+    Applied(Vec<Change>),
     /// Nothing was committed, because the group is in this state.
     HasMembers(String),
 }
@@ -180,21 +196,27 @@ pub(crate) enum Attempt {
 /// Commits the offsets of `plan` if the group is empty, or can be emptied. A plan that is out of date is a usage error.
 pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: bool) -> Outcome<Attempt> {
     let group = &plan.group;
-    let offsets: Offsets =
-        plan.changes.iter().map(|it| (TopicPartition::new(&it.topic, it.partition), it.to)).collect();
     with_group_coordinator(cluster, group, |cluster, coordinator| {
         let found = find(cluster, group, coordinator)?;
-        check_unchanged(cluster, plan, coordinator, found.as_ref())?;
-        let active = found.as_ref().filter(|found| !found.is_inactive());
-        if let Some(active) = active.filter(|_| !removes_members) {
-            return Ok(Attempt::HasMembers(active.state.clone()));
-        }
-        check_range(cluster, &offsets)?;
-        if let Some(active) = active {
+        let current = |cluster: &mut Connections| {
+            Progress::fetch(cluster, group, coordinator, found.as_ref()).map(|progress| progress.offsets)
+        };
+        if let Some(active) = found.as_ref().filter(|found| !found.is_inactive()) {
+            let current = current(cluster)?;
+            if !removes_members {
+                // A fixed plan that is void fails now, before the user stops the consumers for it.
+                if plan.moving.is_none() {
+                    plan.changes.iter().try_for_each(|it| check_change(plan, it, it.to, &current))?;
+                }
+                return Ok(Attempt::HasMembers(active.state.clone()));
+            }
+            // No member is removed for a void plan. The check is repeated below, because one may still commit.
+            resolve(cluster, plan, &current)?;
             remove_members(cluster, group, coordinator, active)?;
-            // A member may have committed just before its removal.
-            check_unchanged(cluster, plan, coordinator, Some(active))?;
         }
+        let current = current(cluster)?;
+        let changes = resolve(cluster, plan, &current)?;
+        let offsets: Offsets = changes.iter().map(|it| (name_of(it), it.to)).collect();
         let is_share = found.as_ref().is_some_and(is_share);
         let store = if is_share { admin::alter_share_offsets } else { admin::commit_offsets };
         let joined = [ErrorCode::UnknownMemberId, ErrorCode::RebalanceInProgress, ErrorCode::NonEmptyGroup];
@@ -202,33 +224,57 @@ pub(crate) fn attempt(cluster: &mut Connections, plan: &Plan, removes_members: b
             Err(AdminError::Rejected { code, .. }) if joined.contains(&ErrorCode::from_code(code)) => {
                 Ok(Attempt::HasMembers("active again".into()))
             }
-            result => Ok(result.map(|()| Attempt::Applied)?),
+            result => Ok(result.map(|()| Attempt::Applied(changes))?),
         }
     })
 }
 
-/// Fails if a relative plan starts from other offsets than the group's. Its own offsets pass, so it can be retried.
-fn check_unchanged(
-    cluster: &mut Connections,
-    plan: &Plan,
-    coordinator: i32,
-    found: Option<&GroupDescription>,
-) -> Outcome {
-    if !plan.is_relative {
-        return Ok(());
+fn name_of(change: &Change) -> TopicPartition {
+    TopicPartition::new(&change.topic, change.partition)
+}
+
+/// Returns the changes that `plan` makes now to the group's `current` offsets, or fails if the plan is out of date.
+fn resolve(cluster: &mut Connections, plan: &Plan, current: &Offsets) -> Outcome<Vec<Change>> {
+    let mut offsets: Offsets = plan.changes.iter().map(|it| (name_of(it), it.to)).collect();
+    if let Some(moving) = &plan.moving {
+        let partitions: BTreeSet<TopicPartition> = offsets.into_keys().collect();
+        // Negative timestamps have special meanings in ListOffsets.
+        let target = moving.time.map_or(ResetTarget::Latest, |at_ms| ResetTarget::Time(at_ms.max(0)));
+        let leaders = leaders(cluster, &partitions)?;
+        let committed = CommittedOffsets::new();
+        offsets = admin::plan_reset(cluster, &partitions, &leaders, &committed, target, OnPartitionError::Fail)?;
     }
-    let current = Progress::fetch(cluster, &plan.group, coordinator, found)?.offsets;
+    let mut changes = Vec::new();
     for change in &plan.changes {
-        let name = TopicPartition::new(&change.topic, change.partition);
-        let now = current.get(&name).copied();
-        if now != change.from && now != Some(change.to) {
-            let [from, now] = [change.from, now].map(|it| it.map_or("none".into(), |offset| offset.to_string()));
-            return Err(Failure::usage(format!(
-                "the offset of {name} has changed from {from} to {now} since the reset was computed, so none was reset"
-            )));
-        }
+        let name = name_of(change);
+        let no_leader = || Failure::new(format!("{name} has no leader now, so no offset was reset"));
+        let to = *offsets.get(&name).ok_or_else(no_leader)?;
+        check_change(plan, change, to, current)?;
+        changes.push(Change { from: current.get(&name).copied(), to, ..change.clone() });
     }
-    Ok(())
+    check_range(cluster, &offsets)?;
+    Ok(changes)
+}
+
+/// Fails if committing `to` now would not do what the preview of `change` showed.
+fn check_change(plan: &Plan, change: &Change, to: i64, current: &Offsets) -> Outcome {
+    let name = name_of(change);
+    let now = current.get(&name).copied();
+    // The plan's own offset passes, so that it can be retried.
+    let is_stale = plan.is_relative && now != change.from && now != Some(to);
+    let turns_backward = now > Some(to) && change.from <= Some(change.to);
+    let turns_forward = plan.moving.is_none() && now.is_some_and(|now| now < to) && change.from >= Some(change.to);
+    let [from, now] = [change.from, now].map(|it| it.map_or("none".into(), |offset| offset.to_string()));
+    let changed = format!("the offset of {name} has changed from {from} to {now} since the reset was computed");
+    let cause = if is_stale {
+        format!("{changed}, so none was reset")
+    } else if turns_backward || turns_forward {
+        let direction = if turns_backward { "backward" } else { "forward" };
+        format!("{changed}. Offset {to} would now move the group {direction}, so none was reset")
+    } else {
+        return Ok(());
+    };
+    Err(Failure::usage(cause).next("Compute the reset again if you still want it."))
 }
 
 /// Fails if an offset lies outside its log, where it would leave the consumer's position to `auto.offset.reset`.

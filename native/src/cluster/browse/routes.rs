@@ -1,4 +1,5 @@
-//! Turns blocking handlers into routes. Every call passes here, so this is where a read-only server rejects writes.
+//! Turns blocking handlers into routes. A read-only server rejects a call that declares a write before running it, and
+//! its connections reject the writes of any other call.
 
 use std::sync::Arc;
 
@@ -89,12 +90,16 @@ async fn serve(
                 None if failure.code() == 1 => StatusCode::BAD_GATEWAY,
                 _ => StatusCode::BAD_REQUEST,
             };
-            // The page shows the cause and the next step on one line.
-            let error = failure.to_string().replacen("\n  ", ". ", 1);
+            let error = one_line(&failure);
             let kafka_error = failure.kafka_error.map(|code| code.name().into());
             (status, Json(ApiError { error, kafka_error })).into_response()
         }
     }
+}
+
+/// Returns the cause and the next step on one line, as the page shows them.
+pub(super) fn one_line(failure: &Failure) -> String {
+    failure.to_string().replacen("\n  ", ". ", 1)
 }
 
 pub(super) fn error(status: StatusCode, why: impl Into<String>) -> Response {

@@ -1,8 +1,10 @@
 //! The calls about groups. Descriptions come from the sampler, and changes go straight to the cluster.
 
+mod nearby;
 mod observe;
 mod resets;
 mod sampler;
+mod skip;
 
 use std::sync::{Arc, OnceLock};
 

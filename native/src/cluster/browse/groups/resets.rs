@@ -9,27 +9,23 @@ use std::{
 
 use lab_browse::{
     Done,
-    groups::{Change, Method, Plan, PreviewReset, ResetOffsets, ResetState, Target},
+    groups::{Change, Method, MovingTarget, Plan, PreviewReset, ResetOffsets, ResetState, Target},
 };
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{OffsetsFile, ResetTarget, is_transient},
-};
+use lab_core::tool::admin::{OffsetsFile, ResetTarget, is_transient};
 
-use super::sampler::{Sampler, evidence};
+use super::{sampler::Sampler, skip};
 use crate::{
     base::failure::{Failure, Outcome},
-    client::groups::{
-        self,
-        reset::{self, Attempt, RETRY_PAUSE, Scope, WAIT_LIMIT},
-    },
-    cluster::browse::{Session, session::lock},
+    client::groups::reset::{self, Attempt, RETRY_PAUSE, Scope, WAIT_LIMIT},
+    cluster::browse::{Session, routes::one_line, session::lock},
 };
 
 /// The most resets that wait at one time. Each has a thread.
 const MAX_WAITING: usize = 16;
 /// The time for which the outcome of a reset is reported.
 const OUTCOME_KEPT: Duration = Duration::from_secs(600);
+/// The most partitions that the outcome of a reset lists.
+const MAX_LISTED: usize = 5;
 
 pub(super) fn preview(session: &mut Session, request: PreviewReset) -> Outcome<Plan> {
     let PreviewReset { group, topic, partition, to } = request;
@@ -44,7 +40,8 @@ pub(super) fn preview(session: &mut Session, request: PreviewReset) -> Outcome<P
         // Negative timestamps have special meanings in ListOffsets.
         Target::Time(at_ms) => ResetTarget::Time(at_ms.max(0)),
         Target::Shift(by) => ResetTarget::Shift(by),
-        Target::Skip(record) => return plan_skip(session, &group, scope, record),
+        Target::Skip(record) => return skip::plan(session, &group, scope, record, 0),
+        Target::SkipWithOthers { record, others } => return skip::plan(session, &group, scope, Some(record), others),
         Target::File(bytes) => {
             let invalid = |why| Failure::usage(format!("cannot read offsets from the file: {why}"));
             let file = OffsetsFile::parse(&bytes, Some(&group)).map_err(invalid)?;
@@ -52,30 +49,6 @@ pub(super) fn preview(session: &mut Session, request: PreviewReset) -> Outcome<P
         }
     };
     reset::plan(&mut session.cluster, &group, scope, target)
-}
-
-/// Computes the reset past one record. Shifting by 1 would not do, because the offset may be that of a marker or a gap.
-fn plan_skip(session: &mut Session, group: &str, scope: Scope<'_>, record: Option<i64>) -> Outcome<Plan> {
-    let (Some(topic), Some(partition)) = (scope.topic, scope.partition) else {
-        return Err(Failure::usage("choose the partition in which to skip a record"));
-    };
-    let name = TopicPartition::new(topic, partition);
-    let record = match (record, groups::offsets(&mut session.cluster, group)?.get(&name)) {
-        (Some(record), _) => record,
-        (None, Some(&from)) => (evidence(session, topic, partition, from)?.next())
-            .ok_or_else(|| Failure::usage(format!("no record was found in {name} from offset {from}")))?,
-        (None, None) => {
-            return Err(Failure::usage(format!("the group has no offset in {name}. Enter the record's offset.")));
-        }
-    };
-    let plan = reset::plan(&mut session.cluster, group, scope, ResetTarget::Offset(record.saturating_add(1)))?;
-    match plan.changes.first() {
-        Some(Change { from: Some(from), .. }) if *from > record => Err(Failure::usage(format!(
-            "the group is at offset {from} of {name}, and so is already past offset {record}"
-        ))),
-        Some(change) if change.to - 1 == record && record >= 0 => Ok(Plan { is_relative: true, ..plan }),
-        _ => Err(Failure::usage(format!("{name} has no record at offset {record}"))),
-    }
 }
 
 /// The latest reset of each group.
@@ -125,10 +98,10 @@ impl Resets {
             thread::spawn(move || job.wait(&mut own, &sampler, &plan));
         } else {
             self.reject_if_waiting(&plan.group)?;
-            reset::apply(&mut session.cluster, &plan, method)?;
+            let changes = reset::apply(&mut session.cluster, &plan, method)?;
             self.sampler.note_reset(&plan.group);
             // A reset that began to wait in the meantime keeps its place.
-            let _ = self.add(&plan.group, ResetState::Applied(describe(&plan)));
+            let _ = self.add(&plan.group, ResetState::Applied(describe_applied(&changes)));
         }
         Ok(Done { command })
     }
@@ -158,9 +131,27 @@ fn already_waiting(group: &str) -> Failure {
 }
 
 fn describe(plan: &Plan) -> String {
-    match &plan.changes[..] {
-        [Change { topic, partition, to, .. }] => format!("{topic}-{partition} to offset {to}"),
+    let partitions = match &plan.changes[..] {
+        [Change { topic, partition, .. }] => format!("{topic}-{partition}"),
         changes => format!("{} partitions", changes.len()),
+    };
+    match (&plan.moving, &plan.changes[..]) {
+        (Some(MovingTarget { time: None, .. }), _) => format!("{partitions} to the latest offset"),
+        (Some(_), _) => format!("{partitions} to the chosen time"),
+        (None, [change]) => format!("{partitions} to offset {}", change.to),
+        (None, _) => partitions,
+    }
+}
+
+fn describe_applied(changes: &[Change]) -> String {
+    let describe = |Change { topic, partition, from, to, .. }: &Change| match from {
+        Some(from) => format!("{topic}-{partition} from offset {from} to offset {to}"),
+        None => format!("{topic}-{partition} to offset {to}"),
+    };
+    let listed = changes.iter().take(MAX_LISTED).map(describe).collect::<Vec<_>>().join(", ");
+    match changes.len().saturating_sub(MAX_LISTED) {
+        0 => listed,
+        more => format!("{listed} and {more} more"),
     }
 }
 
@@ -182,14 +173,14 @@ impl Job {
             }
             let has_expired = began.elapsed() >= WAIT_LIMIT;
             let outcome = match reset::attempt(&mut session.cluster, plan, false) {
-                Ok(Attempt::Applied) => {
+                Ok(Attempt::Applied(changes)) => {
                     sampler.note_reset(&plan.group);
-                    Some(ResetState::Applied(describe(plan)))
+                    Some(ResetState::Applied(describe_applied(&changes)))
                 }
                 Ok(Attempt::HasMembers(_)) => {
                     has_expired.then(|| ResetState::Failed(reset::never_empty(&plan.group).to_string()))
                 }
-                Err(failure) => (has_expired || is_final(&failure)).then(|| ResetState::Failed(failure.to_string())),
+                Err(failure) => (has_expired || is_final(&failure)).then(|| ResetState::Failed(one_line(&failure))),
             };
             if let Some(outcome) = outcome {
                 *lock(&self.state) = (outcome, Instant::now());

@@ -7,18 +7,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::{
-    groups::{Evidence, History},
-    records::{MAX_RECORDS, ReadRecords, Seek},
-};
+use lab_browse::groups::History;
 
-use super::observe::{Round, observe};
+use super::{
+    nearby::evidence,
+    observe::{Round, observe},
+};
 use crate::{
-    base::{
-        clock::Clock,
-        failure::{Failure, Outcome},
-    },
-    cluster::browse::{Browser, Session, records, session::lock},
+    base::clock::Clock,
+    cluster::browse::{Browser, session::lock},
 };
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -40,8 +37,6 @@ const READS_PER_ROUND: usize = 4;
 const READ_PAUSE: Duration = Duration::from_secs(5);
 /// The lag up to which the records of a group are examined although it is not open, because they may be only markers.
 const SMALL_LAG: i64 = 100;
-/// The number of records before a group's offset with which the waiting ones are compared.
-const HANDLED_RECORDS: usize = 20;
 
 pub(super) struct Sampler {
     browser: Browser,
@@ -218,25 +213,6 @@ impl Sampler {
             read_at.insert(read, Instant::now());
         }
     }
-}
-
-/// Examines the records of a partition around the offset `from`. It reads as many as one `poll` returns by default.
-pub(super) fn evidence(session: &mut Session, topic: &str, partition: i32, from: i64) -> Outcome<Evidence> {
-    let request = |seek, limit| ReadRecords {
-        topic: topic.into(),
-        partition: Some(partition),
-        seek,
-        limit,
-        ..ReadRecords::default()
-    };
-    let mut all = records::read(session, request(Seek::Before(vec![(partition, from)]), HANDLED_RECORDS))?.records;
-    all.reverse();
-    let waiting = records::read(session, request(Seek::Offset(from), MAX_RECORDS))?;
-    if let Some(problem) = waiting.problems.into_iter().next() {
-        return Err(Failure::new(problem));
-    }
-    all.extend(waiting.records);
-    Ok(Evidence::of(&all, from, waiting.later.first().map_or(from, |(_, until)| *until)))
 }
 
 fn now_ms() -> i64 {

@@ -47,16 +47,23 @@ pub(super) fn ResetDialog(ResetDialogProps { reset, kind, on_close, on_done }: &
              all of the group's partitions, records that were processed but not committed are processed again.",
         ),
     };
-    let condition = match reset.plan.is_relative {
-        true => "If the group commits another offset there first, nothing is reset.",
-        false => "These offsets replace any that the group commits in the meantime.",
+    let condition = match (reset.plan.is_relative, &reset.plan.moving) {
+        (true, _) => "If the group commits another offset there first, nothing is reset.",
+        (false, Some(_)) => {
+            "The offsets are looked up again when the reset is applied, so it may also skip records that \
+             arrive until then."
+        }
+        (false, None) => {
+            "These offsets replace any that the group commits in the meantime. If that would move the group in another \
+             direction than the preview shows, nothing is reset."
+        }
     };
     let title = format!("Reset the offsets of {}?", excerpt(&reset.plan.group, MAX_NAME));
     let commands = vec![reset.command(cluster.connection())];
     html! {
         <Confirm {title} {verb} action={action.clone()} {on_confirm} on_close={on_close.clone()} {commands}>
             <p>{ effect }</p>
-            if reset.method != Method::Now { <p>{ condition }</p> }
+            if reset.method != Method::Now || reset.plan.moving.is_some() { <p>{ condition }</p> }
             if *kind == Kind::Share { <p>{ "The delivery state of these partitions' records is discarded." }</p> }
             { preview(&reset.plan) }
             <p class="br-note" role="status">if action.is_busy { { "Resetting …" } }</p>

@@ -2,18 +2,28 @@
 
 use std::rc::Rc;
 
-use lab_browse::groups::{CancelReset, Finding, Group, Level, Method, ResetState};
+use lab_browse::{
+    groups::{CancelReset, Finding, Group, Level, Method, ResetState},
+    records::Export,
+};
 use yew::prelude::*;
 
 use super::reset::Form;
 use crate::{
     base::{icon::Glyph, route::record_address},
-    pages::browse::widgets::{button, problem},
-    state::browse::{api, format::excerpt, hooks::use_action},
+    pages::browse::{
+        topics::export::download,
+        widgets::{button, problem},
+    },
+    state::browse::{
+        api,
+        format::{counted, excerpt},
+        hooks::use_action,
+    },
 };
 
 /// The number of characters that are shown of a sentence, which may contain names of any length.
-const MAX_TEXT: usize = 700;
+const MAX_TEXT: usize = 900;
 
 fn notice(level: Level, title: &str, observation: &str, below: Html, actions: Html) -> Html {
     let (class, glyph) = match level {
@@ -36,13 +46,19 @@ pub(super) fn diagnosis(group: &Group, on_skip: &Callback<Form>) -> Html {
             <>{ excerpt(&finding.advice, MAX_TEXT) }{ " " }<a href={format!("#lesson={}", finding.lesson)}>{ "Open the lesson" }</a></>
         };
         let form = Form::skip(finding);
+        let skip = match finding.others {
+            _ if matches!(group.reset, Some(ResetState::Waiting(_))) => None,
+            Some(others) => Some(format!("Skip it and {}", counted(others.count as i64, "other record"))),
+            None => finding.can_skip.then(|| "Skip the record".to_owned()),
+        };
         let actions = html! {
             if let (Some((topic, partition)), Some(offset)) = (&finding.partition, finding.record) {
                 <a class="ui-button is-small" href={record_address(topic, *partition, offset)}>
                     { "Open the record" }<Glyph name="arrow" />
                 </a>
-                if finding.can_skip && !matches!(group.reset, Some(ResetState::Waiting(_))) {
-                    { button("", "Skip the record", on_skip.reform(move |_| form.clone())) }
+                if let Some(request) = finding.export() { <ExportSkipped {request} /> }
+                if let Some(label) = skip {
+                    { button("", &label, on_skip.reform(move |_| form.clone())) }
                 }
             }
         };
@@ -55,6 +71,20 @@ pub(super) fn diagnosis(group: &Group, on_skip: &Callback<Form>) -> Html {
             { for group.findings.iter().map(item) }
         </section>
     }
+}
+
+#[derive(Properties, PartialEq)]
+struct ExportSkippedProps {
+    request: Export,
+}
+
+/// The button that saves the records which a skip would pass.
+#[component]
+fn ExportSkipped(ExportSkippedProps { request }: &ExportSkippedProps) -> Html {
+    let action = use_action();
+    let label = format!("Export these {}", counted(request.limit.unwrap_or_default() as i64, "record"));
+    let onclick = download(&action, request.clone(), Callback::noop()).reform(drop);
+    html! { <>{ button("", &label, onclick) }{ problem(action.problem.as_ref()) }</> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -48,6 +48,8 @@ pub(super) struct Form {
     value: String,
     /// The time at which `value` was typed, from which an age such as `-15m` counts.
     typed_at_ms: i64,
+    /// The number of other records that the user has agreed to skip with the record at `value`.
+    others: usize,
     file: Option<Vec<u8>>,
     removes_members: bool,
 }
@@ -56,16 +58,24 @@ impl Form {
     /// Returns the form that skips the record of `finding`.
     pub(super) fn skip(finding: &Finding) -> Self {
         let value = finding.record.map(|offset| offset.to_string()).unwrap_or_default();
-        Self { mode: Mode::Skip, scope: finding.partition.clone().unzip(), value, ..Self::default() }
+        let others = finding.others.map_or(0, |others| others.count);
+        Self { mode: Mode::Skip, scope: finding.partition.clone().unzip(), value, others, ..Self::default() }
     }
 
     pub(super) fn suggested(group: &Group) -> Self {
-        let blocked = group.findings.iter().find(|finding| finding.record.is_some());
+        let blocked = group.findings.iter().find(|finding| finding.can_skip);
         blocked.map_or_else(|| Self { is_other_topic: group.topics.is_empty(), ..Self::default() }, Self::skip)
     }
 
     pub(super) fn restore() -> Self {
         Self { mode: Mode::File, ..Self::default() }
+    }
+
+    fn enter(&mut self, value: String) {
+        self.value = value;
+        self.typed_at_ms = now_ms();
+        // The agreement to skip other records was for the previous value.
+        self.others = 0;
     }
 
     /// Returns the request for the preview, or else what the user must still enter.
@@ -77,6 +87,7 @@ impl Form {
             Mode::File => Target::File(self.file.clone().ok_or("Each line of the file is TOPIC,PARTITION,OFFSET.")?),
             _ if self.is_other_topic && topic.as_deref().is_none_or(str::is_empty) => return Err("Enter a topic."),
             Mode::Skip if partition.is_none() => return Err("Choose the partition in which to skip a record."),
+            Mode::Skip if self.others > 0 => Target::SkipWithOthers { record: offset?, others: self.others },
             Mode::Skip => Target::Skip(if self.value.trim().is_empty() { None } else { Some(offset?) }),
             Mode::Earliest => Target::Earliest,
             Mode::Latest => Target::Latest,
@@ -168,11 +179,14 @@ fn fields(group: &Group, form: &UseStateHandle<Form>) -> Html {
         (form.scope, form.is_other_topic) = (scopes.get(index).cloned().unwrap_or_default(), index == scopes.len());
         // The offset of a record means nothing in another partition.
         if form.mode == Mode::Skip {
-            form.value.clear();
+            form.enter(String::new());
         }
     });
-    let on_mode = edit(form, |form, index: usize| (form.mode, form.value) = (MODES[index], String::new()));
-    let on_value = edit(form, |form, text: String| (form.value, form.typed_at_ms) = (text, now_ms()));
+    let on_mode = edit(form, |form, index: usize| {
+        form.mode = MODES[index];
+        form.enter(String::new());
+    });
+    let on_value = edit(form, Form::enter);
     let on_topic = edit(form, |form, text: String| form.scope.0 = Some(text.trim().into()));
     let value = match form.mode {
         Mode::Skip => Some(("past", "Offset of the record to skip", "the next record")),

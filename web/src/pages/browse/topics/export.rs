@@ -22,7 +22,7 @@ const FORMATS: [(ExportFormat, &str, &str); 2] = [
 const SCOPES: [&str; 3] = ["This page", "From here on", "From the oldest"];
 
 /// Returns a callback that has the browser download `request`, with its own progress display, and then calls `on_start`.
-pub(super) fn download(action: &Action, request: Export, on_start: Callback<()>) -> Callback<()> {
+pub(in crate::pages::browse) fn download(action: &Action, request: Export, on_start: Callback<()>) -> Callback<()> {
     let name = request.file_name();
     let on_done = Callback::from(move |download: lab_browse::records::Download| {
         file::download(&name, download.url.trim_start_matches('/'));

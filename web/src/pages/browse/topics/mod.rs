@@ -2,7 +2,7 @@
 
 mod content;
 mod create;
-mod export;
+pub(super) mod export;
 mod list;
 mod partitions;
 mod produce;
