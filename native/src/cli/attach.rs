@@ -7,7 +7,7 @@ use tokio::{
     signal::unix::{SignalKind, signal},
 };
 
-use super::{Bootstrap, print, schemas::RegistryArgs};
+use super::{Bootstrap, print, schemas::RegistryArgs, serve::PageHosts};
 use crate::{
     base::failure::{Outcome, While},
     cluster::{
@@ -24,6 +24,8 @@ pub(super) struct AttachArgs {
     /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
+    #[command(flatten)]
+    hosts: PageHosts,
     /// Let the page change the cluster: produce records, create, change and delete topics, and reset offsets
     #[arg(long)]
     allow_writes: bool,
@@ -43,6 +45,7 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
     let command_config = args.bootstrap.client_config()?;
     let has_credentials = registry.as_ref().is_some_and(|registry| registry.has_credentials());
     let access = Access::new(address, command_config.is_some() || has_credentials);
+    let access = access.with_names(&args.http, &args.hosts.http_host);
     println!("{}", access.announcement_of("topics"));
     let browser = Browser::attached(handle, command_config, registry);
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;

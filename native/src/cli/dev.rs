@@ -15,6 +15,7 @@ use super::{
     DEV_BOOTSTRAP, DEV_DIR, pair, print,
     schema_registry::{self, RegistryOptions},
     schemas,
+    serve::PageHosts,
     signals::Signals,
     up,
 };
@@ -30,6 +31,7 @@ use crate::{
 const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
+#[command(mut_arg("http_host", |arg| arg.requires("http")))]
 pub(super) struct DevArgs {
     /// Port of the first broker; broker i listens on PORT+i-1. Use 0 to pick free ports
     #[arg(long, default_value_t = 9092)]
@@ -55,6 +57,8 @@ pub(super) struct DevArgs {
     /// Serve the web page on this address, to browse topics, records and groups
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<String>,
+    #[command(flatten)]
+    hosts: PageHosts,
     /// Run this command with KAFKA_BOOTSTRAP_SERVERS, SCHEMA_REGISTRY_URL (with --schema-registry),
     /// KAFKA_LAB_DIR, KAFKA_LAB_API and KAFKA_LAB_TOKEN set, then stop
     /// the cluster and exit with the command's status
@@ -91,8 +95,9 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
             return Err(Failure::exit(status));
         }
         let (api, token) = http::serve_faults(cluster.handle().clone())?;
-        if let Some(listener) = listener {
-            up::print_flushed(&http::spawn_page(listener, cluster.handle().clone(), page, cluster.is_secured()));
+        if let Some(((listener, address), text)) = listener.zip(args.http.as_deref()) {
+            let access = http::Access::new(address, cluster.is_secured()).with_names(text, &args.hosts.http_host);
+            up::print_flushed(&http::spawn_page(listener, cluster.handle().clone(), page, access));
         }
         up::print_flushed(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
         let Some((program, arguments)) = args.command.split_first() else {

@@ -71,6 +71,8 @@ enum Command {
         /// Address to serve the web page on
         #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
         http: String,
+        #[command(flatten)]
+        hosts: serve::PageHosts,
     },
     /// Start a local cluster, with one process per node, and a web page that shows it
     Up(up::UpArgs),
@@ -275,7 +277,7 @@ fn report_panic(panic: &str) -> i32 {
 
 fn run(command: Command, page: Files) -> Outcome {
     match command {
-        Command::Serve { http } => serve::run(&http, page),
+        Command::Serve { http, hosts } => serve::run(&http, &hosts, page),
         Command::Up(args) => up::run(args, page),
         Command::Practice(args) => practice::run(args, page),
         Command::Dev(args) => dev::run(&args, page),

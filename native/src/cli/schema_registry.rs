@@ -48,9 +48,9 @@ fn address(text: &str) -> Result<String, &'static str> {
     }
 }
 
-fn host_name(text: &str) -> Result<String, &'static str> {
+pub(super) fn host_name(text: &str) -> Result<String, &'static str> {
     let is_valid = !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
-    if is_valid { Ok(text.into()) } else { Err("expected a host name without a port, such as schema-registry") }
+    if is_valid { Ok(text.into()) } else { Err("expected a host name without a port, such as kafka-lab") }
 }
 
 impl RegistryOptions {

@@ -1,24 +1,35 @@
 //! `serve`: serves the page without a cluster.
 
+use clap::Args;
 use tokio::{
     runtime::Builder,
     select,
     signal::unix::{SignalKind, signal},
 };
 
+use super::schema_registry::host_name;
 use crate::{
     base::failure::{Outcome, While},
-    cluster::http::{self, Files},
+    cluster::http::{self, Access, Files},
 };
 
-pub(super) fn run(address: &str, page: Files) -> Outcome {
-    let (listener, address) = http::bind(address)?;
+/// The option that every command with a web page has.
+#[derive(Debug, Args)]
+pub(super) struct PageHosts {
+    /// Let the web page accept requests to this host name, such as a container's or a proxy's. May be repeated
+    #[arg(long, value_name = "NAME", value_parser = host_name)]
+    pub(super) http_host: Vec<String>,
+}
+
+pub(super) fn run(http: &str, hosts: &PageHosts, page: Files) -> Outcome {
+    let (listener, address) = http::bind(http)?;
+    let access = Access::new(address, false).with_names(http, &hosts.http_host);
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     runtime.block_on(async {
         let mut term = signal(SignalKind::terminate()).doing(|| "cannot listen for signals".into())?;
         println!("ready http=http://{address}/");
         select! {
-            result = http::serve(listener, None, page) => result,
+            result = http::serve_with(listener, None, page, access) => result,
             _ = term.recv() => Ok(()),
             _ = tokio::signal::ctrl_c() => Ok(()),
         }

@@ -17,6 +17,7 @@ use tokio::{
 use super::{
     Dir, pair,
     schema_registry::{self, RegistryOptions},
+    serve::PageHosts,
 };
 use crate::{
     base::{
@@ -68,8 +69,10 @@ pub(super) struct UpArgs {
     /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
+    #[command(flatten)]
+    hosts: PageHosts,
     /// Do not serve the web page or the cluster's /metrics and /healthz
-    #[arg(long, conflicts_with = "http")]
+    #[arg(long, conflicts_with_all = ["http", "http_host"])]
     no_page: bool,
     /// Serve /metrics and /healthz on each node: broker i on PORT+i-1, controller 101 on PORT+100
     #[arg(long, value_name = "PORT")]
@@ -198,7 +201,10 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     if layout.file.secure {
         println!("{}", credentials::instructions(&layout.dir, &layout.file.bootstrap));
     }
-    let http = http.map(|(listener, address)| (listener, address, Access::new(address, layout.file.secure)));
+    let http = http.map(|(listener, address)| {
+        let access = Access::new(address, layout.file.secure).with_names(&args.http, &args.hosts.http_host);
+        (listener, address, access.with_advertised_name(layout.file.bootstrap.split(':').next()))
+    });
     if let Some((.., access)) = &http {
         println!("{}", access.announcement());
     }

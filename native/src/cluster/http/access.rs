@@ -1,11 +1,11 @@
-//! The token that lets a visitor view and control a cluster through the page.
+//! The token that lets a visitor view and control a cluster through the page, and the host names of the page.
 
 use std::net::SocketAddr;
 
 use lab_core::security::Secret;
 use subtle::ConstantTimeEq;
 
-use crate::base::random::random_secret;
+use crate::base::{origin::is_own_host, random::random_secret};
 
 /// The token of one run of the web server, and whether visitors must already know it.
 #[derive(Clone, Debug)]
@@ -13,13 +13,38 @@ pub struct Access {
     address: SocketAddr,
     token: Secret,
     is_required: bool,
+    /// The names that a request's `Host` header may have, besides `localhost` and IP addresses.
+    names: Vec<String>,
 }
 
 impl Access {
     /// Generates the token for a page that is bound to `address`. Visitors must bring the token if other machines can
     /// reach the page, or if the cluster is secured, because the page then acts with the owner's credentials.
     pub fn new(address: SocketAddr, is_secured: bool) -> Self {
-        Self { address, token: random_secret(), is_required: is_secured || !address.ip().is_loopback() }
+        let is_exposed = !address.ip().is_loopback();
+        let names = if is_exposed { vec![machine_name()] } else { Vec::new() };
+        Self { address, token: random_secret(), is_required: is_secured || is_exposed, names }
+    }
+
+    /// Also accepts requests to the host in `http`, the `HOST:PORT` that was bound, and to `names`. Those may lead here
+    /// from other machines, as through a proxy, so visitors must then bring the token.
+    pub(crate) fn with_names(mut self, http: &str, names: &[String]) -> Self {
+        self.is_required |= !names.is_empty();
+        self.names.extend(http.rsplit_once(':').map(|(host, _)| host.to_owned()));
+        self.names.extend_from_slice(names);
+        self
+    }
+
+    /// Accepts requests to `name` too, which other machines already use for the cluster's brokers.
+    pub(crate) fn with_advertised_name(mut self, name: Option<&str>) -> Self {
+        if !self.address.ip().is_loopback() {
+            self.names.extend(name.map(str::to_owned));
+        }
+        self
+    }
+
+    pub(super) fn accepts_host(&self, host: &str) -> bool {
+        is_own_host(host, &self.names)
     }
 
     /// Returns the URL of the live page, with the token if visitors need it.
@@ -41,7 +66,11 @@ impl Access {
     pub(crate) fn announcement_of(&self, section: &str) -> String {
         let (url, ip) = (self.url_of(section), self.address.ip());
         if ip.is_unspecified() {
-            return format!("page {url}\n{ip} stands for every address of this host: replace it with the host's name");
+            return format!(
+                "page {url}\n{ip} stands for every address of this host: replace it with one of them, or with the \
+                 host's name, {}. --http-host allows other names",
+                machine_name()
+            );
         }
         format!("page {url}")
     }
@@ -60,6 +89,10 @@ impl Access {
     }
 }
 
+fn machine_name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -75,6 +108,21 @@ mod tests {
             assert_eq!(access.grant(token), Some(token));
             assert!(access.url().ends_with(&format!("/?token={token}#live")));
         }
+    }
+
+    #[test]
+    fn the_recommended_name_and_the_allowed_ones_are_accepted() {
+        let access = |address: &str| Access::new(address.parse().unwrap(), false);
+        let everywhere = access("0.0.0.0:80").with_advertised_name(Some("kafka.example"));
+        let announcement = everywhere.announcement();
+        let (name, _) = announcement.split_once("the host's name, ").unwrap().1.split_once(". ").unwrap();
+        assert!(everywhere.accepts_host(&format!("{name}:80")) && everywhere.accepts_host("kafka.example"));
+        assert!(!everywhere.accepts_host(&format!("{name}.other.example")));
+
+        let local = access("127.0.0.1:80").with_names("alias:80", &[]).with_advertised_name(Some("kafka.example"));
+        assert!(local.accepts_host("alias:80") && !local.accepts_host("kafka.example") && local.grant("").is_some());
+        let proxied = access("127.0.0.1:80").with_names("127.0.0.1:80", &["lab".into()]);
+        assert!(proxied.accepts_host("lab") && proxied.grant("").is_none());
     }
 
     #[test]

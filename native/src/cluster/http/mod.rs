@@ -25,7 +25,7 @@ use tokio::net::TcpListener;
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
-        origin::{host, is_own_host, same_origin},
+        origin::{host, same_origin},
     },
     cluster::{
         browse::{self, Browser},
@@ -93,7 +93,7 @@ pub(crate) async fn serve_browser(
         .route("/api/live", get(live::upgrade))
         .merge(faults::routes(&server))
         .fallback(get(page))
-        .layer(middleware::from_fn(check_host))
+        .layer(middleware::from_fn_with_state(server.clone(), check_host))
         // These routes skip the Host check, because probes and Prometheus use names such as host.docker.internal. They
         // are read-only.
         .route("/healthz", get(cluster_health))
@@ -105,10 +105,9 @@ pub(crate) async fn serve_browser(
 
 /// Serves the page of a temporary cluster in the background, on a listener from [`bind`]. Returns the lines that
 /// announce it.
-pub(crate) fn spawn_page(bound: (StdListener, SocketAddr), cluster: Handle, files: Files, is_secured: bool) -> String {
-    let access = Access::new(bound.1, is_secured);
+pub(crate) fn spawn_page(listener: StdListener, cluster: Handle, files: Files, access: Access) -> String {
     let announcement = access.announcement_of("topics");
-    tokio::spawn(serve_with(bound.0, Some(cluster), files, access));
+    tokio::spawn(serve_with(listener, Some(cluster), files, access));
     announcement
 }
 
@@ -117,7 +116,8 @@ pub(crate) fn serve_faults(cluster: Handle) -> Outcome<(String, String)> {
     let (listener, address) = bind("127.0.0.1:0")?;
     let server = Server { cluster: Some(cluster), files: |_| None, access: Access::new(address, true) };
     let token = server.access.token().to_owned();
-    let app = faults::routes(&server).layer(middleware::from_fn(check_host)).with_state(server);
+    let app = faults::routes(&server).layer(middleware::from_fn_with_state(server.clone(), check_host));
+    let app = app.with_state(server);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the fault API".into())?;
     tokio::spawn(axum::serve(listener, app).into_future());
     Ok((format!("http://{address}"), token))
@@ -144,14 +144,16 @@ async fn session(State(server): State<Server>, Query(key): Query<live::Key>, hea
     ([(header::CACHE_CONTROL, "no-store")], Json(SessionInfo { live, token })).into_response()
 }
 
-/// HTTP middleware that rejects a request unless its `Host` header is an IP address or `localhost`. This prevents DNS
-/// rebinding attacks.
-async fn check_host(request: Request, next: Next) -> Response {
+/// HTTP middleware that rejects a request unless its `Host` header is an IP address, `localhost` or an allowed name.
+/// This prevents DNS rebinding attacks.
+async fn check_host(State(server): State<Server>, request: Request, next: Next) -> Response {
     let host = host(request.headers());
-    if is_own_host(host, &[]) {
+    if server.access.accepts_host(host) {
         return next.run(request).await;
     }
-    let text = format!("this server is not {host}: open it by its IP address or as localhost\n");
+    let text = format!(
+        "this server is not {host}: open it by its IP address or as localhost, or allow the name with --http-host\n"
+    );
     (StatusCode::MISDIRECTED_REQUEST, text).into_response()
 }
 
