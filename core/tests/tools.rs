@@ -221,3 +221,21 @@ fn grows(word: &str) -> bool {
 fn squeeze(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
+
+#[test]
+fn only_a_line_that_is_known_to_inspect_is_an_inspection() {
+    for (line, expected) in [
+        ("kafka-topics --describe --topic t", true),
+        ("kafka-cluster list-endpoints", true),
+        ("kafka-features upgrade --feature share.version=2 --dry-run", true),
+        ("kafka-consumer-groups --reset-offsets --group g --all-topics --to-latest", true),
+        ("kafka-console-consumer --topic t", true),
+        ("a record for a running producer", true),
+        ("kafka-cluster unregister-controller --id 102", false),
+        ("kafka-consumer-groups --reset-offsets --group g --all-topics --to-latest --execute", false),
+        ("kafka-consumer-groups --delete --group list --dry-run", false),
+        ("echo x | kafka-console-producer --topic t", false),
+    ] {
+        assert_eq!(lab_core::tool::is_inspection(line), expected, "{line}");
+    }
+}

@@ -9,6 +9,7 @@ pub mod filter;
 pub mod groups;
 pub mod json;
 pub mod produce;
+pub mod read_only;
 pub mod records;
 pub mod schemas;
 pub mod topics;

@@ -254,8 +254,13 @@ pub mod sim {
 pub mod tool {
     pub use lab_client::tool::*;
 
-    #[deprecated(since = "0.3.0", note = "renamed to `is_read_only`")]
-    pub use lab_client::tool::is_read_only as only_looks;
+    #[deprecated(since = "0.3.0", note = "renamed to `is_inspection`")]
+    pub use lab_client::tool::is_inspection as only_looks;
+
+    #[deprecated(since = "0.5.0", note = "renamed to `is_inspection`; a command's text does not show what it sends")]
+    pub fn is_read_only(line: &str) -> bool {
+        is_inspection(line)
+    }
 }
 
 pub mod trace {

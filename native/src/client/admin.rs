@@ -1,6 +1,7 @@
 //! A simple blocking client for any Kafka cluster, with one request in flight. The CLI's admin commands use it.
 
 mod connections;
+pub(crate) mod read_only;
 mod secure;
 mod target;
 
@@ -266,6 +267,10 @@ impl Client {
                 Part::Bytes(part) => bytes.extend_from_slice(part),
                 Part::File(_) => unreachable!("CLI requests have no file parts"),
             }
+        }
+        if self.security.is_read_only {
+            let cluster = Target { bootstrap: self.to.to_string(), security: self.security.clone() };
+            read_only::check(&cluster, &Bytes::copy_from_slice(&bytes[4..]))?;
         }
         self.is_broken = true;
         let stream = &mut self.stream;

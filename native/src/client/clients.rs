@@ -35,7 +35,7 @@ use crate::{
         random::random_u64,
         tls::Connector,
     },
-    client::admin::{self, Client, Connections, Security, Target, create_topic},
+    client::admin::{self, Client, Connections, Target, create_topic, read_only},
 };
 
 /// The timeout of a client's `wait_for_activity` method. A caller that waits in a loop therefore checks for results at
@@ -65,6 +65,20 @@ impl<M: Machine + 'static> Running<M> {
     pub(crate) fn with_tls(self, tls: Option<Connector>) -> Self {
         self.0.set_tls(move |_, _| tls.clone());
         self
+    }
+
+    /// Applies the settings of `target` that the driver enforces: TLS, and the allow list of a read-only client.
+    fn secured_for(self, target: Target) -> Self {
+        let running = self.with_tls(target.security.tls.clone());
+        if target.security.is_read_only {
+            running.set_guard(move |frame| read_only::check(&target, frame).map_err(|failure| failure.to_string()));
+        }
+        running
+    }
+
+    /// Returns the error of the driver after which retrying cannot help.
+    fn driver_failure(&self) -> Option<String> {
+        self.0.rejection().or_else(|| self.0.tls_failure())
     }
 }
 
@@ -112,10 +126,10 @@ impl RunningProducer {
     }
 
     fn open(bootstrap: impl Into<Target>, config: ProducerConfig, clock: Clock, outbox: Outbox) -> Outcome<Self> {
-        let Target { bootstrap, security } = bootstrap.into();
-        let bootstrap = admin::endpoints(&bootstrap)?;
-        let config = ProducerConfig { bootstrap, security: security.client(), seed: random_u64(), ..config };
-        Ok(Self(drive(config.id, clock, outbox, |ctx| Producer::start(config, ctx)).with_tls(security.tls)))
+        let target = bootstrap.into();
+        let bootstrap = admin::endpoints(&target.bootstrap)?;
+        let config = ProducerConfig { bootstrap, security: target.security.client(), seed: random_u64(), ..config };
+        Ok(Self(drive(config.id, clock, outbox, |ctx| Producer::start(config, ctx)).secured_for(target)))
     }
 
     pub fn take_events(&self) -> Vec<Event> {
@@ -236,7 +250,7 @@ impl RunningProducer {
     /// Returns the error that prevents the buffered records from ever being sent, such as an invalid topic, or `None`
     /// if there is none. See [`Producer::fatal_error`].
     pub(crate) fn fatal_error(&self) -> Option<String> {
-        self.0.read(|producer, _, _| producer.fatal_error()).or_else(|| self.0.tls_failure())
+        self.0.read(|producer, _, _| producer.fatal_error()).or_else(|| self.0.driver_failure())
     }
 
     /// Describes the last error after which the producer retried. See [`Producer::retry_cause`].
@@ -272,10 +286,10 @@ impl RunningConsumer {
     }
 
     fn open(bootstrap: impl Into<Target>, config: ConsumerConfig, clock: Clock, outbox: Outbox) -> Outcome<Self> {
-        let Target { bootstrap, security } = bootstrap.into();
-        let bootstrap = admin::endpoints(&bootstrap)?;
-        let config = ConsumerConfig { bootstrap, security: security.client(), seed: random_u64(), ..config };
-        Ok(Self(drive(config.id, clock, outbox, |ctx| Consumer::start(config, ctx)).with_tls(security.tls)))
+        let target = bootstrap.into();
+        let bootstrap = admin::endpoints(&target.bootstrap)?;
+        let config = ConsumerConfig { bootstrap, security: target.security.client(), seed: random_u64(), ..config };
+        Ok(Self(drive(config.id, clock, outbox, |ctx| Consumer::start(config, ctx)).secured_for(target)))
     }
 
     pub fn view(&self) -> ConsumerView {
@@ -314,7 +328,7 @@ impl RunningConsumer {
     /// Returns the error that stopped the consumer permanently, or `None` if there is none. See
     /// [`Consumer::fatal_error`].
     pub(crate) fn fatal_error(&self) -> Option<String> {
-        self.0.read(|consumer, _, _| consumer.fatal_error().map(str::to_owned)).or_else(|| self.0.tls_failure())
+        self.0.read(|consumer, _, _| consumer.fatal_error().map(str::to_owned)).or_else(|| self.0.driver_failure())
     }
 
     /// Describes the error that is currently making the consumer retry, or returns `None` if it is not retrying. See
@@ -390,14 +404,14 @@ impl RunningClient {
         clock: Clock,
         numbering: Numbering,
     ) -> Outcome<Self> {
-        let Target { bootstrap, security } = bootstrap.into();
-        config.set_bootstrap(admin::endpoints(&bootstrap)?);
-        config.set_security(security.client());
+        let target = bootstrap.into();
+        config.set_bootstrap(admin::endpoints(&target.bootstrap)?);
+        config.set_security(target.security.client());
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
         let mut outbox = Outbox::resume(id, numbering);
         outbox.set_tracing(true);
         let start = |ctx: &mut Ctx<'_>| program.start(ctx).unwrap_or_else(|_| unreachable!("clients have no disk"));
-        Ok(Self(drive(id, clock, outbox, start).with_tls(security.tls)))
+        Ok(Self(drive(id, clock, outbox, start).secured_for(target)))
     }
 
     pub fn take_events(&self) -> Vec<Event> {
@@ -442,16 +456,24 @@ pub struct RunningTool(Running<Tool>);
 
 impl RunningTool {
     pub fn start(config: ToolConfig) -> Self {
-        Self::start_with(config, &Security::default())
+        let bootstrap: Vec<String> = config.client.bootstrap.iter().map(ToString::to_string).collect();
+        Self::start_with(config, bootstrap.join(",").into())
     }
 
-    pub(crate) fn start_with(mut config: ToolConfig, security: &Security) -> Self {
-        config.client.security = security.client();
+    pub(crate) fn start_with(mut config: ToolConfig, target: Target) -> Self {
+        config.client.security = target.security.client();
         let id = config.client.id;
-        Self(
-            drive(id, Clock::start(), Outbox::new(id, 0, false), |ctx| Tool::start_live(config, ctx))
-                .with_tls(security.tls.clone()),
-        )
+        let outbox = Outbox::new(id, 0, false);
+        Self(drive(id, Clock::start(), outbox, |ctx| Tool::start_live(config, ctx)).secured_for(target))
+    }
+
+    /// Returns the reason why a request of a read-only tool was not sent. The tool cannot continue after that.
+    pub(crate) fn rejection(&self) -> Option<String> {
+        self.0.rejection()
+    }
+
+    pub(crate) fn wants_input(&self) -> bool {
+        self.0.read(|tool, _, _| tool.wants_input())
     }
 
     /// Returns the tool's output so far, and whether it is still running.

@@ -13,9 +13,12 @@ use tokio::{
 };
 
 use crate::{
-    base::{failure::Outcome, random::random_u64},
+    base::{
+        failure::{Failure, Outcome},
+        random::random_u64,
+    },
     client::{
-        admin::{self, Target},
+        admin::{self, Target, read_only},
         clients::{RunningTool, block_on},
     },
 };
@@ -38,9 +41,21 @@ impl Terminal {
         line: String,
         tell: impl Fn(TerminalCommand) + Send + 'static,
     ) -> Result<(), String> {
+        self.submit(bootstrap.into(), line, tell, drop).map(drop)
+    }
+
+    /// Like [`Self::type_line`], and returns whether the line started a command. If so, `on_end` is called when that
+    /// command ends, with the reason if it could not run. The reason is passed to `tell` afterwards.
+    pub(crate) fn submit(
+        &mut self,
+        bootstrap: Target,
+        line: String,
+        tell: impl Fn(TerminalCommand) + Send + 'static,
+        on_end: impl FnOnce(Option<String>) + Send + 'static,
+    ) -> Result<bool, String> {
         let line = match &self.running {
             Some(running) => match running.send(line) {
-                Ok(()) => return Ok(()),
+                Ok(()) => return Ok(false),
                 // The tool has already exited.
                 Err(unsent) => unsent.0,
             },
@@ -51,17 +66,19 @@ impl Terminal {
         }
         let (lines, typed) = unbounded_channel();
         self.running = Some(lines);
-        let (bootstrap, number) = (bootstrap.into(), self.commands);
+        let number = self.commands;
         self.commands += 1;
         tokio::task::spawn_blocking(move || {
             let output = |output: &str, runs| {
                 tell(TerminalCommand { number, line: line.clone(), said: output.to_owned(), runs })
             };
-            if let Err(failure) = run(&bootstrap, &line, typed, output) {
-                output(&failure.to_string(), false);
+            let error = run(&bootstrap, &line, typed, output).err().map(|failure| failure.to_string());
+            on_end(error.clone());
+            if let Some(error) = error {
+                output(&error, false);
             }
         });
-        Ok(())
+        Ok(true)
     }
 }
 
@@ -76,18 +93,26 @@ pub fn run(
     mut typed: UnboundedReceiver<String>,
     tell: impl Fn(&str, bool),
 ) -> Outcome {
-    let Target { bootstrap, security } = bootstrap.into();
+    let target: Target = bootstrap.into();
+    let is_read_only = target.security.is_read_only;
     let client = AdminConfig {
         id: NodeId(NodeId::FIRST_CLIENT),
-        bootstrap: admin::endpoints(&bootstrap)?,
+        bootstrap: admin::endpoints(&target.bootstrap)?,
         seed: random_u64(),
         ..AdminConfig::default()
     };
     block_on(async {
-        let tool = RunningTool::start_with(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, &security);
+        let tool = RunningTool::start_with(ToolConfig { client, line: line.to_owned(), users: Vec::new() }, target);
         // Report a tool as running even before it prints anything, so that the next input line is routed to it.
         let mut reported = None;
         loop {
+            if let Some(why) = tool.rejection() {
+                return Err(Failure::usage(why));
+            }
+            // A tool waits only for records to produce or for the confirmation of a change, so typing would be in vain.
+            if is_read_only && tool.wants_input() {
+                return Err(Failure::usage(read_only::REASON));
+            }
             let (output, runs) = tool.output();
             if reported.as_ref() != Some(&output) || !runs {
                 tell(&output, runs);

@@ -3,6 +3,7 @@
 use lab_browse::{
     Call,
     cluster::DescribeCluster,
+    groups::ExportOffsets,
     produce::{PreviewProduce, Produce},
     records::{Export, ReadRecords, Seek, State},
     topics::{AddPartitions, ChangeSettings, CreateTopic, DeleteTopic, DescribeTopic},
@@ -33,20 +34,64 @@ fn attach_rejects_every_kind_of_write_by_default() {
     let (_, body) = browser.http("/api/actions", &[("Authorization", &token)], Some(format!("{{{action}}}")));
     assert!(String::from_utf8_lossy(&body).contains(words));
     let mut page = Page::open(browser.port);
-    let typed = |line: String| format!(r#""action":"type","line":"{line}""#);
-    let writes = [
-        action,
-        typed(format!("kafka-topics --delete --topic {topic}")),
-        typed(format!("echo x | kafka-console-producer --topic {topic}")),
-        typed(format!("kafka-console-consumer --topic {topic} --group g")),
-    ];
-    for (id, write) in (1..).zip(writes) {
-        page.send(&format!(r#"{{"id":{id},{write}}}"#));
-        assert!(page.until("a response", |page| page.response(id)).is_some_and(|why| why.contains(words)), "{write}");
+    page.send(&format!(r#"{{"id":0,{action}}}"#));
+    assert!(page.until("a response", |page| page.response(0)).is_some_and(|why| why.contains(words)));
+    let mut id = 0;
+    let mut run = |line: &str| {
+        id += 1;
+        page.send(&format!(r#"{{"id":{id},"action":"type","line":"{}"}}"#, line.replace("TOPIC", &topic)));
+        page.until("a response", |page| page.response(id))
+    };
+    for (line, request) in [
+        ("kafka-topics --delete --topic TOPIC", "DeleteTopics"),
+        ("kafka-cluster unregister-controller --id 102", "UnregisterController"),
+        ("kafka-configs --alter --topic TOPIC --add-config retention.ms=1", "IncrementalAlterConfigs"),
+        ("kafka-features upgrade --feature share.version=2", "UpdateFeatures"),
+        ("kafka-acls --remove --topic TOPIC", ""),
+        ("kafka-console-producer --topic TOPIC", ""),
+        ("echo x | kafka-console-producer --topic TOPIC", ""),
+        ("kafka-console-consumer --topic TOPIC --group g", ""),
+        ("kafka-console-share-consumer --topic TOPIC --group g", ""),
+        ("kafka-console-consumer --topic missing --partition 0", "may create a topic"),
+    ] {
+        let why = run(line).unwrap_or_else(|| panic!("{line} was not rejected"));
+        assert!(why.contains(words) && why.contains(request), "{line}: {why}");
     }
-    page.send(&format!(r#"{{"id":9,{}}}"#, typed("kafka-topics --list".into())));
-    assert_eq!(page.until("a response", |page| page.response(9)), None);
+    for line in [
+        "kafka-topics --list",
+        "kafka-topics --describe --topic missing",
+        "kafka-configs --describe --topic TOPIC",
+        "kafka-consumer-groups --describe --group g",
+        "kafka-features upgrade --feature share.version=2 --dry-run",
+        "kafka-get-offsets --topic TOPIC",
+        "kafka-log-dirs --describe",
+        "kafka-metadata-quorum describe --status",
+        "kafka-reassign-partitions --list",
+        "kafka-transactions describe --transactional-id t",
+    ] {
+        assert_eq!(run(line), None, "{line}");
+    }
+    let listed = owner.shell("kafka-lab topics list --bootstrap $B; kafka-lab groups list --json --bootstrap $B");
+    assert!(!listed.contains("missing") && !listed.contains("\"g\""), "{listed}");
     assert_eq!(browser.call(&DescribeTopic { topic }).summary.records, Some(0));
+}
+
+#[test]
+fn the_page_accepts_only_the_host_names_that_it_was_given() {
+    let browser = Browser::dev(&["--http-host", "lab.example"]);
+    let attached = Browser::attach(&browser.bootstrap, &["--http-host", "lab.example"]);
+    for browser in [&attached, &browser] {
+        let token = format!("Bearer {}", browser.token);
+        let call = |host: &str| {
+            let headers = [("Authorization", &*token), ("Host", host), ("Origin", &format!("http://{host}"))];
+            browser.http(DescribeCluster::PATH, &headers, Some("{}".into()))
+        };
+        assert_eq!(call("lab.example:8080").0, 200);
+        let (status, text) = call("other.example:8080");
+        assert!(status == 421 && String::from_utf8_lossy(&text).contains("--http-host"));
+        let (_, session) = browser.http("/api/session", &[("Host", "lab.example")], None);
+        assert!(!String::from_utf8_lossy(&session).contains(&browser.token), "a proxy's visitors need the token");
+    }
 }
 
 #[test]
@@ -74,6 +119,8 @@ fn an_unavailable_partition_and_a_corrupt_batch_are_reported() {
     cluster.client(&["topics", "create", "orders", "--partitions", "2", "--replication-factor", "1"]);
     let browser = Browser::attach(&cluster.bootstrap(), &[]);
     browser.shell("for p in 0 1; do kafka-lab produce orders --partition $p --value x --bootstrap $B; done");
+    // No group has used this cluster, so looking up a coordinator would create its topic.
+    browser.assert_rejects(&ExportOffsets { group: "g".into() }, 400, "may create __consumer_offsets");
     let request = ReadRecords { topic: "orders".into(), seek: Seek::After(vec![(0, 0), (1, 0)]), ..Default::default() };
     assert_eq!(browser.call(&request).records.len(), 2);
 

@@ -19,6 +19,7 @@ mod flags;
 mod help;
 mod host;
 mod input;
+mod inspection;
 mod lines;
 mod pattern;
 mod program;
@@ -56,6 +57,7 @@ pub use complete::complete;
 pub use consume::{ConsumeCommand, ConsumeEvent, ConsumeOptions, Polled};
 pub use help::catalog;
 pub use host::Host;
+pub use inspection::is_inspection;
 use lab_common::printable::printable;
 use lab_protocol::security::{Login, SecurityProtocol};
 use lab_runtime::{
@@ -203,30 +205,6 @@ fn find(word: &str) -> Option<&'static Spec> {
     let name = word.rsplit('/').next().unwrap_or(word);
     let name = name.strip_suffix(".sh").unwrap_or(name);
     TOOLS.into_iter().find(|tool| tool.name == name)
-}
-
-/// Whether a command line leaves the cluster unchanged, judging by its tool, flags and subcommand. Also `true` if the
-/// line does not name a tool.
-pub fn is_read_only(line: &str) -> bool {
-    const WORK: [&str; 4] =
-        ["kafka-console-producer", "kafka-console-share-consumer", "kafka-leader-election", "kafka-delete-records"];
-    const FLAGS: [&str; 8] = ["add", "remove", "alter", "create", "delete", "delete-offsets", "execute", "cancel"];
-    const WORDS: [&str; 8] = [
-        "add-controller",
-        "remove-controller",
-        "abort",
-        "forceTerminateTransaction",
-        "upgrade",
-        "downgrade",
-        "disable",
-        "unregister",
-    ];
-    let words = input::split(input::parts(line).0);
-    let Some(spec) = words.first().and_then(|word| find(word)) else { return true };
-    let flags = Flags::read(spec.flags, &words[1..]).unwrap_or_default();
-    !(WORK.contains(&spec.name)
-        || FLAGS.iter().any(|flag| flags.has(flag))
-        || (flags.words.iter().any(|word| WORDS.contains(&word.as_str())) && !flags.has("dry-run")))
 }
 
 /// Whether `name` is a tool's name, with or without a directory and `.sh`.

@@ -149,6 +149,9 @@ pub type RunJob = fn(Job) -> JobResult;
 /// Selects the TLS configuration for an outbound connection, or `None` for plaintext.
 type ChooseTls<M> = Box<dyn Fn(&M, ConnId) -> Option<Connector>>;
 
+/// Decides whether an outgoing frame may be sent. The error is the reason why not.
+type Guard = Box<dyn Fn(&Bytes) -> Result<(), String>>;
+
 struct State<M, D> {
     machine: M,
     disk: D,
@@ -164,6 +167,9 @@ struct State<M, D> {
     choose_tls: ChooseTls<M>,
     /// Why TLS failed on an outbound connection, if retrying cannot help.
     tls_failure: Option<String>,
+    guard: Option<Guard>,
+    /// Why the guard rejected a frame. No frame is sent after that.
+    rejection: Option<String>,
     /// The connections that have new output queued while the current input is being handled. They are flushed to their
     /// sockets once all of the state machine's outputs have been performed.
     dirty: Vec<Rc<Conn>>,
@@ -231,6 +237,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 listening: false,
                 choose_tls: Box::new(|_, _| None),
                 tls_failure: None,
+                guard: None,
+                rejection: None,
                 dirty: Vec::new(),
                 traced: Vec::new(),
                 tap: None,
@@ -277,6 +285,16 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// has been opened yet.
     pub(crate) fn set_tls(&self, choose: impl Fn(&M, ConnId) -> Option<Connector> + 'static) {
         self.0.state.borrow_mut().choose_tls = Box::new(choose);
+    }
+
+    /// Passes each outgoing frame to `guard` first. Like [`Self::set_tls`], call it before the first await.
+    pub(crate) fn set_guard(&self, guard: impl Fn(&Bytes) -> Result<(), String> + 'static) {
+        self.0.state.borrow_mut().guard = Some(Box::new(guard));
+    }
+
+    /// Returns the reason why the guard rejected a frame, which a client must treat as fatal.
+    pub(crate) fn rejection(&self) -> Option<String> {
+        self.0.state.borrow().rejection.clone()
     }
 
     /// Replaces the function that runs background jobs.
@@ -478,16 +496,23 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// Performs the state machine's outputs in order, then flushes each connection that got output.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&self, state: &mut State<M, D>, now: Now) {
-        let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, .. } = &mut *state;
+        let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, guard, rejection, .. } =
+            &mut *state;
         let mut listens = false;
         for output in outbox.drain() {
             match output {
                 Output::Send { conn, parts, cause: _ } => {
                     let Some(conn) = conns.get(&conn).filter(|conn| !conn.closing.get()) else { continue };
+                    let len = parts.iter().map(Part::len).sum();
+                    if let (Some(guard), None) = (&guard, &rejection) {
+                        *rejection = guard(&files::gather(disk, &parts, len)).err();
+                    }
+                    if rejection.is_some() {
+                        continue;
+                    }
                     if !conn.has_output() {
                         dirty.push(conn.clone());
                     }
-                    let len = parts.iter().map(Part::len).sum();
                     if let (Some(tap), Some(Part::Bytes(head))) = (tap.as_mut(), parts.first()) {
                         tap(conn.passing(true, now.mono, len, head, &|most| files::gather(disk, &parts, most)));
                     }

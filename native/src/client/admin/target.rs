@@ -57,6 +57,8 @@ impl From<&Self> for Target {
 pub struct Security {
     client: ClientSecurity,
     pub(crate) tls: Option<Connector>,
+    /// Whether the client may send only the requests that [`super::read_only::check`] allows.
+    pub(crate) is_read_only: bool,
 }
 
 impl Security {
@@ -87,7 +89,7 @@ impl Security {
         role.check_ignored(all())?.inspect(|warning| warn!("{warning}"));
         let client = ClientSecurity::from_properties(&properties, token(&properties)?)?;
         let tls = client.protocol.uses_tls().then(|| connector(all())).transpose()?;
-        Ok(Self { client, tls })
+        Ok(Self { client, tls, is_read_only: false })
     }
 
     /// Returns the protocol and the login. An OAUTHBEARER token renews itself.

@@ -37,7 +37,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// state and events to the connected browsers.
 pub struct Attached {
     bootstrap: Target,
-    allows_writes: bool,
     observer: Observer,
     inbox: mpsc::UnboundedReceiver<Message>,
     view: watch::Sender<Arc<ClusterView>>,
@@ -52,7 +51,9 @@ impl Attached {
     }
 
     /// Like [`Self::new`]. Without `allows_writes`, nothing that the page sends can change the cluster.
-    pub(crate) fn open(bootstrap: Target, allows_writes: bool) -> Outcome<(Self, Handle)> {
+    pub(crate) fn open(mut bootstrap: Target, allows_writes: bool) -> Outcome<(Self, Handle)> {
+        // Every client of the page gets its settings from this target.
+        bootstrap.security.is_read_only = !allows_writes;
         let mut observer = Observer::new(&bootstrap, Clock::start());
         let first = observer.poll()?;
         let (messages, inbox) = mpsc::unbounded_channel();
@@ -70,13 +71,13 @@ impl Attached {
             schema_registry: Arc::default(),
             security: SecuritySource::Fixed(bootstrap.security.clone()),
         };
-        Ok((Self { bootstrap, allows_writes, observer, inbox, view, events }, handle))
+        Ok((Self { bootstrap, observer, inbox, view, events }, handle))
     }
 
     /// Polls the cluster while browsers are connected, and performs the actions that the browsers request. Returns once
     /// every `Handle` to this poller has been dropped.
     pub async fn run(self) -> Outcome {
-        let Self { bootstrap, allows_writes, observer, mut inbox, view, events } = self;
+        let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
         let looking = tokio::spawn(poll_cluster(observer, watched, view, events));
         while let Some(message) = inbox.recv().await {
@@ -85,7 +86,7 @@ impl Attached {
                 Message::Act(action, reply) => {
                     let bootstrap = bootstrap.clone();
                     tokio::task::spawn_blocking(move || {
-                        let _ = reply.send(perform(&bootstrap, allows_writes, action).map_err(|it| it.to_string()));
+                        let _ = reply.send(perform(&bootstrap, action).map_err(|it| it.to_string()));
                     });
                 }
                 // Frames of an external cluster are not captured.
@@ -141,14 +142,10 @@ async fn poll_cluster(
 
 /// Performs an action that was requested on the web page. Only ordinary client operations are allowed, because this
 /// program does not manage the cluster's processes.
-fn perform(bootstrap: &Target, allows_writes: bool, action: Action) -> Outcome {
+fn perform(bootstrap: &Target, action: Action) -> Outcome {
     match action {
         Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => {
-            if allows_writes {
-                clients::perform(bootstrap, action)
-            } else {
-                Err(Failure::new(read_only::REASON))
-            }
+            clients::perform(bootstrap, action)
         }
         _ => Err(Failure::new(FAULTS)),
     }

@@ -91,12 +91,11 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
             },
             Ok(()) = bootstrap.changed() => ServerMessage::Bootstrap { bootstrap: bootstrap.borrow().clone() },
             Some(response) = responses.recv() => response,
-            Some(mut newest) = typed.recv() => {
-                while let Ok(newer) = typed.try_recv() {
-                    newest = newer;
-                }
-                ServerMessage::Typed(newest)
-            }
+            Some(message) = typed.recv() => match message {
+                // Each message has the command's whole output, and a running command is followed by another message.
+                ServerMessage::Typed(TerminalCommand { runs: true, .. }) if !typed.is_empty() => continue,
+                message => message,
+            },
             incoming = socket.recv() => match incoming {
                 Some(Ok(Message::Text(text))) => match handle_message(&text, &cluster, &mut terminal, &tell, &done) {
                     Some(response) => response,
@@ -121,19 +120,12 @@ fn handle_message(
     text: &str,
     cluster: &Handle,
     terminal: &mut Terminal,
-    tell: &mpsc::UnboundedSender<TerminalCommand>,
+    tell: &mpsc::UnboundedSender<ServerMessage>,
     done: &mpsc::Sender<ServerMessage>,
 ) -> Option<ServerMessage> {
     match serde_json::from_str::<ClientMessage>(text) {
         Ok(ClientMessage { id, ask: LiveRequest::Act(Action::Type { line }) }) => {
-            if let Some(why) = read_only::reason(cluster).filter(|_| read_only::is_write(&line)) {
-                return Some(ServerMessage::Done { id, error: Some(why.into()) });
-            }
-            let tell = tell.clone();
-            let target = cluster.target();
-            let error =
-                target.and_then(|target| terminal.type_line(target, line, move |typed| drop(tell.send(typed)))).err();
-            Some(ServerMessage::Done { id, error })
+            type_line(id, line, cluster, terminal, tell)
         }
         Ok(ask) => {
             spawn_request(cluster.clone(), ask, done.clone());
@@ -144,6 +136,30 @@ fn handle_message(
             let error = Some(format!("invalid request: {error}"));
             Some(ServerMessage::Done { id: id.unwrap_or_default(), error })
         }
+    }
+}
+
+/// Passes a line to the page's console, and returns the response to the request `id`. On a read-only cluster, any
+/// request of a tool may be rejected, so the response to a command is sent through `tell` when the command ends.
+fn type_line(
+    id: u64,
+    line: String,
+    cluster: &Handle,
+    terminal: &mut Terminal,
+    tell: &mpsc::UnboundedSender<ServerMessage>,
+) -> Option<ServerMessage> {
+    let responds_at_end = read_only::reason(cluster).is_some();
+    let output = tell.clone();
+    let on_output = move |typed| drop(output.send(ServerMessage::Typed(typed)));
+    let end = tell.clone();
+    let on_end = move |error| {
+        if responds_at_end {
+            let _ = end.send(ServerMessage::Done { id, error });
+        }
+    };
+    match cluster.target().and_then(|target| terminal.submit(target, line, on_output, on_end)) {
+        Ok(true) if responds_at_end => None,
+        result => Some(ServerMessage::Done { id, error: result.err() }),
     }
 }
 

@@ -6,7 +6,7 @@ use lab_core::{
     id::EventId,
     seam::Time,
     sim::{self, Session, World, timeline::Timeline},
-    tool::is_read_only,
+    tool::is_inspection,
     trace::{Event, EventKind, FrameFacts},
     view::{Action, ClusterView, TerminalCommand},
 };
@@ -352,7 +352,7 @@ impl Sim {
 
     pub fn action_count(&self) -> usize {
         let looks =
-            |action: &Action| is_recorded(action) || matches!(action, Action::Type { line } if is_read_only(line));
+            |action: &Action| is_recorded(action) || matches!(action, Action::Type { line } if is_inspection(line));
         self.timeline.world().actions().iter().filter(|(_, action)| !looks(action)).count()
     }
 

@@ -252,7 +252,7 @@ impl State {
 
     /// Counts `action`, which followed `seen` events, as a move in the lesson.
     fn note_action(&mut self, action: &Action, seen: usize) {
-        let only_reads = matches!(action, Action::Type { line } if lab_core::tool::is_read_only(line));
+        let only_reads = matches!(action, Action::Type { line } if lab_core::tool::is_inspection(line));
         if let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none() && !only_reads) {
             course.note_action(action, self.backend.now(), seen);
         }
