@@ -2,7 +2,7 @@
 
 use std::{
     io::{self, Read, Write},
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -21,17 +21,27 @@ use ureq::{
 
 use super::tls;
 
+/// The text for a URL in which a password cannot be told from the other parts.
+const INVALID_URL: &str = "(a malformed URL)";
+
 pub(crate) struct Options {
     pub(crate) connect_timeout: Duration,
     /// The time limit for a whole request, including its response's body.
     pub(crate) timeout: Duration,
     /// Kafka's `ssl.*` settings for HTTPS. Without a trust store, the system's authorities are trusted.
     pub(crate) tls: tls::Settings,
+    /// The number of connections that stay open for later requests.
+    pub(crate) idle_connections: usize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { connect_timeout: Duration::from_secs(10), timeout: Duration::from_secs(30), tls: Default::default() }
+        Self {
+            connect_timeout: Duration::from_secs(10),
+            timeout: Duration::from_secs(30),
+            tls: Default::default(),
+            idle_connections: 3,
+        }
     }
 }
 
@@ -45,10 +55,12 @@ pub(crate) fn agent(options: &Options) -> Result<Agent, String> {
         .http_status_as_error(false)
         .max_redirects(0)
         .proxy(None)
+        .max_idle_connections(options.idle_connections)
+        .max_idle_connections_per_host(options.idle_connections)
         .user_agent(concat!("kafka-lab/", env!("CARGO_PKG_VERSION")))
         .timeout_connect(Some(options.connect_timeout))
         .timeout_global(Some(options.timeout));
-    let connector = ().chain(TcpConnector::default()).chain(Https(loaded));
+    let connector = ().chain(TcpConnector::default()).chain(Https(loaded.map_or_else(OnceLock::new, OnceLock::from)));
     Ok(Agent::with_parts(config.build(), connector, DefaultResolver::default()))
 }
 
@@ -64,12 +76,25 @@ pub(crate) fn read(sent: Result<Response<Body>, Error>, max_bytes: u64) -> Resul
     Ok((response.status().as_u16(), body))
 }
 
-/// Returns `url` for a message, without the parts that may hold a secret: its user, password and query.
+/// Returns the scheme, host, port and path of `url`, for a message. Its other parts may hold a secret.
 pub(crate) fn shown(url: &str) -> String {
-    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
-    let rest = rest.rsplit_once('@').filter(|_| !scheme.starts_with("file")).map_or(rest, |(_, rest)| rest);
-    let rest = rest.split(['?', '#']).next().unwrap_or_default();
-    lab_core::printable::printable(&format!("{scheme}{rest}")).into_owned()
+    // The authority ends at the first `/`, `?` or `#`, and only an `@` within it ends a user's part (RFC 3986, 3.2).
+    let url = url.split(['?', '#']).next().unwrap_or_default();
+    let scheme_len = match url.split_once("://") {
+        Some((scheme, _)) if !scheme.contains([':', '/', '@']) => scheme.len() + "://".len(),
+        _ if url.starts_with("file:/") => "file:".len(),
+        _ => 0,
+    };
+    let (scheme, rest) = url.split_at(scheme_len);
+    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let address = authority.rsplit('@').next().unwrap_or_default();
+    let port = address.rsplit(']').next().and_then(|rest| rest.split_once(':')).map(|(_, port)| port);
+    // A password with an unescaped `/`, `?` or `#` ends the authority early, and then appears as a port or in the path.
+    let may_continue_password = path.rsplit_once('@').is_some_and(|(before, _)| before.contains(':'));
+    if port.is_some_and(|port| port.parse::<u16>().is_err()) || may_continue_password {
+        return INVALID_URL.into();
+    }
+    lab_core::printable::printable(&format!("{scheme}{address}{path}")).into_owned()
 }
 
 /// Returns the cause of a failed request, without its URL.
@@ -90,10 +115,20 @@ pub(crate) fn explain(error: Error) -> String {
     }
 }
 
-/// Encrypts HTTPS connections with the stores and the certificate rules of Kafka's connections. Holds `None` for the
-/// default settings.
+/// Encrypts HTTPS connections with the stores and the certificate rules of Kafka's connections. The default settings
+/// are loaded by the first connection that needs them.
 #[derive(Debug)]
-struct Https(Option<tls::Connector>);
+struct Https(OnceLock<tls::Connector>);
+
+impl Https {
+    fn connector(&self) -> Result<&tls::Connector, String> {
+        if let Some(connector) = self.0.get() {
+            return Ok(connector);
+        }
+        let loaded = tls::Connector::load(&tls::Settings::default())?;
+        Ok(self.0.get_or_init(|| loaded))
+    }
+}
 
 impl<Socket: Transport> Connector<Socket> for Https {
     type Out = Either<Socket, Encrypted<Socket>>;
@@ -103,9 +138,8 @@ impl<Socket: Transport> Connector<Socket> for Https {
         if !details.needs_tls() {
             return Ok(Some(Either::A(socket)));
         }
-        let connector = self.0.clone().map_or_else(|| tls::Connector::load(&tls::Settings::default()), Ok);
         let host = details.uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        let mut session = connector.and_then(|connector| connector.connect(host)).map_err(io::Error::other)?;
+        let mut session = self.connector().and_then(|connector| connector.connect(host)).map_err(io::Error::other)?;
         let mut socket = TransportAdapter::new(socket, Arc::clone(&details.current_time));
         socket.set_timeout(details.timeout);
         session.complete_io(&mut socket)?;
@@ -161,7 +195,21 @@ mod tests {
     #[test]
     fn a_shown_url_has_no_credentials() {
         for (url, expected) in [
-            ("https://app:a/secret@idp:8443/keys?key=secret", "https://idp:8443/keys"),
+            ("https://app:se@cret@idp:8443/keys?key=secret#secret", "https://idp:8443/keys"),
+            ("https://idp/keys/signer@project.example", "https://idp/keys/signer@project.example"),
+            ("https://app:secret@idp/keys/a@b", "https://idp/keys/a@b"),
+            ("https://idp/keys?user=a@b&key=secret", "https://idp/keys"),
+            ("https://idp?user=a@b&key=secret", "https://idp"),
+            ("https://idp#a@secret", "https://idp"),
+            ("idp/keys?next=https://secret", "idp/keys"),
+            ("http://app:secret@[::1]:80/keys", "http://[::1]:80/keys"),
+            ("http://[::1]/keys", "http://[::1]/keys"),
+            ("https://app:a/secret@idp:8443/keys", super::INVALID_URL),
+            ("https://app:/secret@idp", super::INVALID_URL),
+            ("https://app:secret?@idp", super::INVALID_URL),
+            ("https://app:a@secret/secret:secret@idp", super::INVALID_URL),
+            ("https:/app:secret@idp", super::INVALID_URL),
+            ("file:/run/a@b", "file:/run/a@b"),
             ("app:secret@idp", "idp"),
             ("file:///run/a@b", "file:///run/a@b"),
         ] {
