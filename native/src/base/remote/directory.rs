@@ -66,8 +66,9 @@ impl Directory {
 
     fn store(&self, path: &Path, upload: &Upload, progress: &Progress) -> io::Result<()> {
         let temporary = temporary(path);
-        let file = self.create(&temporary)?;
-        let stored = write(&file, upload, progress).and_then(|()| fs::rename(&temporary, path));
+        let written = self.create(&temporary).and_then(|file| write(&file, upload, progress));
+        let stored = written.and_then(|()| fs::rename(&temporary, path));
+        // This also removes the file of a killed broker, which would otherwise fail every later put of this key.
         stored.inspect_err(|_| drop(fs::remove_file(&temporary)))?;
         self.parents(path).into_iter().chain([self.root.as_path()]).try_for_each(sync_directory)
     }

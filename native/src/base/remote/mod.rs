@@ -29,7 +29,7 @@ pub(crate) use self::{
 };
 use self::{settings::Backend, transfer::Progress};
 
-/// The time without any progress after which an operation fails. A large upload may take longer as a whole.
+/// The default time without any progress after which an operation fails. A large upload may take longer as a whole.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The blocking operations of a store, with the guarantees of [`RemoteRequest`].
@@ -37,6 +37,11 @@ trait ObjectStore: Send + Sync {
     fn put(&self, key: &str, upload: &Upload, progress: &Progress) -> Result<(), RemoteError>;
     fn get(&self, key: &str, position: u64, len: u32, progress: &Progress) -> RemoteResult;
     fn delete(&self, key: &str) -> Result<(), RemoteError>;
+
+    /// The time without any progress after which an operation is abandoned.
+    fn stall_timeout(&self) -> Duration {
+        STALL_TIMEOUT
+    }
 }
 
 /// A broker's access to the object store.
@@ -68,7 +73,10 @@ impl RemoteStore {
     pub(crate) fn open(settings: Settings) -> Result<Self, String> {
         let store: Arc<dyn ObjectStore> = match settings.backend {
             Backend::Directory(root) => Arc::new(directory::Directory::open(root)?),
-            Backend::S3(bucket, credentials) => Arc::new(s3::S3::open(*bucket, credentials)?),
+            Backend::S3(config) => {
+                let threads = settings.threads.into_iter().fold(0, usize::saturating_add);
+                Arc::new(s3::S3::open(*config, threads)?)
+            }
         };
         Ok(Self::new(store, settings.key_prefix, settings.threads))
     }
@@ -76,7 +84,8 @@ impl RemoteStore {
     fn new(store: Arc<dyn ObjectStore>, key_prefix: String, threads: [usize; 3]) -> Self {
         let [reads, uploads, deletions] = threads.map(Threads::new);
         let fault = watch::Sender::default();
-        Self { store, key_prefix, reads, uploads, deletions, stall_timeout: STALL_TIMEOUT, fault }
+        let stall_timeout = store.stall_timeout();
+        Self { store, key_prefix, reads, uploads, deletions, stall_timeout, fault }
     }
 
     pub(crate) fn set_fault(&self, fault: RemoteStorageFault) {
@@ -113,7 +122,7 @@ impl RemoteStore {
             }
             fault
         };
-        match timeout(self.stall_timeout, passed).await.map_err(|_| RemoteError::TimedOut)? {
+        match timeout(STALL_TIMEOUT, passed).await.map_err(|_| RemoteError::TimedOut)? {
             RemoteStorageFault::Fail => {
                 Err(RemoteError::Failed("remote storage is unavailable (injected fault)".into()))
             }

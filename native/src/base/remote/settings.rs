@@ -5,12 +5,14 @@
 
 use std::{
     collections::BTreeMap,
+    ops::RangeInclusive,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use rusty_s3::{Bucket, Credentials, UrlStyle};
 
-use super::LOCAL_ROOT;
+use super::{LOCAL_ROOT, s3};
 
 type Properties = BTreeMap<String, String>;
 
@@ -30,6 +32,9 @@ const THREADS: [&str; 3] = [
     "remote.log.manager.copier.thread.pool.size",
     "remote.log.manager.expiration.thread.pool.size",
 ];
+/// The sizes of a part that S3 and the plug-in allow.
+const PART_BYTES: RangeInclusive<u64> = (5 << 20)..=i32::MAX as u64;
+const DEFAULT_PART_BYTES: u64 = 25 << 20;
 
 pub(crate) struct Settings {
     pub(super) backend: Backend,
@@ -41,7 +46,7 @@ pub(crate) struct Settings {
 
 pub(super) enum Backend {
     Directory(PathBuf),
-    S3(Box<Bucket>, Option<Credentials>),
+    S3(Box<s3::Config>),
 }
 
 impl Settings {
@@ -101,6 +106,21 @@ impl<'a> Plugin<'a> {
         if is_other { Err(self.invalid(key, why)) } else { Ok(()) }
     }
 
+    fn number(&mut self, key: &str, range: RangeInclusive<u64>) -> Result<Option<u64>, String> {
+        let Some(text) = self.take(key) else { return Ok(None) };
+        match text.trim().parse() {
+            Ok(number) if range.contains(&number) => Ok(Some(number)),
+            Ok(_) | Err(_) => {
+                Err(self.invalid(key, &format!("use a number from {} to {}", range.start(), range.end())))
+            }
+        }
+    }
+
+    fn timeout(&mut self, key: &str) -> Result<Option<Duration>, String> {
+        // A longer time means never, and would overflow the clock.
+        Ok(self.number(key, 1..=i64::MAX as u64)?.map(|ms| Duration::from_millis(ms.min(1 << 40))))
+    }
+
     fn backend(&mut self) -> Result<Backend, String> {
         self.only("encryption.enabled", "false", "the lab does not encrypt objects; enable the store's encryption")?;
         self.only("segment.format", "kafka", "the lab stores segments only in Kafka's format")?;
@@ -108,7 +128,7 @@ impl<'a> Plugin<'a> {
         self.take("chunk.size");
         let key = "storage.backend.class";
         match self.require(key)? {
-            S3_BACKEND => Ok(Backend::S3(Box::new(self.bucket()?), self.credentials()?)),
+            S3_BACKEND => Ok(Backend::S3(Box::new(self.s3()?))),
             FILE_BACKEND => Ok(Backend::Directory(self.require("storage.root")?.into())),
             _ => Err(self.invalid(key, &format!("use {S3_BACKEND} or {FILE_BACKEND}"))),
         }
@@ -120,6 +140,18 @@ impl<'a> Plugin<'a> {
             return Err(self.invalid("key.prefix", "use a relative path without . or .., such as cluster-a/"));
         }
         Ok(prefix)
+    }
+
+    fn s3(&mut self) -> Result<s3::Config, String> {
+        Ok(s3::Config {
+            bucket: self.bucket()?,
+            credentials: self.credentials()?,
+            timeouts: s3::Timeouts {
+                call: self.timeout("storage.s3.api.call.timeout")?,
+                attempt: self.timeout("storage.s3.api.call.attempt.timeout")?,
+            },
+            part_bytes: self.number("storage.s3.multipart.upload.part.size", PART_BYTES)?.unwrap_or(DEFAULT_PART_BYTES),
+        })
     }
 
     fn bucket(&mut self) -> Result<Bucket, String> {
@@ -140,7 +172,7 @@ impl<'a> Plugin<'a> {
             None => custom.is_some() || name.contains('.'),
         };
         let style = if is_path_style { UrlStyle::Path } else { UrlStyle::VirtualHost };
-        let url = custom.map_or_else(|| format!("https://s3.{region}.amazonaws.com"), str::to_owned).parse().ok();
+        let url = custom.map_or_else(|| amazon_endpoint(region), str::to_owned).parse().ok();
         let bucket = url.and_then(|url| Bucket::new(url, style, name.to_owned(), region.to_owned()).ok());
         bucket.ok_or_else(|| self.invalid(URL, "use http://HOST:PORT or https://HOST; an IP address needs path style"))
     }
@@ -159,6 +191,12 @@ impl<'a> Plugin<'a> {
             _ => Err(format!("remote storage requires both {0}{ID} and {0}{SECRET}, or neither", self.prefix)),
         }
     }
+}
+
+/// Returns Amazon's endpoint for `region`. The regions in China have their own domain.
+fn amazon_endpoint(region: &str) -> String {
+    let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
+    format!("https://s3.{region}.{domain}")
 }
 
 fn storage_prefix(properties: &Properties) -> &str {

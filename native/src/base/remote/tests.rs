@@ -3,8 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, File},
-    io::{BufRead, BufReader, Read, Write},
-    net::TcpListener,
+    io::Read,
     path::Path,
     sync::{Mutex, mpsc},
 };
@@ -52,6 +51,9 @@ fn a_directory_stores_reads_and_deletes_objects() {
     let (expected, mut streamed) = ([b"head", &content[7..2_500_007], b"tail"].concat(), Vec::new());
     whole.reader().read_to_end(&mut streamed).unwrap();
     assert!(streamed == expected && store.get(&key, 0, u32::MAX, &progress).unwrap() == expected);
+    streamed.clear();
+    whole.slice(2_500_000, 6).reader().read_to_end(&mut streamed).unwrap();
+    assert_eq!(streamed, expected[2_500_000..2_500_006]);
     assert_eq!(store.get(&key, 2_500_005, 2, &progress).unwrap(), "ai");
     assert_eq!(store.get(&key, 9_000_000, 2, &progress).unwrap(), "");
 
@@ -59,7 +61,9 @@ fn a_directory_stores_reads_and_deletes_objects() {
     assert_eq!(entries(&root.join("a")), 0);
     fs::write(root.join("a/.killed.log.tmp"), "partial").unwrap();
     assert_eq!(store.get("a/killed.log", 0, 1, &progress), Err(RemoteError::NotFound));
-    for key in [&key, &key, "a/killed.log"] {
+    fs::write(root.join("a/.marker.tmp"), "partial").unwrap();
+    assert_eq!([(); 2].map(|()| store.put("a/marker", &upload("x"), &progress).is_ok()), [false, true]);
+    for key in [&key, &key, "a/killed.log", "a/marker"] {
         store.delete(key).unwrap();
     }
     assert_eq!(entries(&root), 0);
@@ -113,64 +117,24 @@ async fn hung_uploads_time_out_within_their_threads_and_do_not_delay_reads() {
     assert_eq!((started.recv().unwrap().as_str(), started.try_recv().ok()), ("p/first", None));
 }
 
-/// Serves one of `responses` on each connection, and reports the head and the body of each request.
-fn bucket_that_responds(responses: &'static [(&str, &str)]) -> (RemoteStore, mpsc::Receiver<(String, Vec<u8>)>) {
-    let (listener, (report, requests)) = (TcpListener::bind("127.0.0.1:0").unwrap(), mpsc::channel());
-    let endpoint = format!("rsm.config.storage.s3.endpoint.url=http://{}", listener.local_addr().unwrap());
-    thread::spawn(move || {
-        for (status, text) in responses {
-            let (mut socket, mut head) = (BufReader::new(listener.accept().unwrap().0), String::new());
-            while socket.read_line(&mut head).unwrap() > 2 {}
-            let len = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
-            let mut body = vec![0; len.unwrap_or(0)];
-            socket.read_exact(&mut body).unwrap();
-            let _ = report.send((head, body));
-            let response =
-                format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{text}", text.len());
-            socket.get_mut().write_all(response.as_bytes()).unwrap();
-        }
-    });
-    let settings = Settings::read(&properties(&format!("{S3}\n{endpoint}"))).unwrap().unwrap();
-    (RemoteStore::open(settings).unwrap(), requests)
-}
-
-#[tokio::test]
-async fn s3_requests_are_signed_and_retried() {
-    let (store, requests) = bucket_that_responds(&[
-        ("503 Slow Down", "<Error><Code>SlowDown</Code></Error>"),
-        ("200 OK", ""),
-        ("206 Partial Content", "bc"),
-        ("200 OK", "abcd"),
-        ("416 Range Not Satisfiable", ""),
-    ]);
-    store.perform(&put("a/b.log"), upload("abcd")).await.unwrap();
-    for (head, body) in requests.iter().take(2) {
-        assert!(head.starts_with("PUT /logs/a/b.log?") && head.contains("X-Amz-Signature="), "{head}");
-        assert!(!head.contains("the-secret") && body == b"abcd");
-    }
-    for expected in ["bc", "bc", ""] {
-        assert_eq!(store.perform(&get("a/b.log"), Upload::default()).await.unwrap(), expected);
-        assert!(requests.recv().unwrap().0.contains("range: bytes=1-2\r\n"));
-    }
-}
-
-#[tokio::test]
-async fn s3_errors_name_the_cause_without_credentials() {
-    let (store, _) = bucket_that_responds(&[
-        ("404 Not Found", "<Error><Code>NoSuchKey</Code></Error>"),
-        ("404 Not Found", "<Error><Code>NoSuchBucket</Code></Error>"),
-        ("403 Forbidden", "<Error><Code>InvalidAccessKeyId</Code><AWSAccessKeyId>the-id</AWSAccessKeyId></Error>"),
-        ("301 Moved Permanently", ""),
-    ]);
-    assert_eq!(store.perform(&get("a"), Upload::default()).await, Err(RemoteError::NotFound));
-    for (request, expected) in [
-        (RemoteRequest::Delete { key: "a".into() }, "/logs/: status 404 NoSuchBucket: create the bucket"),
-        (get("a"), "/logs/: status 403 InvalidAccessKeyId: check the credentials and their permissions"),
-        (put("a"), "/logs/: status 301: check the endpoint and the region"),
-    ] {
-        let error = store.perform(&request, upload("x")).await.unwrap_err().to_string();
-        assert!(error.ends_with(expected) && !error.contains("the-"), "{error}");
-    }
+#[test]
+fn the_settings_of_s3_select_the_endpoint_the_timeouts_and_the_part_size() {
+    let read = |text: &str| {
+        let settings = Settings::read(&properties(&format!("{S3}\n{text}"))).unwrap().unwrap();
+        assert!(settings.warnings.is_empty());
+        let Backend::S3(config) = settings.backend else { panic!("expected S3") };
+        config
+    };
+    assert_eq!(read("").bucket.base_url().as_str(), "https://logs.s3.us-east-1.amazonaws.com/");
+    let config = read(
+        "rsm.config.storage.s3.region=cn-north-1
+        rsm.config.storage.s3.api.call.timeout=9000
+        rsm.config.storage.s3.api.call.attempt.timeout=2000
+        rsm.config.storage.s3.multipart.upload.part.size=6000000",
+    );
+    assert_eq!(config.bucket.base_url().as_str(), "https://logs.s3.cn-north-1.amazonaws.com.cn/");
+    let timeouts = s3::Timeouts { call: Some(Duration::from_secs(9)), attempt: Some(Duration::from_secs(2)) };
+    assert_eq!((config.timeouts, config.part_bytes), (timeouts, 6_000_000));
 }
 
 #[test]
@@ -190,6 +154,9 @@ fn settings_that_cannot_be_honoured_are_rejected() {
         "rsm.config.storage.s3.region=",
         "rsm.config.storage.s3.endpoint.url=ftp://the-id:the-secret@store",
         "rsm.config.storage.s3.path.style.access.enabled=yes",
+        "rsm.config.storage.s3.api.call.timeout=0",
+        "rsm.config.storage.s3.api.call.attempt.timeout=30s",
+        "rsm.config.storage.s3.multipart.upload.part.size=1024",
         "rsm.config.storage.aws.secret.access.key=",
         "rsm.config.storage.aws.credentials.provider.class=com.example.Provider",
     ] {

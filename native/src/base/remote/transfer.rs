@@ -32,6 +32,24 @@ impl Upload {
         self.0.iter().map(Piece::len).sum()
     }
 
+    /// Returns up to `len` bytes of the content from `start`.
+    pub(super) fn slice(&self, mut start: u64, mut len: u64) -> Self {
+        let mut pieces = Vec::new();
+        for piece in &self.0 {
+            let skipped = start.min(piece.len());
+            let taken = len.min(piece.len() - skipped);
+            pieces.push(match piece {
+                Piece::Bytes(bytes) => Piece::Bytes(bytes.slice(skipped as usize..(skipped + taken) as usize)),
+                Piece::File { file, position, .. } => {
+                    Piece::File { file: Arc::clone(file), position: position + skipped, len: taken }
+                }
+            });
+            start -= skipped;
+            len -= taken;
+        }
+        Self(pieces)
+    }
+
     /// Returns a reader of the whole content. It fails if a file ends early, so that no short object is stored.
     pub(super) fn reader(&self) -> impl Read {
         UploadReader { rest: &self.0, done: 0 }
