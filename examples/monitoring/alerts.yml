@@ -38,3 +38,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "Group {{ $labels.consumergroup }} is not reading {{ $labels.topic }}-{{ $labels.partition }}." }
+      # Leave out topics that delay or disable their copies, because they have a backlog on purpose.
+      - alert: KafkaRemoteCopyBehind
+        expr: >-
+          kafka_server_brokertopicmetrics_remotecopylagsegments > 0
+          and changes(kafka_server_brokertopicmetrics_remotecopybytes_total[5m]) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Broker {{ $labels.node }} does not copy {{ $labels.topic }} to remote storage, so its disk fills." }

@@ -18,9 +18,10 @@ use crate::{
 };
 
 const LIMIT: Duration = Duration::from_secs(90);
-/// Each fault: the command that causes it, the one that repairs it, and the alerts that it must fire.
-const FAULTS: [(&str, &str, &[&str]); 3] = [
+/// Each fault: the commands that cause it, the one that repairs it, and the alerts that it must fire.
+const FAULTS: [(&str, &str, &[&str]); 4] = [
     ("produce orders", "consume orders --group billing --exit", &["KafkaConsumerNotProgressing"]),
+    ("remote-storage fail; produce history", "remote-storage heal", &["KafkaRemoteCopyBehind"]),
     ("stop 2", "start 2", &["KafkaNodeDown", "KafkaOfflinePartitions", "KafkaUnderMinIsr", "KafkaUnderReplicated"]),
     ("kill 101", "start 101", &["KafkaNoActiveController"]),
 ];
@@ -47,13 +48,16 @@ pub fn monitoring(args: &[String]) -> Result<()> {
     let setup = Setup { sh, binary, cluster: dir.path().join("cluster"), prometheus: format!("http://{web}") };
     let Setup { sh, binary, cluster, .. } = &setup;
     let port = port.to_string();
-    let up = cmd!(sh, "{binary} up --brokers 2 --controllers 1 --port {port} --http {http} --dir {cluster}");
+    let up = cmd!(sh, "{binary} up --tiered --brokers 2 --controllers 1 --port {port} --http {http} --dir {cluster}");
     let _cluster = spawn(up.into())?;
     let _prometheus = start_prometheus(sh, dir.path(), &rules, &http, &web)?;
     let is_up = || setup.query("kafka_controller_kafkacontroller_activebrokercount == 2").filter(|it| !it.is_empty());
     poll(LIMIT, is_up).context("Prometheus did not see two active brokers")?;
     setup.lab("topics create orders --partitions 1 --replication-factor 2 --config min.insync.replicas=2")?;
     setup.lab("topics create fragile --partitions 2 --replication-factor 1")?;
+    setup.lab(
+        "topics create history --partitions 1 --config remote.storage.enable=true --config local.retention.ms=1",
+    )?;
     setup.lab("produce orders")?;
     setup.lab("consume orders --group billing --exit")?;
     setup.check_dashboard()?;
@@ -76,7 +80,7 @@ impl Setup {
         let is_quiet = || self.firing().filter(BTreeSet::is_empty);
         poll(LIMIT, is_quiet).with_context(|| format!("a healthy cluster fires {:?}", self.firing()))?;
         for (fault, repair, alerts) in FAULTS {
-            self.lab(fault)?;
+            fault.split("; ").try_for_each(|line| self.lab(line))?;
             let fired = poll(LIMIT, || self.firing().filter(|firing| alerts.iter().all(|it| firing.contains(*it))));
             fired.with_context(|| format!("`{fault}` must fire {alerts:?}, but fires {:?}", self.firing()))?;
             self.lab(repair)?;

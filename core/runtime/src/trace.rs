@@ -8,6 +8,7 @@ mod election;
 mod frame;
 mod group;
 mod leaders;
+mod level;
 mod names;
 mod payload;
 mod pipeline;
@@ -27,6 +28,7 @@ use lab_common::{
     time::Time,
 };
 pub use leaders::{Leading, leaders};
+pub use level::LogLevel;
 pub use names::Names;
 pub use payload::{Payload, RecordPreview};
 pub use pipeline::{DropReason, MessageChange, PipelineEvent, Recovery};

@@ -211,6 +211,29 @@ fn a_hung_store_stops_neither_clients_nor_a_shutdown_and_no_credential_leaks() {
     tiered.assert_replays();
 }
 
+#[test]
+fn a_failing_store_is_an_error_in_the_log_and_shows_in_the_health_check() {
+    let mut tiered = Tiered::up(&[], &[]);
+    let url = format!("http://127.0.0.1:{}/healthz", tiered.cluster.http_port());
+    let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
+    let health = || agent.get(&url).call().ok()?.body_mut().read_to_string().ok();
+    let logged = |tiered: &Tiered, text: &str| {
+        until(text, || tiered.cluster.log(1).lines().find(|line| line.contains(text)).map(str::to_owned))
+    };
+    tiered.cluster.control(&["remote-storage", "fail"]);
+    tiered.produce();
+    let failure = logged(&tiered, "remote storage is unavailable");
+    assert!(failure.contains("ERROR"), "{failure}");
+    until("a degraded node", || health().filter(|text| text.contains("node 1 is degraded: remote storage fails for")));
+
+    tiered.cluster.control(&["remote-storage", "heal"]);
+    until("a healthy node", || health().filter(|text| text.ends_with("ok\n")));
+    until("the closed segments to leave the disk", || (tiered.local_segments().len() == 1).then_some(()));
+    tiered.cluster.control(&["topics", "delete", "orders"]);
+    let deletion = logged(&tiered, "of orders-0 from remote storage");
+    assert!(deletion.contains("INFO"), "{deletion}");
+}
+
 /// A SeaweedFS server on the loopback interface, with the bucket `segments`.
 struct Seaweed {
     process: Child,

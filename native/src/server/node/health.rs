@@ -1,4 +1,7 @@
 //! `/healthz` of one node and of a whole cluster: 200 with `ok`, or 503 with the cause.
+//!
+//! A failing remote tier changes only the body. All brokers share the store, so a probe that restarted them or took
+//! them out of service for it would stop the clients that need no remote record.
 
 use axum::http::StatusCode;
 use lab_core::view::NodeState;
@@ -9,14 +12,18 @@ pub(crate) type Health = (StatusCode, String);
 
 /// Returns the response of a node's own `/healthz`. `node` is `None` if the node did not report.
 pub(super) fn of_node(node: Option<&NodeMetrics>) -> Health {
-    health(node.map_or_else(|| Some("not ready: the node is stopping\n".into()), problem).unwrap_or_default())
+    let Some(node) = node else { return health("not ready: the node is stopping\n".into(), String::new()) };
+    health(problem(node).unwrap_or_default(), degradation(node).unwrap_or_default())
 }
 
 /// Returns the response of a cluster's `/healthz`, with a line for each running node that has a problem. Nodes that
 /// are down, stopping or paused do not count, because users cause those states on purpose.
 pub(crate) fn of_cluster(nodes: &[NodeMetrics]) -> Health {
     let running = nodes.iter().filter(|node| node.up && node.state != NodeState::Stopping);
-    health(running.filter_map(|node| Some(format!("node {} is {}", node.node, problem(node)?))).collect())
+    let lines = |describe: fn(&NodeMetrics) -> Option<String>| {
+        running.clone().filter_map(|node| Some(format!("node {} is {}", node.node, describe(node)?))).collect()
+    };
+    health(lines(problem), lines(degradation))
 }
 
 fn problem(node: &NodeMetrics) -> Option<String> {
@@ -32,6 +39,23 @@ fn problem(node: &NodeMetrics) -> Option<String> {
     }
 }
 
-fn health(problems: String) -> Health {
-    if problems.is_empty() { (StatusCode::OK, "ok\n".into()) } else { (StatusCode::SERVICE_UNAVAILABLE, problems) }
+/// Describes the partitions of `node` for which remote storage is failing. The cause is left to the log, because it
+/// names the store and this route needs no token.
+fn degradation(node: &NodeMetrics) -> Option<String> {
+    let replicas = &node.report.as_ref()?.broker.as_ref()?.replicas;
+    let mut failing = replicas.iter().filter(|replica| replica.tiered.as_ref().is_some_and(|it| it.error.is_some()));
+    let first = &failing.next()?.name;
+    let others = match failing.count() {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
+    Some(format!("degraded: remote storage fails for {first}{others}; see the node's log\n"))
+}
+
+fn health(problems: String, degradations: String) -> Health {
+    match (problems.is_empty(), degradations.is_empty()) {
+        (true, true) => (StatusCode::OK, "ok\n".into()),
+        (true, false) => (StatusCode::OK, degradations),
+        (false, _) => (StatusCode::SERVICE_UNAVAILABLE, problems + &degradations),
+    }
 }

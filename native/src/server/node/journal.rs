@@ -9,7 +9,7 @@ use std::{
 use lab_core::{
     id::{NodeId, NodeKind},
     printable::printable,
-    trace::{DirectoryChange, EventKind},
+    trace::{DirectoryChange, EventKind, LogLevel},
     wire::error::ErrorCode,
 };
 use tracing::{error, info, warn};
@@ -50,30 +50,32 @@ impl Journal {
         let line = kind.text(node.0, &node);
         let at =
             |id: NodeId| address_of(id).map_or_else(String::new, |address| format!(" (node {id} is at {address})"));
+        // The category is that of a warning which repeats while its cause lasts.
         let (category, line) = match kind {
             EventKind::ConnectionRejected { remote, why } => return throttle::warn_rejected(remote, why),
-            EventKind::FetchFailed { leader, .. } => (Category::Replication, line + &at(*leader)),
-            EventKind::TurnedAway { by, error } => (Category::Registration, line + &at(*by) + advice(*error)),
+            EventKind::FetchFailed { leader, .. } => (Some(Category::Replication), line + &at(*leader)),
+            EventKind::TurnedAway { by, error } => (Some(Category::Registration), line + &at(*by) + advice(*error)),
+            EventKind::AppendRefused { .. } => (Some(Category::Storage), line),
+            EventKind::OutOfSpace { full: true } => {
+                (Some(Category::Storage), line + ". Free space; no restart is needed")
+            }
             EventKind::RegistrationTimedOut { .. } => {
-                return error!("{line}. Check that the controllers are running, reachable and have this cluster ID");
+                (None, line + ". Check that the controllers are running, reachable and have this cluster ID")
             }
             EventKind::Directory(event)
                 if matches!(event.change, DirectoryChange::Failed { .. } | DirectoryChange::Halted { .. }) =>
             {
-                return error!("{}. Repair or replace the disk, and restart the broker", printable(&line));
+                (None, line + ". Repair or replace the disk, and restart the broker")
             }
-            EventKind::Directory(event) => {
-                let is_warning = matches!(event.change, DirectoryChange::Recreated | DirectoryChange::SetAside);
-                return self.write_once(line, is_warning);
-            }
-            EventKind::AppendRefused { .. } => (Category::Storage, line),
-            EventKind::OutOfSpace { full: true } => (Category::Storage, line + ". Free space; no restart is needed"),
-            _ => return self.write_once(printable(&line).into_owned(), is_warning(kind)),
+            _ => (None, line),
         };
-        throttle::warn(category, &line, &line);
+        match (kind.level(), category) {
+            (LogLevel::Warn, Some(category)) => throttle::warn(category, &line, &line),
+            (level, _) => self.write_once(printable(&line).into_owned(), level),
+        }
     }
 
-    fn write_once(&mut self, line: String, is_warning: bool) {
+    fn write_once(&mut self, line: String, level: LogLevel) {
         let now = Instant::now();
         if self.logged.get(&line).is_some_and(|at| now - *at < DEDUP_WINDOW) {
             return;
@@ -82,7 +84,11 @@ impl Journal {
         if self.logged.len() < MAX_TRACKED_LINES {
             self.logged.insert(line.clone(), now);
         }
-        if is_warning { warn!("{line}") } else { info!("{line}") }
+        match level {
+            LogLevel::Info => info!("{line}"),
+            LogLevel::Warn => warn!("{line}"),
+            LogLevel::Error => error!("{line}"),
+        }
     }
 }
 
@@ -96,17 +102,5 @@ fn advice(error: i16) -> &'static str {
         ErrorCode::InconsistentClusterId => ". Format all nodes with the same cluster id",
         ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered => ". Restart the broker to register it again",
         _ => "",
-    }
-}
-
-/// Whether an event of this `kind` is written to the node's log as a warning rather than at the info level.
-fn is_warning(kind: &EventKind) -> bool {
-    match kind {
-        // In a controlled shutdown the broker asks to be fenced, so `silent_ms` is 0.
-        EventKind::BrokerFenced { silent_ms, .. } => *silent_ms > 0,
-        EventKind::Truncated { .. } | EventKind::MetadataTruncated { .. } | EventKind::IsrShrinkAsked { .. } => true,
-        EventKind::Recovered { cut_bytes, .. } => *cut_bytes > 0,
-        EventKind::ConfigChanged { without_effect, .. } => without_effect.is_some(),
-        _ => false,
     }
 }
