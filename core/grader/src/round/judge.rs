@@ -49,6 +49,8 @@ impl State {
             _ if expected == 0 => (Verdict::Passed, "The frames showed no violation.".into()),
             _ => (Verdict::Passed, self.describe_pass(expected)),
         };
+        assert!(self.events.is_sorted_by_key(|event| event.at_ms), "a report's events are in order of time");
+        assert!(verdict != Verdict::Passed || !self.programs.is_broken, "a broken program has a violation");
         let copy = |record| self.arrivals.iter().find(|it| it.record == record).and_then(|it| it.at.clone());
         let rows = self.records.iter().enumerate().map(|(index, record)| RecordRow {
             name: record.name.clone(),

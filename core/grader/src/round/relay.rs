@@ -56,6 +56,14 @@ impl Relay {
         self.own.insert(FIRST_OWN_CONN + self.own_conns, None);
         FIRST_OWN_CONN + self.own_conns
     }
+
+    pub fn assert_invariants(&self) {
+        for conn in self.conns.values().filter(|conn| conn.is_held) {
+            assert!(!conn.queue.is_empty(), "a held request is the first in its queue");
+            assert!(conn.in_flight.is_none(), "a connection has one request at a time, held or in flight");
+        }
+        assert!(self.idle.iter().all(|(_, conn)| self.own.contains_key(conn)), "an idle connection is open");
+    }
 }
 
 impl State {

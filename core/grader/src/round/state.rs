@@ -186,6 +186,7 @@ impl State {
         use EventKind::{Committed, Effect, Fetched, Input, Lookup, Produced, Rejected, Transaction};
         let is_routine =
             matches!(event.kind, Input | Fetched | Produced | Committed | Transaction | Effect | Rejected | Lookup);
+        assert!(event.cause.is_none_or(|cause| cause < self.events.len()), "an event follows its cause");
         (self.events.len() < MAX_EVENTS * if is_routine { 1 } else { 2 }).then(|| {
             self.events.push(Event { at_ms: self.now, ..event });
             self.events.len() - 1
@@ -212,6 +213,7 @@ impl State {
     pub fn foreign(&mut self, text: &[u8]) -> usize {
         let name = format!("{:?}", excerpt(text));
         let known: Vec<usize> = (0..self.records.len()).filter(|it| self.records[*it].role == Role::Foreign).collect();
+        assert!(known.len() <= MAX_FOREIGN + 1, "one record stands for all foreign ones beyond the limit");
         let same = known.iter().find(|it| self.records[**it].name == name).or(known.get(MAX_FOREIGN)).copied();
         same.unwrap_or_else(|| self.add_record(name, Bytes::new(), None, Role::Foreign))
     }
