@@ -133,3 +133,72 @@ fn a_count_is_shared_by_the_processes_of_up_and_the_routes_need_the_token() {
     let (status, nodes) = http(port, "POST /api/actions", &token, r#"{"action": "kill", "node": 3}"#);
     assert_eq!((status, &nodes["nodes"][2]["state"]), (200, &json!("down")));
 }
+
+#[test]
+fn the_labs_own_clients_match_only_a_rule_that_names_them() {
+    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1", "--tiered", "--schema-registry", "0"]);
+    let run = |line: &str| cluster.control(&line.split_whitespace().collect::<Vec<_>>());
+    let tool = |line: &str| {
+        let line = format!("tool {line} --bootstrap-server 127.0.0.1:{}", cluster.port);
+        let output = lab::run(&line.split_whitespace().collect::<Vec<_>>());
+        assert!(output.status.success(), "{line}: {}", stderr(&output));
+    };
+    run("topics create jobs --partitions 1 --replication-factor 2 --config segment.ms=1");
+    run("topics create dlq.jobs --partitions 1 --config errors.deadletterqueue.group.enable=true");
+    run("produce jobs --value first");
+    run("produce jobs --value second");
+    let port = cluster.http_port();
+    let token =
+        format!("Authorization: Bearer {}\r\n", http(port, "GET /api/session", "", "").1["token"].as_str().unwrap());
+    let json = format!("{token}Content-Type: application/json\r\n");
+    let add = |mut fault: Value| {
+        fault["delay_ms"] = 1.into();
+        assert_eq!(http(port, "POST /api/faults", &token, &fault.to_string()).0, 200);
+    };
+    let fired = |matches: &dyn Fn(&Value) -> bool| -> u64 {
+        let (_, rules) = http(port, "GET /api/faults", &token, "");
+        rules.as_array().unwrap().iter().filter(|it| matches(it)).map(|it| it["fired"].as_u64().unwrap()).sum()
+    };
+    // These rules come first, so they would take the requests of the later ones.
+    for api in ["Produce", "Fetch", "WriteShareGroupState"] {
+        add(json!({"api": api}));
+    }
+    let clients = [
+        ("Fetch", "broker-ID-fetcher"),
+        ("Fetch", "broker-ID-remote-log-metadata-consumer"),
+        ("Produce", "broker-ID-remote-log-metadata-producer"),
+        ("Produce", "broker-ID-share-dlq"),
+        ("WriteShareGroupState", "broker-ID-share-state"),
+        ("Fetch", "kafka-lab-schema-registry"),
+        ("Produce", "kafka-lab-page"),
+    ];
+    for (api, client) in clients {
+        for id in ["1", "2"] {
+            add(json!({"api": api, "client_id": client.replace("ID", id)}));
+        }
+    }
+    add(json!({"api": "Produce", "topic": "_schemas"}));
+
+    tool("kafka-configs --alter --topic jobs --add-config remote.storage.enable=true");
+    tool(
+        "kafka-configs --alter --entity-type groups --entity-name workers \
+         --add-config share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs",
+    );
+    tool("kafka-console-share-consumer --topic jobs --group workers --reject --max-messages 1");
+    let registry = cluster.status()["schema_registry"].as_str().unwrap().rsplit_once(':').unwrap().1.parse().unwrap();
+    let schema = json!({"schema": "\"string\""}).to_string();
+    assert_eq!(http(registry, "POST /subjects/a/versions", "Content-Type: application/json\r\n", &schema).0, 200);
+    let record = json!({"topic": "jobs", "key": "null", "value": {"text": "third"}, "headers": [], "acks": "all"});
+    assert_eq!(http(port, "POST /api/browse/records/produce", &json, &record.to_string()).0, 200);
+
+    for (api, client) in clients {
+        let is_named =
+            |it: &Value| it["api"] == api && ["1", "2"].iter().any(|id| it["client_id"] == client.replace("ID", id));
+        lab::until(&format!("a {api} request of {client}"), || (fired(&is_named) > 0).then_some(()));
+    }
+    assert!(fired(&|it| it["topic"] == "_schemas") > 0);
+    let is_unnamed = |it: &Value| it["client_id"].is_null() && it["topic"].is_null();
+    assert_eq!(fired(&is_unnamed), 0);
+    run("produce jobs --value fourth");
+    assert!(fired(&is_unnamed) > 0);
+}

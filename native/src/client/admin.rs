@@ -257,7 +257,7 @@ impl Client {
         }
         self.correlation_id += 1;
         let what = || format!("{} did not respond to {}", self.to, R::KEY.name());
-        let parts = frame::try_request_parts(version, self.correlation_id, CLIENT_ID, request)
+        let parts = frame::try_request_parts(version, self.correlation_id, self.security.client_id(), request)
             .map_err(|error| Failure::new(frame::encode_error_text::<R>(version, &error)))?;
         let len: usize = parts.iter().map(Part::len).sum();
         let mut bytes = Vec::with_capacity(len + 4);

@@ -526,7 +526,8 @@ pub fn produce_one(
 /// Sends one record with a new producer. Returns its partition and, unless `acks=0`, its offset.
 pub(crate) fn send_one(bootstrap: Target, config: ProducerConfig, record: Record) -> Outcome<(i32, Option<i64>)> {
     block_on(async {
-        let config = ProducerConfig { name: "kafka-lab".into(), linger_ms: 0, delivery_timeout_ms: 15_000, ..config };
+        let name = bootstrap.security.client_id().into();
+        let config = ProducerConfig { name, linger_ms: 0, delivery_timeout_ms: 15_000, ..config };
         let producer = RunningProducer::start(bootstrap, config)?;
         producer.confirm_writes();
         let mut deliveries = producer.send(record).await?;

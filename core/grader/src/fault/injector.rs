@@ -75,15 +75,15 @@ impl<M: Target> Injector<M> {
         if let Some((_, queue)) = self.delayed.get_mut(&conn) {
             return queue.push_back(frame(bytes));
         }
-        let request =
-            parse_request(&bytes).ok().filter(|(head, body)| !conn.is_outbound() && is_from_client(head, body));
+        let request = parse_request(&bytes).ok().filter(|_| !conn.is_outbound());
         let Some((head, body)) = request else { return self.pass(ctx, frame(bytes)) };
         let Some(bytes) = self.without_fetch_session(ctx, conn, &head, &body, bytes) else { return };
         match self.fire(&head, &body) {
             None => self.pass(ctx, frame(bytes)),
             Some((Effect::Delay(ms), _)) => {
                 ctx.out.push(Output::Mute { conn });
-                self.delayed.insert(conn, (ctx.now.mono.plus_ms(ms), [frame(bytes)].into()));
+                let earlier = self.delayed.insert(conn, (ctx.now.mono.plus_ms(ms), [frame(bytes)].into()));
+                assert!(earlier.is_none(), "a request behind a delayed one waits in its queue");
             }
             // As in Kafka, a producer with acks=0 learns of a failure only from the closed connection.
             Some((effect, _)) if produce(&head, &body).is_some_and(|request| request.acks == 0) => {
@@ -184,7 +184,7 @@ impl<M: Target> Injector<M> {
         let due: Vec<_> = self.delayed.extract_if(.., |_, (until, _)| *until <= ctx.now.mono).collect();
         for (conn, (_, mut queue)) in due {
             ctx.out.push(Output::Unmute { conn });
-            queue.pop_front().into_iter().for_each(|delayed| self.pass(ctx, delayed));
+            self.pass(ctx, queue.pop_front().expect("a queue begins with the delayed request"));
             queue.into_iter().for_each(|input| self.receive(ctx, input));
         }
     }
@@ -213,18 +213,7 @@ impl<M: Target> Machine for Injector<M> {
 
 impl Rule {
     fn selects(&self, head: &RequestHead) -> bool {
-        let is_client = self.fault.client_id.is_none() || self.fault.client_id == head.client_id;
-        self.api == head.api_key && is_client && self.fault.count != Some(0)
-    }
-}
-
-/// Whether a request is not a follower's fetch or a broker's verification of a transaction (KIP-890).
-fn is_from_client(head: &RequestHead, body: &Bytes) -> bool {
-    match head.api_key {
-        ApiKey::Fetch => decode_body::<FetchRequest>(head.api_version, body)
-            .is_ok_and(|request| request.replica_id < 0 && request.replica_state.replica_id < 0),
-        ApiKey::AddPartitionsToTxn => head.api_version < 4,
-        _ => true,
+        self.api == head.api_key && self.fault.applies_to(head.client_id.as_deref()) && self.fault.count != Some(0)
     }
 }
 

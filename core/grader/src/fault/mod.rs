@@ -1,6 +1,7 @@
 //! Request faults: rules that fail or delay a client's requests, or drop their responses.
 
 mod injector;
+mod own_clients;
 pub(crate) mod reject;
 
 use lab_core::{
@@ -9,7 +10,10 @@ use lab_core::{
 };
 use serde::{Deserialize, Serialize};
 
-pub use self::injector::{Injector, Target};
+pub use self::{
+    injector::{Injector, Target},
+    own_clients::{PAGE_CLIENT_ID, REGISTRY_CLIENT_ID},
+};
 
 const MAX_DELAY_MS: u64 = 600_000;
 /// The longest client ID or topic name in a rule.
@@ -21,7 +25,7 @@ const MAX_NAME_BYTES: usize = 1000;
 #[serde(deny_unknown_fields)]
 pub struct RequestFault {
     pub api: String,
-    /// Matches only requests with this `client.id`.
+    /// Matches only requests with this `client.id`. Without it, the rule leaves out the lab's own clients.
     pub client_id: Option<String>,
     /// Matches only requests that name this topic.
     pub topic: Option<String>,

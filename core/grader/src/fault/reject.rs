@@ -242,7 +242,8 @@ fn add_partitions(request: AddPartitionsToTxnRequest, partition_error_code: i16)
         name: it.name,
         results_by_partition: map(it.partitions, partition),
     });
-    with!(AddPartitionsToTxnResponse { results_by_topic_v3_and_below })
+    // Later versions, which only brokers send (KIP-890), take the error for the whole request.
+    with!(AddPartitionsToTxnResponse { error_code: partition_error_code, results_by_topic_v3_and_below })
 }
 
 fn txn_offset_commit(request: TxnOffsetCommitRequest, error_code: i16) -> TxnOffsetCommitResponse {

@@ -28,6 +28,14 @@ pub struct Target {
     pub security: Security,
 }
 
+impl Target {
+    /// Returns this target for one of the lab's own clients, which request faults recognize by `client_id`.
+    pub(crate) fn for_own_client(mut self, client_id: &'static str) -> Self {
+        self.security.own_client_id = Some(client_id);
+        self
+    }
+}
+
 impl From<&str> for Target {
     fn from(bootstrap: &str) -> Self {
         Self { bootstrap: bootstrap.into(), security: Security::default() }
@@ -59,6 +67,8 @@ pub struct Security {
     pub(crate) tls: Option<Connector>,
     /// Whether the client may send only the requests that [`super::read_only::check`] allows.
     pub(crate) is_read_only: bool,
+    /// The `client.id` of one of the lab's own clients, or `None` for a user's command.
+    own_client_id: Option<&'static str>,
 }
 
 impl Security {
@@ -89,7 +99,12 @@ impl Security {
         role.check_ignored(all())?.inspect(|warning| warn!("{warning}"));
         let client = ClientSecurity::from_properties(&properties, token(&properties)?)?;
         let tls = client.protocol.uses_tls().then(|| connector(all())).transpose()?;
-        Ok(Self { client, tls, is_read_only: false })
+        Ok(Self { client, tls, is_read_only: false, own_client_id: None })
+    }
+
+    /// Returns the `client.id` of the requests that are sent with these settings.
+    pub(crate) fn client_id(&self) -> &'static str {
+        self.own_client_id.unwrap_or(super::CLIENT_ID)
     }
 
     /// Returns the protocol and the login. An OAUTHBEARER token renews itself.

@@ -13,6 +13,7 @@ use lab_core::{
     live::UnsupportedFeature,
     view::{Action, ClusterView},
 };
+use lab_grader::fault::PAGE_CLIENT_ID;
 use tokio::{
     sync::{broadcast, mpsc, watch},
     time::{MissedTickBehavior, interval},
@@ -54,6 +55,7 @@ impl Attached {
     pub(crate) fn open(mut bootstrap: Target, allows_writes: bool) -> Outcome<(Self, Handle)> {
         // Every client of the page gets its settings from this target.
         bootstrap.security.is_read_only = !allows_writes;
+        let bootstrap = bootstrap.for_own_client(PAGE_CLIENT_ID);
         let mut observer = Observer::new(&bootstrap, Clock::start());
         let first = observer.poll()?;
         let (messages, inbox) = mpsc::unbounded_channel();

@@ -13,6 +13,7 @@ use lab_core::{
     trace::Event,
     view::{Action, ActiveView, ClusterView},
 };
+use lab_grader::fault::PAGE_CLIENT_ID;
 use tokio::{
     sync::{broadcast, mpsc, oneshot, watch},
     time::Instant,
@@ -103,7 +104,8 @@ impl SecuritySource {
             Self::Fixed(security) => Ok(security.clone()),
             Self::File(path) => Security::from_file(path),
         };
-        Ok(Target { bootstrap: bootstrap.into(), security: security.map_err(|failure| failure.to_string())? })
+        let security = security.map_err(|failure| failure.to_string())?;
+        Ok(Target { bootstrap: bootstrap.into(), security }.for_own_client(PAGE_CLIENT_ID))
     }
 }
 

@@ -11,6 +11,7 @@ use lab_core::{
         metadata::MetadataResponse,
     },
 };
+use lab_grader::fault::REGISTRY_CLIENT_ID;
 
 use crate::{
     base::{
@@ -51,6 +52,7 @@ pub(super) struct Connection {
 impl Connection {
     /// Fails immediately if the cluster is unreachable or rejects the login.
     pub(super) fn open(connect: Connect) -> Outcome<Self> {
+        let connect: Connect = Arc::new(move || Ok(connect()?.for_own_client(REGISTRY_CLIENT_ID)));
         let brokers = Client::connect(connect().map_err(Failure::new)?)?.metadata(Some(&[]))?.brokers;
         let brokers = brokers.into_iter().map(|broker| endpoint(broker.host, broker.port)).collect();
         Ok(Self { connect, clients: BTreeMap::new(), brokers, informant: None, leader: None, is_established: false })
