@@ -137,6 +137,7 @@ impl TieredChange {
     fn level(&self) -> LogLevel {
         match self {
             Self::Failed { .. } => LogLevel::Error,
+            Self::Unaccounted { .. } => LogLevel::Warn,
             Self::CopyStarted { .. }
             | Self::CopyFinished { .. }
             | Self::RemoteDeleted { .. }
