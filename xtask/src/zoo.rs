@@ -55,6 +55,12 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "log::tests::text_files",
         "a log has to be truncated within one fsync, and power to be lost soon after",
     ),
+    ("UnknownRecoveryPointIsZero", "log::tests::text_files", "a compacted log has to lose its recovery point"),
+    (
+        "VerificationExpiresByTicks",
+        "sim/paused-coordinator.txt",
+        "a verification has to take longer than two retention checks",
+    ),
     ("MoveIgnoresTruncation", "log::tests::text_files", "a replica has to truncate records that its move has copied"),
     (
         "HeartbeatInVain",

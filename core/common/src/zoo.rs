@@ -178,6 +178,9 @@ bugs! {
         TruncatedBatchesRemembered,
         /// Injected bug: Log recovery after a crash keeps batches with an invalid checksum.
         RecoveryWithoutChecksum,
+        /// Injected bug: Recovery deletes all segments after a gap beyond the checkpointed recovery point, which is 0
+        /// if it is unknown, although compaction left the gap.
+        UnknownRecoveryPointIsZero,
         /// Injected bug: A flush that started before a truncation also counts for records written after it.
         FlushOutlivesTruncation,
         /// Injected bug: Retention measures a segment's age from its oldest record instead of its newest.
@@ -399,6 +402,9 @@ bugs! {
         /// Injected bug: A leader appends a transaction's first batch regardless of the coordinator's verification, so
         /// the transaction may hang (KIP-890).
         UnverifiedAppend,
+        /// Injected bug: A pending transaction verification expires at the second retention check, instead of after
+        /// `producer.id.expiration.ms`.
+        VerificationExpiresByTicks,
         /// Injected bug: The coordinator does not resend a marker that a leader failed to write.
         MarkerSentOnce,
         /// Injected bug: A transaction stays open after its timeout.

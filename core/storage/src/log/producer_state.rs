@@ -273,8 +273,8 @@ impl ProducerStates {
 
     /// Expires producers that have been inactive for `expiration_ms` and have no open transaction.
     pub(super) fn remove_expired(&mut self, now_ms: i64, expiration_ms: u64) {
-        self.transactions.expire_verifications();
         let expiration_ms = i64::try_from(expiration_ms).unwrap_or(i64::MAX);
+        self.transactions.expire_verifications(now_ms, expiration_ms);
         self.entries.retain(|_, entry| {
             entry.current_txn_first_offset.is_some() || now_ms.saturating_sub(entry.last_timestamp) < expiration_ms
         });

@@ -27,9 +27,8 @@ pub(super) struct Verification {
     /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
     /// transactions starts at sequence number 0.
     pub epoch_bump: bool,
-    /// Whether this verification has gone unused since the last periodic expiry check. If so, the next check removes
-    /// it. A new request from the producer clears the flag.
-    is_old: bool,
+    /// The time of the first expiry check after the producer's last request, in Unix milliseconds.
+    unused_since_ms: Option<i64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -82,7 +81,7 @@ impl Transactions {
     /// transaction.
     pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
-        let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, is_old: false };
+        let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, unused_since_ms: None };
         let known = self.verifications.entry(producer_id).or_insert(new);
         if known.guard == guard {
             self.last_guard = guard;
@@ -91,14 +90,20 @@ impl Transactions {
         } else if known.producer_epoch < producer_epoch {
             *known = Verification { guard: known.guard, ..new };
         }
-        known.is_old = false;
+        known.unused_since_ms = None;
         known.guard
     }
 
-    /// Expires abandoned transaction verifications. Call it periodically: it removes each verification for which the
-    /// producer has sent no request since the previous call.
-    pub fn expire_verifications(&mut self) {
-        self.verifications.retain(|_, verification| !std::mem::replace(&mut verification.is_old, true));
+    /// Expires the verifications that have been unused for `expiration_ms`, which is `producer.id.expiration.ms`
+    /// (`ProducerStateManager.removeExpiredProducers`). Rare calls only delay that.
+    pub fn expire_verifications(&mut self, now_ms: i64, expiration_ms: i64) {
+        self.verifications.retain(|_, verification| {
+            let Some(since_ms) = verification.unused_since_ms else {
+                verification.unused_since_ms = Some(now_ms);
+                return true;
+            };
+            now_ms.saturating_sub(since_ms) < expiration_ms && !bug!(VerificationExpiresByTicks)
+        });
     }
 
     pub fn verification(&self, producer_id: i64) -> Option<&Verification> {
@@ -123,6 +128,20 @@ impl Transactions {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_verification_expires_by_time_however_often_it_is_checked() {
+        let mut transactions = Transactions::default();
+        transactions.verify(1, 5, 0, true);
+        (0..1000).for_each(|now_ms| transactions.expire_verifications(now_ms, 1000));
+        assert!(transactions.verification(1).is_some());
+        // A retry renews it.
+        transactions.verify(1, 5, 0, true);
+        (1000..2000).for_each(|now_ms| transactions.expire_verifications(now_ms, 1000));
+        assert!(transactions.verification(1).is_some());
+        transactions.expire_verifications(2000, 1000);
+        assert!(transactions.verification(1).is_none());
+    }
 
     /// Tests that an append clears a pending transaction verification, unless the appended batch is the previous
     /// transaction's marker. The rule comes from the bytecode of Kafka 4.3.1. A producer whose verification was cleared
