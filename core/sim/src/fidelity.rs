@@ -229,7 +229,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "If two log directories hold a partition, a broker uses the more up-to-date log and renames the other to -stray, where Kafka refuses to start. After a crash in a move, it keeps the original, or waits for its offline directory, where Kafka may promote a future replica that lacks the latest records.",
+        "If two log directories hold a partition, a broker uses the log that continues the other and renames the other to -stray, or else takes that replica offline. Kafka refuses to start. After a crash in a move, it keeps the original, or waits for its offline directory, where Kafka may promote a future replica that lacks the latest records.",
     ),
     not_built(
         Area::Broker,
@@ -346,6 +346,14 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     choice(
         Area::Replication,
         "At startup, a broker deletes replicas that its checkpoints list and that are no longer assigned to it, and leaves other unknown directories as they are. Kafka renames both kinds to -stray.",
+    ),
+    choice(
+        Area::Replication,
+        "A segment that is closed before it is on disk has an empty marker file, OFFSET.SIZE.unflushed. If a power loss shortens the segment by whole batches, recovery truncates the log there. Kafka keeps the later segments, with a gap in the offsets.",
+    ),
+    choice(
+        Area::Replication,
+        "A damaged file takes at most its own replica offline, and a malformed checkpoint file is ignored with a warning. In Kafka, a malformed file can take the whole log directory offline.",
     ),
     choice(
         Area::Replication,

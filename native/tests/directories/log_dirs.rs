@@ -176,3 +176,61 @@ fn a_disk_of_a_cluster_fails_and_is_repaired_or_replaced() {
     drop(cluster);
     rejected(up_command(root.path(), port, &["--disks", "1"]), "has more than 1 log directories");
 }
+
+#[test]
+fn a_returning_log_is_not_displaced_by_a_replica_that_started_empty() {
+    let node = two_dirs("");
+    let process = node.start();
+    [("first", "one"), ("t", "old"), ("t", "older")].into_iter().for_each(|(to, value)| produce(node.port, to, value));
+    drop(process);
+
+    node.set("log.dirs=a");
+    let mut process = node.start();
+    produce(node.port, "t", "new");
+    process.wait_for("has no log of t-0");
+    drop(process);
+
+    node.set("log.dirs=a,b");
+    let mut process = node.start();
+    process.wait_for(&format!("{} (log start offset 0, log end offset 2) has records", node.dir("b/t-0").display()));
+    assert_eq!(consume(node.port, "first"), "one\n");
+    drop(process);
+
+    fs::rename(node.dir("a/t-0"), node.dir("unwanted")).unwrap();
+    let _process = node.start();
+    assert_eq!(consume(node.port, "t"), "old\nolder\n");
+}
+
+#[test]
+fn a_damaged_file_affects_only_its_replica() {
+    let node = two_dirs("log.index.interval.bytes=0");
+    let process = node.start();
+    ["t", "vanished", "unnamed", "intact"].into_iter().for_each(|topic| produce(node.port, topic, "one"));
+    ["two", "six", "ten"].into_iter().for_each(|value| produce(node.port, "t", value));
+    drop(process);
+
+    let topic_id = node.dir("a/unnamed-0/partition.metadata");
+    let saved = fs::read(&topic_id).unwrap();
+    fs::write(&topic_id, [0; 43]).unwrap();
+    fs::write(node.dir("b/recovery-point-offset-checkpoint"), [0; 20]).unwrap();
+    fs::remove_dir_all(node.dir("b/vanished-0")).unwrap();
+    let segment = node.dir("a/t-0/00000000000000000000.log");
+    let mut batches = fs::read(&segment).unwrap();
+    let second = batches.len() / 4..batches.len() / 2;
+    batches[second].fill(0);
+    fs::write(&segment, batches).unwrap();
+
+    let mut process = node.start();
+    process.wait_for(&format!("ignores {}", node.dir("b/recovery-point-offset-checkpoint").display()));
+    process.wait_for(&format!("unnamed-0 offline: {} is missing or damaged", topic_id.display()));
+    process.wait_for("has no log of vanished-0");
+    node.reassign("b", "--execute");
+    process.wait_for("cannot move t-0");
+    assert!(tool(node.port, "kafka-topics --describe --topic unnamed").contains("Leader: none"));
+    assert_eq!(consume(node.port, "intact"), "one\n");
+    drop(process);
+
+    fs::write(&topic_id, saved).unwrap();
+    let _process = node.start();
+    assert_eq!(consume(node.port, "unnamed"), "one\n");
+}

@@ -40,7 +40,7 @@ impl EventKind {
         self.is_action()
             || matches!(self, Self::Pipeline(event) if event.is_interesting())
             || matches!(self, Self::Group(event) if event.is_interesting())
-            || matches!(self, Self::Directory(event) if event.change != super::DirectoryChange::Placed)
+            || matches!(self, Self::Directory(event) if !event.is_routine())
             || matches!(self, Self::Security(event) if event.is_interesting())
             || matches!(self, Self::Tiered(event) if event.is_interesting())
             // A callback on the sender thread follows a `BatchFailed`.

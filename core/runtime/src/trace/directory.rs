@@ -1,4 +1,4 @@
-//! Events of a broker with several log directories (KIP-858, KIP-113).
+//! Events of a broker's log directories (KIP-858, KIP-113).
 
 use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
@@ -44,6 +44,29 @@ pub enum DirectoryChange {
     MoveCancelled,
     /// The directory held an outdated second log of the partition, which the broker renamed to end in `-stray`.
     SetAside,
+    /// The checkpoint file at `path` could not be read, so the broker treats its offsets as unknown.
+    CheckpointIgnored {
+        path: String,
+        error: String,
+    },
+    /// The directory at `path` had the partition's name but not its topic ID, and was renamed to end in `-stray`.
+    UnknownSetAside {
+        path: String,
+    },
+    /// The broker took one replica offline. `why` names the files and the remedy.
+    ReplicaDamaged {
+        why: String,
+    },
+    /// The broker renamed an unusable log to end in `-stray`, in order to copy its leader's.
+    DamagedSetAside,
+    /// The broker no longer compacts the replica, because of a damaged segment.
+    CompactionStopped {
+        why: String,
+    },
+    /// The broker cannot move the replica, because of a damaged segment.
+    MoveFailed {
+        why: String,
+    },
 }
 
 impl From<DirectoryEvent> for EventKind {
@@ -57,6 +80,11 @@ impl DirectoryEvent {
         matches!(self.change, DirectoryChange::Injected { .. })
     }
 
+    /// Whether the event needs no attention. A power loss often tears a checkpoint file.
+    pub(super) fn is_routine(&self) -> bool {
+        matches!(self.change, DirectoryChange::Placed | DirectoryChange::CheckpointIgnored { .. })
+    }
+
     pub(super) fn rule(&self) -> &'static str {
         match self.change {
             DirectoryChange::Injected { .. } => "",
@@ -64,7 +92,12 @@ impl DirectoryEvent {
                 "ReplicaManager.handleLogDirFailure, KIP-858"
             }
             DirectoryChange::Placed | DirectoryChange::Recreated => "LogManager.nextLogDirs, KIP-858",
-            DirectoryChange::SetAside => "LogManager.loadLog",
+            DirectoryChange::SetAside
+            | DirectoryChange::CheckpointIgnored { .. }
+            | DirectoryChange::UnknownSetAside { .. }
+            | DirectoryChange::ReplicaDamaged { .. }
+            | DirectoryChange::DamagedSetAside => "LogManager.loadLog",
+            DirectoryChange::CompactionStopped { .. } => "LogCleanerManager.markPartitionUncleanable",
             _ => "ReplicaAlterLogDirsThread, KIP-113",
         }
     }
@@ -103,6 +136,19 @@ impl DirectoryEvent {
             DirectoryChange::SetAside => {
                 format!("{who} found an outdated log of {partition} in {directory}, and renamed it to end in -stray")
             }
+            DirectoryChange::CheckpointIgnored { path, error } => {
+                format!("{who} ignores {path}, and will write it again: {error}")
+            }
+            DirectoryChange::UnknownSetAside { path } => format!(
+                "{who} renamed {path} to end in -stray and starts {partition} empty, because partition.metadata did \
+                 not have the topic's ID"
+            ),
+            DirectoryChange::ReplicaDamaged { why } => format!("{who} took its replica of {partition} offline: {why}"),
+            DirectoryChange::DamagedSetAside => format!(
+                "{who} renamed its unusable log of {partition} in {directory} to end in -stray, and copies the leader's"
+            ),
+            DirectoryChange::CompactionStopped { why } => format!("{who} stopped compacting {partition}: {why}"),
+            DirectoryChange::MoveFailed { why } => format!("{who} cannot move {partition} to {directory}: {why}"),
         }
     }
 }

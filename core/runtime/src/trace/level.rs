@@ -122,8 +122,14 @@ impl EventKind {
 impl DirectoryChange {
     fn level(&self) -> LogLevel {
         match self {
-            Self::Failed { .. } | Self::Halted { .. } => LogLevel::Error,
-            Self::Recreated | Self::SetAside => LogLevel::Warn,
+            Self::Failed { .. } | Self::Halted { .. } | Self::ReplicaDamaged { .. } => LogLevel::Error,
+            Self::Recreated
+            | Self::SetAside
+            | Self::CheckpointIgnored { .. }
+            | Self::UnknownSetAside { .. }
+            | Self::DamagedSetAside
+            | Self::CompactionStopped { .. }
+            | Self::MoveFailed { .. } => LogLevel::Warn,
             Self::Injected { .. }
             | Self::Placed
             | Self::MoveStarted { .. }

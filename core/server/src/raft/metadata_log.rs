@@ -14,7 +14,7 @@ use lab_protocol::{
 use lab_runtime::seam::{Outbox, Part};
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
-    log::{AppendError, Flush, Log, LogConfig, OpenFrom},
+    log::{AppendError, Flush, Log, LogConfig, OpenFrom, SegmentSummary},
 };
 
 use super::snapshot::{self, Snapshot, SnapshotKey};
@@ -97,6 +97,13 @@ impl MetadataLog {
                     log.log_start_offset()
                 ),
             });
+        }
+        // This log is never compacted, so a gap means that records are lost.
+        let is_gap = |(segment, next): &(SegmentSummary, i64)| segment.next_offset.max(start) < *next;
+        let gap = log.segment_summaries().zip(log.segment_base_offsets().skip(1)).find(is_gap);
+        if let Some((segment, next)) = gap {
+            let what = format!("the metadata log lacks the offsets {} to {}", segment.next_offset, next - 1);
+            return Err(StartError::Damaged { file: dir.into(), what });
         }
         let (dir, flush, serving) = (dir.into(), None, None);
         let (writing, written) = (BTreeMap::new(), Vec::new());

@@ -4,18 +4,19 @@
 use std::collections::BTreeMap;
 
 use lab_common::id::{EventId, TopicPartition, Uuid};
-use lab_runtime::seam::Ctx;
-use lab_storage::log::Log;
+use lab_runtime::{seam::Ctx, trace::DirectoryChange};
+use lab_storage::{disk::DiskError, log::Log};
 
 use super::{
     PartitionKey, directories,
+    log_dir::event,
     manager::ReplicaManager,
     partition::{Partition, Transition},
     placement::DirError,
     settings::Settings,
     walk::STEP,
 };
-use crate::metadata::image::MetadataImage;
+use crate::metadata::{image::MetadataImage, registration::PartitionRegistration};
 
 /// The partitions whose metadata changes this broker has yet to apply, each with the trace event that caused the
 /// change. Deletions sort first, so that a deleted partition frees its directory name before a new replica needs the
@@ -77,19 +78,14 @@ impl ReplicaManager {
         if !registration.replicas.contains(&self.local) {
             return self.remove(ctx, key);
         }
-        let assigned = registration.directory(self.local);
-        self.check_assignment(key, assigned);
+        self.check_assignment(key, registration.directory(self.local));
         if self.broken.contains_key(&key) || self.missing.contains_key(&key) {
             return;
         }
         if !self.partitions.contains_key(&key) {
             let name = TopicPartition::new(topic.name.as_str(), key.partition);
-            match self.host(ctx, image, (key, &name), assigned) {
-                Ok(true) => {}
-                Err((at, error)) if !self.fail_directory(ctx, at, &error) => {
-                    return self.mark_broken(ctx, key, &name, &error);
-                }
-                _ => return drop(self.missing.insert(key, name)),
+            if !self.host_or_report(ctx, image, (key, &name), registration) {
+                return;
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
@@ -121,6 +117,31 @@ impl ReplicaManager {
         self.touch(ctx, key);
     }
 
+    /// Adds the replica of a partition, or else records why it is offline. Returns whether it is hosted.
+    fn host_or_report(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        (key, name): (PartitionKey, &TopicPartition),
+        registration: &PartitionRegistration,
+    ) -> bool {
+        while !self.damaged.contains(&key) || self.replace_damaged(ctx, (key, name), registration) {
+            match self.host(ctx, image, (key, name), registration.directory(self.local)) {
+                Ok(true) => return true,
+                Err((at, DiskError::Damaged(why))) => self.mark_damaged(ctx, at, (key, name), why),
+                Err((at, error)) if !self.fail_directory(ctx, at, &error) => {
+                    self.mark_broken(ctx, key, name, &error);
+                    break;
+                }
+                Ok(false) | Err(_) => {
+                    self.missing.insert(key, name.clone());
+                    break;
+                }
+            }
+        }
+        false
+    }
+
     /// Adds the replica of a partition, with the log that was found at startup or a new one. `assigned` is its directory
     /// according to the controller. Returns false if the log may be in an offline directory.
     fn host(
@@ -143,7 +164,10 @@ impl ReplicaManager {
             None if self.awaits_source(key) => return Ok(false),
             None => {
                 let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
-                self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))?;
+                if self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))? {
+                    let path = self.dirs[at].real_path(name);
+                    ctx.out.note(|| event(at, Some(name), DirectoryChange::UnknownSetAside { path }));
+                }
                 (at, Log::of_new_partition(&self.dirs[at].file(name), settings.log.clone(), key.topic_id), 0)
             }
         };
@@ -166,6 +190,7 @@ impl ReplicaManager {
         self.cancel_move(ctx, key);
         self.broken.remove(&key);
         self.missing.remove(&key);
+        self.damaged.remove(&key);
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);
         self.cleaner.configured(key, false);
@@ -191,6 +216,8 @@ impl ReplicaManager {
         };
         for dir in &mut self.dirs {
             dir.deferred.dirs.clear();
+            dir.vanished.clear();
+            dir.unidentified.clear();
             let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
             strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
             // A failure costs only disk space.

@@ -11,7 +11,7 @@ use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     job::{Job, JobResult},
     seam::{Ctx, Time},
-    trace::EventKind,
+    trace::{DirectoryChange, EventKind},
 };
 use lab_storage::{
     disk::{Disk, DiskError, SyncTarget},
@@ -23,6 +23,7 @@ use lab_storage::{
 
 use super::{
     PartitionKey,
+    log_dir::event,
     manager::ReplicaManager,
     walk::{STEP, Walk},
 };
@@ -32,6 +33,8 @@ use crate::metadata::{configs::Layers, image::MetadataImage};
 pub(super) struct LogCleaner {
     /// The partitions of compacted topics. Only these are considered for cleaning.
     compacted: BTreeSet<PartitionKey>,
+    /// The compacted partitions with a damaged segment, which are skipped until the next start.
+    uncleanable: BTreeSet<PartitionKey>,
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
@@ -59,6 +62,7 @@ impl LogCleaner {
         let first = if config.log_cleaner_enable { now.plus_ms(config.log_cleaner_backoff_ms) } else { Time::MAX };
         Self {
             compacted: BTreeSet::new(),
+            uncleanable: BTreeSet::new(),
             walk: Walk::new(first),
             dirtiest: None,
             awaited: None,
@@ -76,6 +80,7 @@ impl LogCleaner {
             self.compacted.insert(key);
         } else {
             self.compacted.remove(&key);
+            self.uncleanable.remove(&key);
         }
     }
 
@@ -96,6 +101,10 @@ impl LogCleaner {
     fn next(&self) -> Vec<PartitionKey> {
         let from = self.walk.after.map_or(Bound::Unbounded, Bound::Excluded);
         self.compacted.range((from, Bound::Unbounded)).take(STEP).copied().collect()
+    }
+
+    pub(super) fn is_cleaning(&self, key: PartitionKey) -> bool {
+        self.running.as_ref().is_some_and(|running| running.key == key)
     }
 
     pub(super) fn deadline(&self) -> Time {
@@ -124,7 +133,9 @@ impl ReplicaManager {
         for &key in &keys {
             // Retention for `compact,delete` logs runs here, where it cannot overlap with a cleaning.
             self.delete_old_segments(ctx, key);
-            self.update_dirtiest(ctx, key);
+            if !self.cleaner.uncleanable.contains(&key) {
+                self.update_dirtiest(ctx, key);
+            }
         }
         self.cleaner.walk.stepped(keys.last().copied(), keys.len(), now, self.cleaner.backoff_ms.max(1));
         if self.cleaner.walk.after.is_none()
@@ -168,8 +179,7 @@ impl ReplicaManager {
         else {
             return;
         };
-        // Compaction leaves offset gaps, so clean only below the recovery point, where crash recovery does not mistake
-        // them for data loss.
+        // A power loss must not take a key's latest value after compaction has removed the earlier ones.
         if partition.log.recovery_point() < cleanable.first_uncleanable_offset {
             self.cleaner.awaited = Some(key);
             return self.flush(ctx, key);
@@ -196,7 +206,7 @@ impl ReplicaManager {
                 self.cleaner.running = Some(running);
             }
             Ok(Step::Sync(targets)) => {
-                // The recovery point must also survive a crash.
+                // With this recovery point, the next start need not validate the cleaned segments.
                 let at = self.dir_of(running.key);
                 if let Err(error) = self.checkpoint_logs(ctx.disk, at, true) {
                     return self.cleaning_failed(ctx, running, &error);
@@ -269,11 +279,17 @@ impl ReplicaManager {
     }
 
     /// Aborts a log compaction that failed with `error`, and removes its temporary files. The partition stays online
-    /// only if that cleanup succeeds and `error` is transient, such as a full disk.
+    /// only if that cleanup succeeds and `error` is transient, such as a full disk, or a damaged segment.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
         let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
-        if undone.is_err() || !error.is_transient() {
+        if let (DiskError::Damaged(what), Ok(()), Some(partition)) = (error, &undone, partition) {
+            // `LogCleanerManager.markPartitionUncleanable`
+            let at = self.dir_of(running.key);
+            let why = self.dirs[at].explain_damage(&partition.name, what);
+            ctx.out.note(|| event(at, Some(&partition.name), DirectoryChange::CompactionStopped { why }));
+            self.cleaner.uncleanable.insert(running.key);
+        } else if undone.is_err() || !error.is_transient() {
             self.take_offline(ctx, running.key, error);
         }
     }

@@ -34,7 +34,7 @@ impl ReplicaManager {
     pub(super) fn load_dirs(&mut self, ctx: &mut Ctx) -> DiskResult<()> {
         let mut found = vec![Found::new(); self.dirs.len()];
         for (at, found) in found.iter_mut().enumerate() {
-            match self.dirs[at].attach(ctx).and_then(|()| self.dirs[at].scan(ctx.disk)) {
+            match self.dirs[at].attach(ctx).and_then(|()| self.dirs[at].scan(ctx, at)) {
                 Ok(logs) => *found = logs,
                 Err(error) if self.fail_directory(ctx, at, &error) => {}
                 Err(error) => return Err(error),
@@ -53,7 +53,7 @@ impl ReplicaManager {
     }
 
     /// Carries the checkpointed offsets over for the logs that an operator moved to another directory after a clean
-    /// shutdown. Recovery from offset 0 would mistake the gaps of a compacted log for damage.
+    /// shutdown. Without its log start offset, a log would serve records again that DeleteRecords has deleted.
     fn adopt_moved_logs(&mut self, found: &[Found]) {
         for (at, logs) in found.iter().enumerate() {
             for (key, name) in logs.iter().flat_map(|(key, names)| names.iter().map(move |name| (key, name))) {

@@ -86,22 +86,23 @@ pub(super) fn delete_unclaimed(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) {
 }
 
 /// Makes the path `dir` available for a new log of partition `name`. If a non-empty directory has that path, it is
-/// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka.
-pub(super) fn move_aside(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
+/// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka. Returns whether there was one.
+pub(super) fn move_aside(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
     if disk.list(dir)?.is_empty() {
-        return Ok(());
+        return Ok(false);
     }
     let stray = |id| mount_of(dir).to_owned() + &with_suffix(name, id, STRAY_SUFFIX);
     let mut id = u128::from_be_bytes(topic_id.0);
     while !disk.list(&stray(id))?.is_empty() {
         id = id.wrapping_add(1);
     }
-    disk.rename(dir, &stray(id))
+    disk.rename(dir, &stray(id))?;
+    Ok(true)
 }
 
 /// Parses a directory name of the form `TOPIC-N`. Returns `None` unless it is exactly the name that a broker would give
 /// a partition's directory.
-fn partition_of(dir: &str) -> Option<TopicPartition> {
+pub(super) fn partition_of(dir: &str) -> Option<TopicPartition> {
     let (topic, partition) = dir.rsplit_once('-')?;
     let name = TopicPartition::new(topic, partition.parse().ok()?);
     (topic_name::invalid(topic).is_none() && name.to_string() == dir).then_some(name)

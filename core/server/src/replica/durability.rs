@@ -74,8 +74,7 @@ impl ReplicaManager {
         if !dir.logs_changed && !durable {
             return Ok(());
         }
-        // Always durable: otherwise recovery would mistake the gaps left by compaction for data lost in a power
-        // failure.
+        // Always durable, because the start after a power loss would otherwise have to validate every segment.
         let file = (checkpoint::RECOVERY_POINT, &dir.checkpointed.recovery_point);
         self.write_checkpoint(disk, dir, file, |p| Some(p.log.recovery_point()), true)?;
         let file = (checkpoint::LOG_START_OFFSET, &dir.checkpointed.log_start);
@@ -209,7 +208,8 @@ impl ReplicaManager {
         self.stop_cleaner(disk);
         self.close_moves(disk);
         let is_healthy = self.is_healthy() || bug!(CleanShutdownAfterFailedSync);
-        let mut healthy = is_healthy && !self.dirs.iter().any(|dir| dir.deferred.awaits_recovery());
+        let awaits_recovery = !self.damaged.is_empty() || self.dirs.iter().any(|dir| dir.deferred.awaits_recovery());
+        let mut healthy = is_healthy && !awaits_recovery;
         for partition in self.partitions.values_mut() {
             match &partition.offline {
                 None => healthy &= partition.log.close(disk).is_ok(),

@@ -1,7 +1,7 @@
 //! One entry of `log.dirs`: its identity and health, its checkpoint files and clean shutdown marker, and the logs that
 //! it held at startup (Kafka: `LogManager`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::config::NodeConfig;
@@ -52,6 +52,10 @@ pub(crate) struct LogDir {
     pub(super) deferred: Deferred,
     /// The paths of the future replicas found at startup, until their moves resume.
     pub(super) futures: BTreeMap<PartitionKey, String>,
+    /// The partitions that had records here according to the checkpoints, but no directory at startup.
+    pub(super) vanished: BTreeSet<TopicPartition>,
+    /// The partitions whose log here had been flushed, but had no readable topic ID at startup.
+    pub(super) unidentified: BTreeSet<TopicPartition>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -83,6 +87,8 @@ impl LogDir {
             is_registered: false,
             logs: 0,
             futures: BTreeMap::new(),
+            vanished: BTreeSet::new(),
+            unidentified: BTreeSet::new(),
             clean_epoch: clean_shutdown.then_some(-1),
             checkpointed: Checkpoints::default(),
             high_watermarks_changed: true,
@@ -133,6 +139,7 @@ impl LogDir {
         self.unclaimed_dirs.clear();
         self.deferred.dirs.clear();
         self.futures.clear();
+        self.unidentified.clear();
     }
 
     pub(crate) fn is_online(&self) -> bool {
@@ -144,15 +151,37 @@ impl LogDir {
         format!("{}{name}", self.mount)
     }
 
+    /// Returns the path under which an operator finds the directory's entry `name`.
+    pub(super) fn real_path(&self, name: impl std::fmt::Display) -> String {
+        format!("{}/{name}", self.path.trim_end_matches('/'))
+    }
+
+    /// Adds the real path and a remedy to `what`, the text of a `DiskError::Damaged` from the log of partition `name`.
+    pub(super) fn explain_damage(&self, name: &TopicPartition, what: &str) -> String {
+        let dir = self.real_path(name);
+        let what = match what.strip_prefix(&self.file(name)) {
+            Some(rest) => format!("{dir}{rest}"),
+            None => format!("in {dir}, {what}"),
+        };
+        format!("{what}. Stop the broker and restore the file, or remove {dir} if another replica is in sync")
+    }
+
     pub(crate) fn holds(&self, partition: &Partition) -> bool {
         mount_of(&partition.dir) == self.mount
     }
 
     /// Reads the checkpoint files, finishes interrupted deletions, and returns the partition directories.
-    pub(super) fn scan(&mut self, disk: &mut dyn Disk) -> DiskResult<Found> {
-        self.checkpointed = Checkpoints::read(disk, &self.mount)?;
+    /// `at` is the directory's index.
+    pub(super) fn scan(&mut self, ctx: &mut Ctx, at: usize) -> DiskResult<Found> {
+        self.read_checkpoints(ctx, at)?;
+        let disk = &mut *ctx.disk;
+        let entries = disk.list(&self.mount)?;
+        let offsets = self.checkpointed.high_watermark.iter().chain(&self.checkpointed.recovery_point);
+        let vanished =
+            offsets.filter(|(name, offset)| **offset > 0 && entries.binary_search(&name.to_string()).is_err());
+        self.vanished = vanished.map(|(name, _)| name.clone()).collect();
         let mut found = Found::new();
-        for entry in disk.list(&self.mount)? {
+        for entry in entries {
             if directories::is_deleted(&entry) {
                 disk.remove(&self.file(&entry))?;
             } else if let Some(name) = directories::future_of(&entry) {
@@ -161,13 +190,50 @@ impl LogDir {
                     .map(|topic_id| PartitionKey { topic_id, partition: name.partition });
                 match key.filter(|key| !self.futures.contains_key(key)) {
                     Some(key) => _ = self.futures.insert(key, dir),
+                    // A listed copy is whole, and may be the only one that is left.
+                    None if self.checkpointed.lists(&name) => {
+                        _ = directories::move_aside(disk, &dir, &name, Uuid::ZERO)?
+                    }
                     None => disk.remove(&dir)?,
                 }
             } else if let Some((name, topic_id)) = directories::replica_of(disk, &self.mount, &entry) {
                 found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
+            } else if let Some(name) = directories::partition_of(&entry)
+                && self.has_flushed_records(disk, &name)?
+            {
+                self.unidentified.insert(name);
             }
         }
         Ok(found)
+    }
+
+    /// Reads the checkpoint files. The offsets of a malformed one are unknown, as are those of a missing one.
+    fn read_checkpoints(&mut self, ctx: &mut Ctx, at: usize) -> DiskResult<()> {
+        let mut read = |name| {
+            let error = match checkpoint::read_offsets(ctx.disk, &self.file(name)) {
+                Err(DiskError::Damaged(_)) => "the file is malformed".to_owned(),
+                Err(DiskError::Broken(error)) => error,
+                other => return other,
+            };
+            ctx.out.note(|| event(at, None, DirectoryChange::CheckpointIgnored { path: self.real_path(name), error }));
+            Ok(BTreeMap::new())
+        };
+        self.checkpointed = Checkpoints {
+            high_watermark: read(checkpoint::REPLICATION_OFFSET)?,
+            recovery_point: read(checkpoint::RECOVERY_POINT)?,
+            log_start: read(checkpoint::LOG_START_OFFSET)?,
+            cleaned: read(checkpoint::CLEANER_OFFSET)?,
+            are_stale: false,
+        };
+        Ok(())
+    }
+
+    /// Whether the log of partition `name` has been flushed, so that no power loss can have torn its topic ID.
+    fn has_flushed_records(&self, disk: &dyn Disk, name: &TopicPartition) -> DiskResult<bool> {
+        let Some(&recovery_point @ 1..) = self.checkpointed.recovery_point.get(name) else { return Ok(false) };
+        let files = disk.list(&self.file(name))?;
+        let mut bases = files.iter().filter_map(|file| file.strip_suffix(".log")?.parse::<i64>().ok());
+        Ok(bases.any(|base| base < recovery_point))
     }
 
     /// Opens the logs in `found` that are certain to be this broker's, and defers the others. Returns those that could
@@ -192,6 +258,8 @@ impl LogDir {
                     self.unclaimed_dirs.insert(dir, key);
                     self.unclaimed.insert(key, log);
                 }
+                // `claim` reports it, if the replica is still assigned to this broker.
+                Err(DiskError::Damaged(_)) => _ = self.deferred.dirs.insert(dir, key),
                 Err(error) => failed.push((key, name, error)),
             }
         }
@@ -210,16 +278,21 @@ impl LogDir {
         // The topic's configuration is unknown until the metadata log has been read; it is applied when the log is
         // claimed.
         let settings = Settings::of_topic(&name.topic, &MetadataImage::default(), config);
-        let known = |of: &BTreeMap<TopicPartition, i64>| of.get(name).copied().unwrap_or(0);
-        let clean_shutdown = self.deferred.clean_shutdown;
+        // The marker does not vouch for a log that was brought here by hand, which the checkpoints do not list.
+        let clean_shutdown = self.deferred.clean_shutdown && self.checkpointed.lists(name);
+        // With an unknown offset, every batch is validated, and the log starts at its first segment.
+        let offset = |of: &BTreeMap<TopicPartition, i64>| of.get(name).map_or(0, |offset| (*offset).max(0));
         let from = OpenFrom {
             clean_shutdown,
-            recovery_point: known(&self.checkpointed.recovery_point),
-            log_start_offset: known(&self.checkpointed.log_start),
+            recovery_point: offset(&self.checkpointed.recovery_point),
+            log_start_offset: offset(&self.checkpointed.log_start),
             topic_id: Some(topic_id),
         };
-        let (log, recovery) = Log::open_from(ctx.disk, &self.file(name), settings.log, from)?;
-        if !clean_shutdown {
+        let (log, recovery) = match Log::open_from(ctx.disk, &self.file(name), settings.log, from) {
+            Err(DiskError::Damaged(what)) => return Err(DiskError::Damaged(self.explain_damage(name, &what))),
+            opened => opened?,
+        };
+        if !clean_shutdown || recovery.cut_bytes > 0 {
             let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
             ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
         }
@@ -272,15 +345,25 @@ impl LogDir {
         log
     }
 
-    /// Frees the name of partition `name` for a new log.
-    pub(super) fn make_room(&mut self, disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
+    /// Closes the log of partition `key` that was found at startup, and no longer counts it as found. Its files stay.
+    pub(super) fn release(&mut self, disk: &mut dyn Disk, key: PartitionKey, name: &TopicPartition) {
+        if let Some(mut log) = self.unclaimed.remove(&key) {
+            self.unclaimed_dirs.remove(log.dir());
+            log.close_files(disk);
+        }
+        self.deferred.dirs.remove(&self.file(name));
+        self.unidentified.remove(name);
+    }
+
+    /// Frees the name of partition `name` for a new log. Returns whether it renamed a directory to end in `-stray`.
+    pub(super) fn make_room(&mut self, disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
         // An existing directory of this name belongs to a topic that was deleted while this broker was down.
         if let Some(&stale) = self.unclaimed_dirs.get(&self.file(name)) {
             self.drop_unclaimed(disk, stale);
         }
-        directories::move_aside(disk, &self.file(name), name, topic_id)?;
+        let has_renamed = directories::move_aside(disk, &self.file(name), name, topic_id)?;
         self.checkpointed.discard(name);
-        Ok(())
+        Ok(has_renamed)
     }
 
     /// Deletes the unclaimed log of partition `key`, if there is one.
@@ -294,21 +377,6 @@ impl LogDir {
 }
 
 impl Checkpoints {
-    /// Reads the checkpoint files. A corrupt file is treated as empty, since its contents can be recomputed.
-    fn read(disk: &dyn Disk, mount: &str) -> DiskResult<Self> {
-        let read = |name| match checkpoint::read_offsets(disk, &format!("{mount}{name}")) {
-            Err(DiskError::Broken(_)) => Ok(BTreeMap::new()),
-            other => other,
-        };
-        Ok(Self {
-            high_watermark: read(checkpoint::REPLICATION_OFFSET)?,
-            recovery_point: read(checkpoint::RECOVERY_POINT)?,
-            log_start: read(checkpoint::LOG_START_OFFSET)?,
-            cleaned: read(checkpoint::CLEANER_OFFSET)?,
-            are_stale: false,
-        })
-    }
-
     /// Whether the high watermark or recovery point checkpoint lists the partition `name`, which shows that this broker
     /// hosted it before the restart.
     pub(super) fn lists(&self, name: &TopicPartition) -> bool {

@@ -71,6 +71,8 @@ pub struct ReplicaManager {
     pub(super) broken: BTreeMap<PartitionKey, String>,
     /// Replicas taken offline by a disk failure after they were opened, unless their directory is offline too.
     pub(super) offline: BTreeSet<PartitionKey>,
+    /// Replicas that are offline because of their own files, on a disk that works (`damage.rs`).
+    pub(super) damaged: BTreeSet<PartitionKey>,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
     pub(super) full_disk: Option<FullDisk>,
@@ -140,6 +142,7 @@ impl ReplicaManager {
             missing: BTreeMap::new(),
             broken: BTreeMap::new(),
             offline: BTreeSet::new(),
+            damaged: BTreeSet::new(),
             flushes: Flushes::default(),
             flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
@@ -222,7 +225,10 @@ impl ReplicaManager {
         match self.partitions.get(&key) {
             Some(partition) if partition.offline.is_some() => Err(ErrorCode::KafkaStorageError),
             Some(partition) => Ok(partition),
-            None if self.broken.contains_key(&key) || self.missing.contains_key(&key) => {
+            None if self.broken.contains_key(&key)
+                || self.missing.contains_key(&key)
+                || self.damaged.contains(&key) =>
+            {
                 Err(ErrorCode::KafkaStorageError)
             }
             None if image.partition_by_id(key.topic_id, key.partition).is_some() => Err(ErrorCode::NotLeaderOrFollower),
@@ -248,8 +254,14 @@ impl ReplicaManager {
 
     /// Takes a partition offline after a disk failure, with its whole log directory if the broker has several. It stays
     /// offline until the broker restarts, because its reads and acknowledgements can no longer be trusted
-    /// (`ReplicaManager.handleLogDirFailure`).
+    /// (`ReplicaManager.handleLogDirFailure`). A damaged file takes only its own replica offline.
     pub(super) fn take_offline(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
+        if let (DiskError::Damaged(what), Some(partition)) = (error, self.partitions.get(&key)) {
+            let name = partition.name.clone();
+            let at = self.dir_of(key);
+            self.mark_damaged(ctx, at, (key, &name), self.dirs[at].explain_damage(&name, what));
+            return self.stop_serving(ctx, key, error);
+        }
         if self.partitions.contains_key(&key) && self.fail_directory(ctx, self.dir_of(key), error) {
             return;
         }

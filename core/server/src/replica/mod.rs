@@ -10,6 +10,7 @@
 //! | Truncating a follower's diverging log | `fetcher/response.rs` |
 //! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
 //! | The log directory of a replica; its failure; moves | `placement.rs`, `dir_failure.rs`, `moves.rs` |
+//! | A replica with a damaged file, or with two logs that disagree | `damage.rs` |
 //! | Copying segments to remote storage, and reading them | `tiered.rs`, `fetch/remote.rs`, `fetcher/rebuild.rs` |
 //! | Replication throttles | `throttle.rs` |
 //! | Directing a consumer to a follower in its rack | `selector.rs` |
@@ -30,6 +31,7 @@ pub mod manager;
 pub mod alter_partition;
 mod assigned;
 mod cleaner;
+mod damage;
 pub mod delete_records;
 mod dir_failure;
 mod directories;

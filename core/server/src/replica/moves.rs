@@ -5,7 +5,7 @@
 //! |---|---|---|
 //! | Copying, Syncing | `TOPIC-N` in the source, `TOPIC-N.ID-future` in the destination | The copy starts again |
 //! | Announced | The same, and the destination's checkpoints list the copy | Likewise. If the source is gone, the copy is used |
-//! | Retiring | `TOPIC-N` in both | The more up-to-date log is used (`placement.rs`) |
+//! | Retiring | `TOPIC-N` in both | The log that continues the other is used (`placement.rs`) |
 //!
 //! Two volumes order their writes independently, so the source is deleted only once the destination has been flushed.
 
@@ -149,6 +149,7 @@ impl ReplicaManager {
         // Compaction would replace the segments that have been copied.
         self.stop_cleaning(ctx.disk, key);
         let from = self.dir_of(key);
+        assert!(from != to && !self.moves.contains(key), "a replica has one move, and that leads to another directory");
         let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return false };
         let name = partition.name.clone();
         let dir = existing.unwrap_or_else(|| self.dirs[to].file(directories::future(&name, key.topic_id)));
@@ -208,6 +209,8 @@ impl ReplicaManager {
         let (Some(it), Some(partition)) = (self.moves.active.get_mut(&key), self.partitions.get(&key)) else {
             return Ok(0);
         };
+        assert!(self.dirs[it.from].holds(partition), "{} has left the source before the switch", partition.name);
+        assert!(!self.cleaner.is_cleaning(key), "{} is being compacted during its move", partition.name);
         if !it.copy.stays_synced(&partition.log, ctx.disk)
             && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
         {
@@ -261,6 +264,7 @@ impl ReplicaManager {
     fn list_copy(&mut self, disk: &mut dyn Disk, key: PartitionKey) -> DiskResult<()> {
         let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
         let (to, [high_watermark, flushed, start, cleaned]) = (it.to, offsets_of(partition));
+        assert!(matches!(it.phase, Phase::Announced) && it.syncs.is_empty(), "only a synced copy is listed");
         let synced = flushed.min(it.copy.synced_to());
         self.dirs[to].make_room(disk, &partition.name, key.topic_id)?;
         self.dirs[to].checkpointed.put(&partition.name, [high_watermark, synced, start, cleaned]);
@@ -312,6 +316,7 @@ impl ReplicaManager {
         if !self.moves.active.get(&key).is_some_and(|it| matches!(it.phase, Phase::Retiring(_))) {
             return;
         }
+        assert_eq!(self.dir_of(key), self.moves.active[&key].to, "the replica has switched to its copy");
         self.cancel_move(ctx, key);
         let preferred = self.moves.take_preferred(&self.partitions[&key].name);
         if let Some(to) = preferred.filter(|to| *to != self.dir_of(key) && self.dirs[*to].is_online()) {
@@ -328,6 +333,7 @@ impl ReplicaManager {
             return;
         }
         let dir = if is_retiring { self.dirs[at].file(&name) } else { it.copy.dir().into() };
+        assert_ne!(dir, self.partitions[&key].dir, "a move must not delete the log that the replica uses");
         directories::delete(ctx.disk, &dir, &name, key.topic_id);
         // After a failure, the checkpoints stay marked as stale.
         let _ = self.unlist(ctx.disk, at, &name);
@@ -369,11 +375,17 @@ impl ReplicaManager {
         Some(it)
     }
 
-    /// Handles a disk error in a move to directory `to`. A transient one, such as a full destination, only cancels the
-    /// move. Kafka takes that directory offline.
+    /// Handles a disk error in a move to directory `to`. A transient one, such as a full destination, or a damaged
+    /// segment only cancels the move. Kafka takes a full directory offline.
     fn move_failed(&mut self, ctx: &mut Ctx, key: PartitionKey, to: usize, error: &CopyError) {
         match error {
             CopyError::Source(error) | CopyError::Target(error) if error.is_transient() => self.cancel_move(ctx, key),
+            CopyError::Source(DiskError::Damaged(what)) => {
+                let name = &self.partitions[&key].name;
+                let why = self.dirs[self.dir_of(key)].explain_damage(name, what);
+                ctx.out.note(|| event(to, Some(name), DirectoryChange::MoveFailed { why }));
+                self.cancel_move(ctx, key);
+            }
             CopyError::Source(error) => self.take_offline(ctx, key, error),
             CopyError::Target(error) => _ = self.fail_directory(ctx, to, error),
         }

@@ -12,7 +12,10 @@ use lab_protocol::{
     wire::assign_replicas_to_dirs::{AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData},
 };
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
-use lab_storage::{disk::DiskError, log::Log};
+use lab_storage::{
+    disk::DiskError,
+    log::{Log, checkpoint},
+};
 
 use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
 use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
@@ -33,6 +36,18 @@ impl ReplicaManager {
         assigned: Uuid,
     ) -> Result<Option<(usize, Log)>, DirError> {
         let mut best = self.newest_log(ctx, (key, name), assigned)?;
+        // The topic may have been deleted and created again, so only an operator can tell whose log that is.
+        if best.is_none()
+            && let Some(at) = self.dirs.iter().position(|dir| dir.unidentified.contains(name))
+        {
+            let what = format!(
+                "{} is missing or damaged. If the log belongs to the current topic, the file must have the lines \
+                 \"version: 0\" and \"topic_id: {}\"",
+                checkpoint::partition_metadata(&self.dirs[at].file(name)),
+                key.topic_id
+            );
+            return Err((at, DiskError::Damaged(self.dirs[at].explain_damage(name, &what))));
+        }
         // A future replica replaces a log that is gone (`LogManager.recoverAbandonedFutureLogs`), if it was checkpointed
         // and so is whole. Unlike in Kafka, the original wins as long as it may exist.
         if best.is_none()
@@ -53,8 +68,9 @@ impl ReplicaManager {
         self.dirs.iter().any(|dir| !dir.is_online()) && self.dirs.iter().any(|dir| dir.futures.contains_key(&key))
     }
 
-    /// Claims the logs of partition `key` in all directories, and keeps the most up-to-date one. There are two after a
-    /// crash at the end of a move, or when a directory returns. Kafka then refuses to start.
+    /// Claims the logs of partition `key` in all directories, and keeps the one that continues the others. There are two
+    /// after a crash at the end of a move, or when a directory returns. Kafka then refuses to start. Fails, and keeps all
+    /// of them, if they have different histories.
     fn newest_log(
         &mut self,
         ctx: &mut Ctx,
@@ -72,12 +88,26 @@ impl ReplicaManager {
             }
         }
         let rank = |(at, log): &(usize, Log)| (log.last_epoch(), log.log_end_offset(), self.dirs[*at].id == assigned);
-        let best = (0..logs.len()).max_by_key(|i| rank(&logs[*i])).map(|i| logs.swap_remove(i));
-        for (at, mut log) in logs {
-            log.close_files(ctx.disk);
+        let Some(mut best) = (0..logs.len()).max_by_key(|i| rank(&logs[*i])).map(|i| logs.swap_remove(i)) else {
+            return Ok(None);
+        };
+        logs.iter_mut().for_each(|(_, log)| log.close_files(ctx.disk));
+        if let Some(other) = logs.iter().find(|(_, log)| !continues(&best.1, log)) {
+            best.1.close_files(ctx.disk);
+            let [older, newer] = [other, &best].map(|(at, log)| {
+                let (start, end) = (log.log_start_offset(), log.log_end_offset());
+                format!("{} (log start offset {start}, log end offset {end})", self.dirs[*at].real_path(name))
+            });
+            let why = format!(
+                "{older} has records that the later log {newer} lacks. Stop the broker, and move the log that you do \
+                 not want out of its log directory"
+            );
+            return Err((other.0, DiskError::Damaged(why)));
+        }
+        for (at, log) in logs {
             self.set_aside(ctx, at, log.dir(), (key, name));
         }
-        Ok(best)
+        Ok(Some(best))
     }
 
     pub(super) fn set_aside(
@@ -88,7 +118,7 @@ impl ReplicaManager {
         (key, name): (PartitionKey, &TopicPartition),
     ) {
         match directories::move_aside(ctx.disk, dir, name, key.topic_id) {
-            Ok(()) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::SetAside)),
+            Ok(_) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::SetAside)),
             Err(error) => _ = self.fail_directory(ctx, at, &error),
         }
     }
@@ -102,7 +132,13 @@ impl ReplicaManager {
         name: &TopicPartition,
         assigned: Uuid,
     ) -> Option<usize> {
+        let has_vanished = self.dirs.iter().any(|dir| dir.vanished.contains(name));
         if !self.has_several_dirs() {
+            // The controller keeps the old ID of a single directory, so the checkpoints tell whether this is news.
+            let is_elsewhere = !assigned.is_zero() && assigned != self.dirs[0].id;
+            if has_vanished || (is_elsewhere && !self.dirs[0].checkpointed.lists(name)) {
+                ctx.out.note(|| event(0, Some(name), DirectoryChange::Recreated));
+            }
             return Some(0);
         }
         let online = self.online_dirs();
@@ -116,7 +152,7 @@ impl ReplicaManager {
         let open = || online.iter().copied().filter(|at| !self.is_cordoned(image, *at));
         let emptiest = || open().min_by_key(|at| self.dirs[*at].logs + self.dirs[*at].unclaimed.len());
         let at = preferred.or(hint).or_else(emptiest).or(online.first().copied())?;
-        if is_elsewhere {
+        if is_elsewhere || has_vanished {
             ctx.out.note(|| event(at, Some(name), DirectoryChange::Recreated));
         } else if hint != Some(at) {
             ctx.out.trace(|| event(at, Some(name), DirectoryChange::Placed));
@@ -137,9 +173,9 @@ impl ReplicaManager {
     }
 
     /// Notes that the controller may not know the directory of replica `key`, which it has as `assigned`. A broker
-    /// with one directory reports it only to bring an offline replica back.
+    /// with one directory reports it only to take a damaged replica offline, or to bring an offline one back.
     pub(super) fn check_assignment(&mut self, key: PartitionKey, assigned: Uuid) {
-        if self.has_several_dirs() || assigned == LOST_DIRECTORY {
+        if self.has_several_dirs() || assigned == LOST_DIRECTORY || self.damaged.contains(&key) {
             self.unreported.insert(key);
         }
     }
@@ -171,6 +207,9 @@ impl ReplicaManager {
     }
 
     fn directory_to_report(&self, key: PartitionKey, assigned: Uuid) -> Option<Uuid> {
+        if self.damaged.contains(&key) {
+            return Some(LOST_DIRECTORY);
+        }
         if !self.partitions.contains_key(&key) {
             return self.missing.contains_key(&key).then_some(LOST_DIRECTORY);
         }
@@ -182,4 +221,11 @@ impl ReplicaManager {
             false => Some(LOST_DIRECTORY),
         }
     }
+}
+
+/// Whether the leader epochs show that `newer` has had every record of `older` (KIP-101).
+fn continues(newer: &Log, older: &Log) -> bool {
+    let end = older.log_end_offset();
+    let shared = older.last_epoch().and_then(|epoch| newer.end_offset_for_epoch(epoch).filter(|it| it.0 == epoch));
+    older.log_start_offset() == end || shared.is_some_and(|(_, shared_end)| shared_end >= end)
 }

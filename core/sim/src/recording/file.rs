@@ -34,6 +34,9 @@ pub struct Header {
     /// The release of Apache Kafka that the program followed. Recordings that name none followed 4.3.
     #[serde(default = "first_release")]
     pub release: Release,
+    /// Whether the program's logs marked their unflushed segments, which those of 0.4.0 and earlier did not.
+    #[serde(default)]
+    pub marks_segments: bool,
 }
 
 fn first_release() -> Release {
@@ -44,7 +47,13 @@ impl Header {
     /// Creates the header for recording `program`, which is about to start. It saves the ID counters from `out`, so
     /// that a replay gives events, connections and asynchronous operations the same IDs.
     pub fn new(program: Program, out: &Outbox) -> Self {
-        Self { made_by: VERSION.into(), program, numbering: out.numbering(), release: out.release() }
+        Self {
+            made_by: VERSION.into(),
+            program,
+            numbering: out.numbering(),
+            release: out.release(),
+            marks_segments: true,
+        }
     }
 }
 

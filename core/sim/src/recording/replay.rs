@@ -80,7 +80,7 @@ impl Recording {
             header: &self.header,
             disk: MemDisk::with_files(files),
             out,
-            watch: Watch::default(),
+            watch: Watch::for_replay_of(&self.header),
             process: None,
             jobs: BTreeMap::new(),
             done: Replayed { hash: 0, inputs: 0, outputs: 0, at: Time::ZERO, ended: false },

@@ -11,6 +11,8 @@ use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
+use super::file::Header;
+
 /// Keeps a running hash of a state machine's outputs and disk changes, and notes the disk errors during its current
 /// input. Recording and replay both use this type, so that their hashes can be compared.
 #[derive(Clone, Debug, Default)]
@@ -31,10 +33,16 @@ pub(super) struct Watch {
     /// The recorded file modification times that the replay must return for the current input, in order.
     planned_times: RefCell<VecDeque<Option<i64>>>,
     is_replay: bool,
+    /// The value of `Disk::replays_old_recording`.
+    is_old: bool,
     pub(super) outputs: u64,
 }
 
 impl Watch {
+    pub(super) fn for_replay_of(header: &Header) -> Self {
+        Self { is_old: !header.marks_segments, ..Self::default() }
+    }
+
     /// Sets the recorded disk errors to inject while the next input is replayed. Each is (index of the disk call that
     /// fails, error).
     pub(super) fn plan(&mut self, errors: Vec<(u32, DiskError)>) {
@@ -233,6 +241,10 @@ impl Disk for WatchedDisk<'_> {
 
     fn set_modified_ms(&mut self, file: FileId, ms: i64) {
         self.disk.set_modified_ms(file, ms);
+    }
+
+    fn replays_old_recording(&self) -> bool {
+        self.watch.is_old
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

@@ -33,6 +33,9 @@ pub enum DiskError {
     TooManyOpenFiles,
     #[error("disk failure: {0}")]
     Broken(String),
+    /// The disk works, but a file is missing or has invalid contents.
+    #[error("{0}")]
+    Damaged(String),
 }
 
 impl DiskError {

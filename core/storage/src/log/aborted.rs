@@ -75,6 +75,11 @@ impl AbortedTxns {
         &self.entries
     }
 
+    /// Whether the file has invalid contents, which may have replaced some entries.
+    pub(super) fn is_damaged(&self) -> bool {
+        self.written == usize::MAX
+    }
+
     /// Returns the aborted transactions of this segment whose abort marker is at or after `offset`.
     pub(super) fn ending_from(&self, offset: i64) -> &[AbortedTxn] {
         &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]

@@ -178,7 +178,7 @@ impl Log {
 fn scan(segment: &Segment, disk: &dyn Disk) -> Result<Batches, Mismatch> {
     let (mut batches, range) = (Batches::new(), segment.base_offset..segment.next_offset);
     let mut scan = Scan::new(segment.file, 0, segment.size, LARGE_WINDOW);
-    while let Some((position, batch)) = scan.header(disk).map_err(|error| error.into_disk_error("segment"))? {
+    while let Some((position, batch)) = scan.header(disk).map_err(|error| error.into_disk_error("a segment"))? {
         let is_inside = range.contains(&batch.base_offset) && range.contains(&batch.last_offset());
         require!(is_inside, "segment {range:?} has a batch at {}", batch.base_offset);
         batches.insert(position, batch);

@@ -22,7 +22,7 @@ pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 /// Reads an offset checkpoint (`OffsetCheckpointFile`). A missing file counts as empty; a corrupt file is an error.
 pub fn read_offsets(disk: &dyn Disk, path: &str) -> DiskResult<BTreeMap<TopicPartition, i64>> {
     match disk.read(path) {
-        Ok(bytes) => parse_offsets(&bytes).ok_or_else(|| DiskError::Broken(format!("{path} is damaged"))),
+        Ok(bytes) => parse_offsets(&bytes).ok_or_else(|| DiskError::Damaged(format!("{path} is malformed"))),
         Err(DiskError::NotFound(_)) => Ok(BTreeMap::new()),
         Err(error) => Err(error),
     }
@@ -46,7 +46,8 @@ pub fn write_offsets<'a>(
 }
 
 fn parse_offsets(bytes: &[u8]) -> Option<BTreeMap<TopicPartition, i64>> {
-    let mut lines = std::str::from_utf8(bytes).ok()?.lines();
+    // Without its last line break, the file may end within an offset.
+    let mut lines = std::str::from_utf8(bytes).ok().filter(|text| text.ends_with('\n'))?.lines();
     if lines.next()? != "0" {
         return None;
     }

@@ -8,7 +8,12 @@
 use lab_common::bug;
 use lab_protocol::wire::batch::{BatchHeader, HEADER_LEN};
 
-use super::{checkpoint, files, partition_log::Log, segment::Segment};
+use super::{
+    checkpoint, files,
+    partition_log::Log,
+    segment::Segment,
+    unflushed::{self, Unflushed},
+};
 use crate::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
 /// The files of a segment that only grow, unless their generation changes.
@@ -32,6 +37,8 @@ pub struct LogCopy {
     segments: Vec<CopiedSegment>,
     /// The offset that the last sync covers. `None` before the first, and after the log was truncated or rewritten.
     synced_to: Option<i64>,
+    /// The copy has markers of its own, because it is synced at other times than the log.
+    unflushed: Unflushed,
 }
 
 #[derive(Clone, Debug)]
@@ -57,7 +64,7 @@ impl LogCopy {
         if let Some(topic_id) = log.topic_id {
             checkpoint::write_partition_metadata(disk, &dir, topic_id).map_err(Target)?;
         }
-        let mut copy = Self { dir, segments: Vec::new(), synced_to: None };
+        let mut copy = Self { dir, segments: Vec::new(), synced_to: None, unflushed: Unflushed::default() };
         copy.clear(disk).map_err(Target)?;
         Ok(copy)
     }
@@ -102,6 +109,7 @@ impl LogCopy {
                 }
                 *budget = budget.saturating_sub(copy.copy_batches(disk, *budget)?);
             }
+            assert_eq!(copy.lengths[0], segment.size, "a segment only grows within one generation");
             copy.next_offset = segment.next_offset;
             (1..KINDS.len()).try_for_each(|index| copy.copy_index(disk, index))?;
         }
@@ -110,6 +118,7 @@ impl LogCopy {
 
     /// Copies the log's other files, and returns everything that the caller must sync. The copy must be complete.
     pub fn sync(&mut self, log: &Log, disk: &mut dyn Disk) -> Result<Vec<SyncTarget>, CopyError> {
+        self.assert_complete(log);
         let small = self.copy_small_files(log, disk, false)?;
         self.synced_to = Some(log.log_end_offset());
         let files = self.segments.iter().flat_map(|segment| segment.copies).map(SyncTarget::File);
@@ -120,6 +129,7 @@ impl LogCopy {
     /// the caller must close. After an error, `log` is unchanged.
     pub fn take_over(&mut self, log: &mut Log, disk: &mut dyn Disk, dir: &str) -> Result<Vec<FileId>, CopyError> {
         let synced_to = self.synced_to.expect("only a synced copy takes over");
+        self.assert_complete(log);
         // A tiered log cannot rebuild its leader epochs and producer snapshots from its local segments.
         self.copy_small_files(log, disk, log.has_remote_tier())?;
         disk.rename(&self.dir, dir).map_err(Target)?;
@@ -143,6 +153,7 @@ impl LogCopy {
         log.doomed.drain(..).for_each(|doomed| doomed.close(disk));
         log.epochs.relocate(dir);
         log.dir = dir.into();
+        log.unflushed = std::mem::take(&mut self.unflushed);
         log.recovery_point = log.recovery_point.min(synced_to);
         Ok(old)
     }
@@ -150,6 +161,7 @@ impl LogCopy {
     /// Closes and removes all files but `partition.metadata`, which marks the move for the next start.
     pub fn clear(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         self.close_files(disk);
+        self.unflushed = Unflushed::default();
         let paths = disk.list(&self.dir)?.into_iter().map(|name| format!("{}/{name}", self.dir));
         let kept = checkpoint::partition_metadata(&self.dir);
         paths.rev().filter(|path| *path != kept).try_for_each(|path| disk.remove(&path))
@@ -160,7 +172,17 @@ impl LogCopy {
         self.segments.drain(..).flat_map(|segment| segment.copies).for_each(|file| disk.close(file));
     }
 
+    fn assert_complete(&self, log: &Log) {
+        let copied = self.segments.iter().map(|copy| (copy.base_offset, copy.next_offset, copy.lengths[0]));
+        let segments = log.segments.iter().map(|segment| (segment.base_offset, segment.next_offset, segment.size));
+        assert!(copied.eq(segments), "the copy in {} lacks a part of {}", self.dir, log.dir);
+    }
+
     fn add(&mut self, segment: &Segment, disk: &mut dyn Disk) -> DiskResult<()> {
+        // A copy that has never been synced is not recovered, so it needs no markers.
+        if let Some(last) = self.segments.last().filter(|last| self.synced_to.is_some_and(|to| to < last.next_offset)) {
+            self.unflushed.mark(disk, &self.dir, last.base_offset, last.lengths[0])?;
+        }
         let base_offset = segment.base_offset;
         let (sources, copies) = (sources(segment, disk), [FileId::NONE; 3]);
         self.segments.push(CopiedSegment { base_offset, next_offset: base_offset, sources, copies, lengths: [0; 3] });
@@ -181,7 +203,9 @@ impl LogCopy {
         let mut stale: Vec<CopiedSegment> = self.segments.drain(..expired).collect();
         stale.extend(self.segments.drain(valid..).rev());
         stale.iter().flat_map(|segment| segment.copies).for_each(|file| disk.close(file));
-        stale.iter().try_for_each(|segment| files::remove(disk, &self.dir, segment.base_offset))
+        stale.iter().try_for_each(|segment| files::remove(disk, &self.dir, segment.base_offset))?;
+        let last = self.segments.last().map_or(0, |copy| copy.base_offset);
+        self.unflushed.remove(disk, &self.dir, |base| base >= last)
     }
 
     /// Returns the number of copies whose segments retention has deleted, and that of the unchanged ones after them.
@@ -195,6 +219,7 @@ impl LogCopy {
     fn copy_small_files(&self, log: &Log, disk: &mut dyn Disk, durable: bool) -> Result<Vec<String>, CopyError> {
         let is_small = |name: &String| {
             !files::parse(name).is_some_and(|(_, kind)| KINDS.contains(&kind))
+                && !unflushed::is_marker(name)
                 && !TEMPORARY.iter().any(|ending| name.ends_with(ending))
         };
         let names: Vec<String> = disk.list(&log.dir).map_err(Source)?.into_iter().filter(is_small).collect();
@@ -218,7 +243,7 @@ impl CopiedSegment {
     /// Copies the next whole batches that fit in `max_bytes`, or else one batch. Returns their size.
     fn copy_batches(&mut self, disk: &mut dyn Disk, max_bytes: u64) -> Result<u64, CopyError> {
         let (source, position) = (self.sources[0].0, self.lengths[0]);
-        let damaged = || Source(DiskError::Broken(format!("segment {} is damaged at {position}", self.base_offset)));
+        let damaged = || Source(DiskError::Damaged(format!("segment {} is damaged at {position}", self.base_offset)));
         let first = BatchHeader::parse(&disk.read_at(source, position, HEADER_LEN).map_err(Source)?);
         let read_len = first.map_err(|_| damaged())?.total_len().max(max_bytes as usize);
         let bytes = disk.read_at(source, position, read_len).map_err(Source)?;

@@ -88,6 +88,13 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
+    /// Whether the cache lacks `epoch`, the leader epoch of the record at `offset`, or has another one for it.
+    pub(super) fn contradicts(&self, epoch: i32, offset: i64) -> bool {
+        // The epochs before the log start offset have been removed on purpose.
+        let is_deleted = self.entries.first().is_some_and(|&(_, start)| offset < start);
+        epoch >= 0 && !is_deleted && self.epoch_at(offset) != Some(epoch)
+    }
+
     /// Returns the leader epochs of the offsets `from..to`, with the first of those offsets that each has.
     pub(super) fn between(&self, from: i64, to: i64) -> Vec<(i32, i64)> {
         let first = self.entries.partition_point(|&(_, start)| start <= from).saturating_sub(1);

@@ -1,6 +1,6 @@
 //! Segment file names, defined once for all code that creates, finds, renames or removes them (`LogFileUtils`).
 
-use super::cleaner::swap;
+use super::{cleaner::swap, unflushed::Unflushed};
 use crate::disk::{Disk, DiskError, DiskResult};
 
 /// The extension of the file that holds the record batches. A segment exists if this file does.
@@ -71,9 +71,16 @@ pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> 
     ALL.into_iter().map(mark).collect()
 }
 
-/// Lists the segments in `dir` in ascending order, as (base offset, whether both its offset and time index files
-/// exist), and whether the log is marked as tiered. First cleans up after an interrupted deletion or compaction.
-pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<(Vec<(i64, bool)>, bool)> {
+/// The contents of a log's directory.
+pub(super) struct Listing {
+    /// The segments in ascending order, as (base offset, whether both its offset and time index files exist).
+    pub bases: Vec<(i64, bool)>,
+    pub is_tiered: bool,
+    pub unflushed: Unflushed,
+}
+
+/// Lists the log in `dir`, after cleaning up what an interrupted deletion or compaction has left.
+pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Listing> {
     swap::finish_or_undo(disk, dir)?;
     let names = disk.list(dir)?;
     let of_segments = || names.iter().filter_map(|name| Some((name, parse(name)?)));
@@ -84,7 +91,11 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<(Vec<(i64, bool
         disk.remove(&format!("{dir}/{name}"))?;
     }
     let is_whole = |base: i64| ALL.iter().all(|kind| names.binary_search(&format!("{base:020}.{kind}")).is_ok());
-    Ok((bases.into_iter().map(|base| (base, is_whole(base))).collect(), names.iter().any(|name| name == TIER_MARKER)))
+    Ok(Listing {
+        bases: bases.into_iter().map(|base| (base, is_whole(base))).collect(),
+        is_tiered: names.iter().any(|name| name == TIER_MARKER),
+        unflushed: Unflushed::among(&names),
+    })
 }
 
 /// Parses a segment file's name into its base offset and extension.

@@ -94,7 +94,7 @@ impl<E: Entry> Index<E> {
         }
         let bytes = disk.read_at(self.file, (at * E::LEN) as u64, E::LEN)?;
         if bytes.len() != E::LEN {
-            return Err(crate::disk::DiskError::Broken(format!("{} was truncated unexpectedly", self.path)));
+            return Err(crate::disk::DiskError::Damaged(format!("{} was truncated unexpectedly", self.path)));
         }
         Ok(E::decode(&bytes))
     }

@@ -26,6 +26,7 @@ mod segment;
 mod tail;
 mod time_index;
 mod transactions;
+mod unflushed;
 
 // Operations on a log.
 mod append;

@@ -12,6 +12,7 @@ use super::{
     retention::DeletedSegment,
     segment::Segment,
     tier::Tier,
+    unflushed::Unflushed,
 };
 use crate::disk::{Disk, DiskResult, SyncTarget};
 
@@ -24,6 +25,7 @@ pub struct Log {
     pub(super) segments: Vec<Segment>,
     pub(super) log_start_offset: i64,
     pub(super) recovery_point: i64,
+    pub(super) unflushed: Unflushed,
     /// The offset up to which the log has been compacted, or `None` if it never was. Each key has at most one value
     /// before this offset.
     pub(super) cleaned_to: Option<i64>,
@@ -66,6 +68,7 @@ impl Log {
             segments: vec![Segment::without_files(0)],
             log_start_offset: 0,
             recovery_point: 0,
+            unflushed: Unflushed::default(),
             cleaned_to: None,
             epochs: EpochCache::new(dir).in_memory(),
             producers: ProducerStates::default(),
@@ -234,6 +237,11 @@ impl Log {
         self.active_mut().seal(disk)?;
         self.checkpoint_aborted(disk)?;
         self.producers.write_snapshot(disk, &self.dir, base)?;
+        self.remove_obsolete_markers(disk)?;
+        if self.recovery_point < base {
+            let Segment { base_offset, size, .. } = *self.active();
+            self.unflushed.mark(disk, &self.dir, base_offset, size)?;
+        }
         let segment = Segment::create(disk, &self.dir, base)?;
         self.active_mut().tail.clear();
         self.segments.push(segment);
@@ -310,6 +318,7 @@ impl Log {
         for offset in snapshots(disk, &self.dir)?.into_iter().filter(|&offset| offset > end) {
             disk.remove(&super::producer_state::snapshot_path(&self.dir, offset))?;
         }
+        self.remove_obsolete_markers(disk)?;
         self.close_files(disk);
         Ok(())
     }

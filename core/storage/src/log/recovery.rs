@@ -1,11 +1,15 @@
 //! Opening a log, with recovery after an unclean shutdown.
+//!
+//! The checkpoints only spare work. Recovery deletes a valid batch only if the log's own files show that an earlier one
+//! is lost: an invalid batch, overlapping segments, or a segment that is shorter than its marker (`unflushed.rs`).
 
-use lab_common::id::Uuid;
+use lab_common::{bug, id::Uuid};
+use lab_protocol::wire::batch::BatchHeader;
 
 use super::{
     config::LogConfig,
     epoch_cache::EpochCache,
-    files,
+    files::{self, Listing},
     partition_log::Log,
     producer_state::ProducerStates,
     scan::{SMALL_WINDOW, Scan, ScanError},
@@ -19,7 +23,8 @@ use crate::disk::{Disk, DiskError, DiskResult};
 pub struct OpenFrom {
     /// Whether the broker last shut down cleanly, as shown by the clean shutdown marker file in its data directory.
     pub clean_shutdown: bool,
-    /// The checkpointed recovery point (`recovery-point-offset-checkpoint`). With 0, the whole log is recovered.
+    /// The checkpointed recovery point (`recovery-point-offset-checkpoint`). Pass 0 if it is unknown, which
+    /// validates the whole log.
     pub recovery_point: i64,
     /// The checkpointed log start offset (`log-start-offset-checkpoint`).
     pub log_start_offset: i64,
@@ -33,7 +38,7 @@ pub struct Recovery {
     /// Number of segments in which every batch was read and validated.
     pub segments_recovered: usize,
     /// The number of bytes that recovery removed from the end of the log, including whole segments. If an invalid batch
-    /// was the cause, `reason` holds its error message.
+    /// or a shortened segment was the cause, `reason` describes it.
     pub cut_bytes: u64,
     pub reason: Option<String>,
     pub log_end_offset: i64,
@@ -61,34 +66,36 @@ impl Log {
         config: LogConfig,
         from: OpenFrom,
     ) -> DiskResult<(Self, Recovery)> {
+        let mut epochs = EpochCache::new(dir);
+        let epochs_known = epochs.load(disk);
+        let Listing { bases, is_tiered, unflushed } = files::find(disk, dir)?;
+        epochs.is_durable = is_tiered;
+        // Epochs rebuilt from the local segments would disown the remote ones.
+        if is_tiered && !epochs_known && bases.first().is_some_and(|(base, _)| *base > from.log_start_offset) {
+            return Err(DiskError::Damaged(format!(
+                "{} is missing or damaged, and the records in remote storage depend on it. The file \
+                 leader_epoch_checkpoint of the partition's newest remote segment can replace it",
+                epochs.path()
+            )));
+        }
         let mut log = Self {
             dir: dir.into(),
             config,
             log_start_offset: 0,
             segments: Vec::new(),
             recovery_point: 0,
+            unflushed,
             cleaned_to: None,
-            epochs: EpochCache::new(dir),
+            epochs,
             producers: ProducerStates::default(),
             doomed: Vec::new(),
             truncations: 0,
             topic_id: from.topic_id,
             topic_id_synced: false,
             has_files: true,
-            tier: None,
+            tier: is_tiered.then_some(Tier::UNKNOWN),
         };
-        let epochs_known = log.epochs.load(disk);
-        let (bases, is_tiered) = files::find(disk, dir)?;
-        (log.tier, log.epochs.is_durable) = (is_tiered.then_some(Tier::UNKNOWN), is_tiered);
-        // Epochs rebuilt from the local segments would disown the remote ones, which a leader would then delete.
-        if is_tiered && !epochs_known && bases.first().is_some_and(|(base, _)| *base > from.log_start_offset) {
-            let path = log.epochs.path();
-            return Err(DiskError::Broken(format!(
-                "{path} is missing or damaged, and the records in remote storage depend on it; restore it, or remove \
-                 this replica's directory if another replica is in sync"
-            )));
-        }
-        let mut recovery = log.open_segments(disk, &bases, &from)?;
+        let (mut recovery, epochs_agree) = log.open_segments(disk, &bases, &from)?;
         if log.segments.is_empty() {
             log.segments.push(Segment::create(disk, dir, from.log_start_offset.max(0))?);
         }
@@ -97,43 +104,56 @@ impl Log {
         let first = log.segments[0].base_offset;
         let start = if is_tiered { log.epochs.entries().first().map_or(0, |(_, start)| *start) } else { first };
         log.log_start_offset = from.log_start_offset.max(start).min(end);
-        if !epochs_known {
+        if !epochs_known || !epochs_agree {
             log.rebuild_epochs(disk)?;
         }
         log.epochs.truncate_from_start(disk, log.log_start_offset)?;
         log.epochs.truncate_from_end(disk, end)?;
-        let trusted = if from.clean_shutdown { end } else { from.recovery_point };
         // A clean shutdown does not necessarily sync, so the recovery point does not advance.
         log.recovery_point = from.recovery_point.min(end);
-        // A segment that lost its indexes may have lost its transaction index too (`LogLoader.recoverSegment`).
-        let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
-        let lacking = log.first_incomplete_txn_index(disk);
-        log.rebuild_producers(disk, [unindexed, lacking].into_iter().flatten().fold(trusted.min(end), i64::min))?;
-        if lacking.is_some() {
-            disk.remove(&log.aborted_checkpoint())?;
-            // Ignore errors: a full disk must not prevent the log from opening.
-            let _ = log.checkpoint_aborted(disk);
-        }
+        log.remove_obsolete_markers(disk)?;
+        log.recover_producers(disk, &bases, if from.clean_shutdown { end } else { log.recovery_point })?;
         recovery.log_end_offset = end;
         Ok((log, recovery))
     }
 
-    /// Opens and validates the log's segments in order, and returns a recovery summary. At the first invalid batch,
-    /// truncates the log and deletes all later segments.
+    /// Restores the producer state, and rebuilds the transaction indexes that are damaged or follow offset `trusted`.
+    fn recover_producers(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], trusted: i64) -> DiskResult<()> {
+        // A segment that lost its indexes may have lost its transaction index too (`LogLoader.recoverSegment`).
+        let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
+        let damaged = self.segments.iter().find(|segment| segment.aborted.is_damaged()).map(|it| it.base_offset);
+        let lacking = self.first_incomplete_txn_index(disk);
+        self.rebuild_producers(disk, [unindexed, damaged, lacking].into_iter().flatten().fold(trusted, i64::min))?;
+        if lacking.is_some() {
+            disk.remove(&self.aborted_checkpoint())?;
+            // Ignore errors: a full disk must not prevent the log from opening.
+            let _ = self.checkpoint_aborted(disk);
+        }
+        Ok(())
+    }
+
+    /// Opens and validates the log's segments in order. Where batches are lost, truncates the log and deletes all later
+    /// segments. Returns a summary, and whether the leader epochs agree with the segments that skipped validation.
     ///
     /// A segment with valid indexes skips validation if the shutdown was clean or it ends before the recovery point.
     /// `bases` lists the segments as (base offset, has index files).
-    fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
+    fn open_segments(
+        &mut self,
+        disk: &mut dyn Disk,
+        bases: &[(i64, bool)],
+        from: &OpenFrom,
+    ) -> DiskResult<(Recovery, bool)> {
         let mut recovery = Recovery::default();
+        let mut epochs_agree = true;
         // Set once a segment is truncated, because later segments no longer continue it.
         let mut torn = false;
         for (i, &(base, has_indexes)) in bases.iter().enumerate() {
             let mut segment = Segment::open(disk, &self.dir, base)?;
-            // After the recovery point, segments must be contiguous, because compaction never runs there.
-            let unsure = !from.clean_shutdown && base > from.recovery_point;
-            let misfit = |last: &Segment| last.next_offset > base || (unsure && last.next_offset < base);
-            if torn || self.segments.last().is_some_and(misfit) {
+            if !torn && let Some(reason) = self.break_before(base, from) {
                 torn = true;
+                recovery.reason = Some(reason);
+            }
+            if torn {
                 recovery.cut_bytes += segment.size;
                 segment.delete(disk, &self.dir)?;
                 continue;
@@ -141,8 +161,12 @@ impl Log {
             let active = i + 1 == bases.len();
             let end = bases.get(i + 1).map(|next| next.0);
             let durable = from.clean_shutdown || end.is_some_and(|end| end < from.recovery_point);
-            let loaded = durable && has_indexes && load(&mut segment, disk, active, end, from.clean_shutdown)?;
-            if !loaded {
+            let loaded =
+                if durable && has_indexes { load(&mut segment, disk, end, from.clean_shutdown)? } else { None };
+            if let Some(batches) = loaded {
+                let differs = |it: &BatchHeader| self.epochs.contradicts(it.partition_leader_epoch, it.last_offset());
+                epochs_agree &= !batches.iter().any(differs);
+            } else {
                 recovery.segments_recovered += 1;
                 let cut = segment.recover(disk, self.config.index_interval_bytes, |disk, batch| {
                     let header = &batch.header;
@@ -161,43 +185,62 @@ impl Log {
             }
             self.segments.push(segment);
         }
-        Ok(recovery)
+        Ok((recovery, epochs_agree))
     }
 
-    /// Rebuilds the epoch cache from the batch headers when its file is lost.
+    /// Returns the evidence that the segment at `base` does not continue the segments opened so far, if there is any.
+    /// A gap in the offsets is none, because compaction leaves gaps too.
+    fn break_before(&self, base: i64, from: &OpenFrom) -> Option<String> {
+        let last = self.segments.last()?;
+        if last.next_offset > base {
+            return Some(format!("segment {} overlaps segment {base}", last.base_offset));
+        }
+        let may_be_unsynced = !from.clean_shutdown && base > from.recovery_point;
+        let lost = self.unflushed.lost_bytes(last);
+        let is_short = lost > 0 || (bug!(UnknownRecoveryPointIsZero) && last.next_offset < base);
+        (may_be_unsynced && is_short).then(|| format!("segment {} has lost its last {lost} bytes", last.base_offset))
+    }
+
+    /// Corrects the epoch cache from all batch headers, because its file was lost or is out of date.
     fn rebuild_epochs(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         for segment in &self.segments {
             let mut scan = Scan::new(segment.file, 0, segment.size, SMALL_WINDOW);
             while let Some((_, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
-                self.epochs.assign(disk, header.partition_leader_epoch, header.base_offset)?;
+                self.epochs.correct(disk, header.partition_leader_epoch, header.base_offset)?;
             }
         }
         Ok(())
     }
 }
 
-/// Loads a segment that is known to be durable, trusting its indexes instead of validating every batch. Returns `false`
-/// if the segment is inconsistent and needs full recovery.
+/// Loads a segment that is known to be durable, trusting its indexes instead of validating every batch. Returns the
+/// headers of its first and last batch, if it has any, or `None` if it is inconsistent and needs full recovery.
 ///
-/// `active` is true for the log's last segment. `end` is the next segment's base offset, if any. `clean` is true after
-/// a clean shutdown.
-fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i64>, clean: bool) -> DiskResult<bool> {
+/// `end` is the next segment's base offset, if any. `clean` is true after a clean shutdown.
+fn load(
+    segment: &mut Segment,
+    disk: &mut dyn Disk,
+    end: Option<i64>,
+    clean: bool,
+) -> DiskResult<Option<Vec<BatchHeader>>> {
     let last_fits = segment.offsets.last().is_none_or(|last| u64::from(last.position) < segment.size);
-    let times_there = segment.size == 0 || active || segment.times.last().is_some() || clean;
-    let sane = last_fits
-        && times_there
-        && (clean || (segment.offsets.is_sane(disk, segment.size)? && segment.times.is_sane(disk)?));
-    if !sane {
-        return Ok(false);
+    let is_unchecked = clean && disk.replays_old_recording();
+    if !last_fits || !(is_unchecked || (segment.offsets.is_sane(disk, segment.size)? && segment.times.is_sane(disk)?)) {
+        return Ok(None);
     }
-    match segment.load(disk) {
-        Ok(()) => {}
-        Err(ScanError::Batch(_)) => return Ok(false),
+    let batches = match segment.load(disk) {
+        Ok(batches) => batches,
+        Err(ScanError::Batch(_)) => return Ok(None),
         Err(ScanError::Disk(error)) => return Err(error),
-    }
-    if !active {
+    };
+    if end.is_some() {
         segment.tail.clear();
     }
-    // Without index entries the scan covered the whole segment. A segment must not overlap the next one.
-    Ok(end.is_none_or(|end| segment.next_offset <= end))
+    // Retention relies on the largest timestamp, with which the time index of a closed segment ends.
+    let has_max_timestamp = match segment.times.last() {
+        Some(last) => last.timestamp == segment.max_timestamp && segment.offset_of_max_timestamp < segment.next_offset,
+        None => segment.max_timestamp < 0,
+    };
+    let overlaps = end.is_some_and(|end| segment.next_offset > end);
+    Ok((has_max_timestamp && !overlaps).then(|| batches.into_iter().flatten().collect()))
 }

@@ -126,7 +126,9 @@ impl Log {
     }
 
     fn delete_first_segment(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
-        disk.remove(&snapshot_path(&self.dir, self.segments[0].base_offset))?;
+        let first = self.segments[0].base_offset;
+        self.unflushed.remove(disk, &self.dir, |base| base == first)?;
+        disk.remove(&snapshot_path(&self.dir, first))?;
         self.delete_segment(disk, 0, now_ms)
     }
 

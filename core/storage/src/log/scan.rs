@@ -20,11 +20,11 @@ pub(super) enum ScanError {
 
 impl ScanError {
     /// Converts this to a disk error, with `what` naming the log or segment in the message. Use it for segments that
-    /// were valid when opened, where an invalid batch means disk corruption.
+    /// were valid when opened, where an invalid batch means that the file is damaged.
     pub(super) fn into_disk_error(self, what: &str) -> DiskError {
         match self {
             Self::Disk(error) => error,
-            Self::Batch(error) => DiskError::Broken(format!("{what}: {error}")),
+            Self::Batch(error) => DiskError::Damaged(format!("{what} is damaged: {error}")),
         }
     }
 }

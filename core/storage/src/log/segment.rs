@@ -245,8 +245,9 @@ impl Segment {
     /// Restores the segment's in-memory state, such as its end offset and largest timestamp, from its files.
     ///
     /// The indexes are trusted, so the scan of batch headers starts at the last indexed batch. Fails if a scanned
-    /// header is invalid or out of order. Checksums are not verified.
-    pub(super) fn load(&mut self, disk: &mut dyn Disk) -> Result<(), ScanError> {
+    /// header is invalid or out of order. Checksums are not verified. Returns the headers of the first and the last
+    /// batch, unless the segment is empty.
+    pub(super) fn load(&mut self, disk: &mut dyn Disk) -> Result<Option<[BatchHeader; 2]>, ScanError> {
         if let Some(last) = self.times.last() {
             self.max_timestamp = last.timestamp;
             self.offset_of_max_timestamp = self.base_offset + i64::from(last.offset);
@@ -258,11 +259,13 @@ impl Segment {
         self.next_offset = self.base_offset;
         let from = self.offsets.last().map_or(0, |last| u64::from(last.position));
         let mut scan = Scan::new(self.file, from, self.size, SMALL_WINDOW);
+        let mut last = None;
         while let Some((position, header)) = scan.header(disk)? {
             self.check_order(&header).map_err(ScanError::Batch)?;
             self.track_batch(disk, &header, position, None);
+            last = Some(header);
         }
-        Ok(())
+        Ok(first.zip(last).map(|((_, first), last)| [first, last]))
     }
 
     /// Recovers the segment: validates each batch's checksum and offsets, truncates the file at the first invalid
@@ -329,7 +332,7 @@ impl Segment {
         }
         let from = self.offsets.position_before(disk, relative)?;
         let mut scan = Scan::new(self.file, from, self.size, SMALL_WINDOW);
-        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
+        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("a segment"))? {
             if header.last_offset() >= offset {
                 return Ok(Some(position));
             }
@@ -360,7 +363,7 @@ impl Segment {
         }
         let start = self.offsets.boundary_before(disk, limit)?.max(from);
         let mut scan = Scan::new(self.file, start, self.size, SMALL_WINDOW);
-        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
+        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("a segment"))? {
             if position + header.total_len() as u64 > limit {
                 return Ok((position, header.base_offset));
             }
@@ -375,7 +378,7 @@ impl Segment {
             return Ok((end.unwrap_or(self.size), self.base_offset + i64::from(last) + 1));
         }
         let mut scan = Scan::new(self.file, start, self.size, 0);
-        match scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
+        match scan.header(disk).map_err(|e| e.into_disk_error("a segment"))? {
             Some((_, header)) => Ok((scan.position(), header.next_offset())),
             None => Ok((start, self.next_offset)),
         }
@@ -393,7 +396,7 @@ impl Segment {
         disk.truncate(self.file, position)?;
         self.size = position;
         (self.max_timestamp, self.offset_of_max_timestamp) = (-1, -1);
-        self.load(disk).map_err(|error| error.into_disk_error("segment"))?;
+        self.load(disk).map_err(|error| error.into_disk_error("a segment"))?;
         if position == 0 {
             (self.first_timestamp, self.created_ms) = (None, disk.modified_ms(self.file));
         }

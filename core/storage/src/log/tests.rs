@@ -156,6 +156,13 @@ impl World {
                 self.disk.truncate(file, len - words.number::<u64>("bytes").unwrap())?;
                 self.disk.close(file);
             }
+            "zero" => {
+                let len = self.disk.read(words.0[0])?.len();
+                self.disk.replace(words.0[0], &vec![0; len], true)?;
+            }
+            "write" => {
+                self.disk.replace(words.0[0], (words.0[1..].join("\n").replace(',', " ") + "\n").as_bytes(), true)?
+            }
             "remove" => self.disk.remove(words.0[0])?,
             "full" => self.disk.set_full(words.flag("on")),
             _ => return self.show(verb, words),
@@ -496,6 +503,8 @@ fn checkpoints_are_kafkas_files() {
     assert!(checkpoint::read_offsets(&disk, checkpoint::RECOVERY_POINT).unwrap().is_empty());
     disk.replace(checkpoint::RECOVERY_POINT, b"0\n2\na 10 7\n", false).unwrap();
     assert!(checkpoint::read_offsets(&disk, checkpoint::RECOVERY_POINT).is_err(), "a line is missing");
+    disk.replace(checkpoint::RECOVERY_POINT, b"0\n1\na 10 7", false).unwrap();
+    assert!(checkpoint::read_offsets(&disk, checkpoint::RECOVERY_POINT).is_err(), "the offset may be cut short");
 
     let id = lab_common::id::Uuid::METADATA_TOPIC;
     checkpoint::write_partition_metadata(&mut disk, "a-10", id).unwrap();

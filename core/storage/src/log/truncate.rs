@@ -1,5 +1,7 @@
 //! Log truncation, which a follower performs when its log has diverged from the leader's.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use lab_common::bug;
 use lab_protocol::wire::batch::HEADER_LEN;
@@ -33,16 +35,17 @@ impl Log {
             let segment = self.segments.pop().expect("more than one");
             segment.delete(disk, &self.dir)?;
         }
+        self.remove_obsolete_markers(disk)?;
         let segment = self.active_mut();
         if let Some(position) = segment.position_of(disk, offset)? {
             let mut scan = Scan::new(segment.file, position, segment.size, 0);
-            let at = scan.header(disk).map_err(|error| error.into_disk_error("segment"))?;
+            let at = scan.header(disk).map_err(|error| error.into_disk_error("a segment"))?;
             let first = at.map_or(offset, |(_, header)| header.base_offset);
             segment.truncate(disk, position, first.min(offset))?;
             segment.next_offset = first.min(offset);
         } else {
             // The whole segment precedes the truncation point and becomes active again.
-            segment.load(disk).map_err(|error| error.into_disk_error("segment"))?;
+            segment.load(disk).map_err(|error| error.into_disk_error("a segment"))?;
             // Compaction may have removed its last records.
             segment.next_offset = offset;
         }
@@ -88,6 +91,7 @@ impl Log {
         for segment in &self.segments {
             segment.delete(disk, &self.dir)?;
         }
+        self.unflushed.remove(disk, &self.dir, |_| true)?;
         snapshots(disk, &self.dir)?.into_iter().try_for_each(|offset| disk.remove(&snapshot_path(&self.dir, offset)))
     }
 
@@ -99,6 +103,7 @@ impl Log {
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.local_log_start_offset();
+        let mut lacks_remote_state = self.log_start_offset < from;
         // The snapshot before a tiered log's first segment was synced before the earlier segments were deleted.
         let trusted = if self.tier.is_some() { trusted.max(self.segments[0].base_offset) } else { trusted };
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
@@ -110,6 +115,7 @@ impl Log {
                 Some(states) => {
                     self.producers = states;
                     from = offset;
+                    lacks_remote_state = false;
                     break;
                 }
                 // The snapshot is for deleted or truncated records, or is corrupt.
@@ -122,10 +128,24 @@ impl Log {
                 // Copies and local retention need a snapshot at each segment, and rebuild one that is missing.
                 let _ = self.producers.write_snapshot(disk, &self.dir, base);
             }
-            let aborted = self.producers.replay(disk, &self.segments[at], from, &self.dir)?;
+            let mut aborted = self.producers.replay(disk, &self.segments[at], from, &self.dir)?;
+            if lacks_remote_state {
+                aborted = self.segments[at].with_indexed_aborts(aborted);
+            }
             self.segments[at].aborted.replace_from(disk, from, &aborted)?;
         }
         Ok(())
+    }
+}
+
+impl Segment {
+    /// Adds the segment's transaction index to the `replayed` transactions. A replay without a producer snapshot does
+    /// not know where a transaction began in remote storage, so it must not replace the index's entries.
+    fn with_indexed_aborts(&self, replayed: Vec<AbortedTxn>) -> Vec<AbortedTxn> {
+        let indexed = self.aborted.entries().iter().copied().filter(|txn| txn.last_offset < self.next_offset);
+        let by_marker: BTreeMap<i64, AbortedTxn> =
+            replayed.into_iter().chain(indexed).map(|txn| (txn.last_offset, txn)).collect();
+        by_marker.into_values().collect()
     }
 }
 

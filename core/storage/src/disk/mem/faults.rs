@@ -27,11 +27,14 @@ impl MemDisk {
         if let Some(begun) = self.renames.first().filter(|rename| rename.start < self.synced_changes) {
             self.sync_names(begun.end - self.synced_changes);
         }
+        // A truncation cannot outlast a removal that preceded it.
+        let lost_removal = self.journal.iter().position(|(_, file)| file.is_none());
+        let undone = self.cuts.drain(..).filter(|cut| lost_removal.is_some_and(|at| at < cut.after));
+        let undone: Vec<u64> = undone.map(|cut| cut.file).collect();
         self.renames.clear();
         self.journal.clear();
-        self.cuts.clear();
-        for file in self.files.values_mut() {
-            if file.safe < file.synced.len() && rng.bool() {
+        for (id, file) in &mut self.files {
+            if file.safe < file.synced.len() && (rng.bool() || undone.contains(id)) {
                 file.content = file.synced.clone();
             } else {
                 tear(&mut file.content, file.safe, rng);

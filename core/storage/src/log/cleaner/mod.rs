@@ -282,7 +282,7 @@ fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<
     Ok(batches)
 }
 
-/// Wraps `error`, the message from a compaction job that could not parse a segment's records, in a `DiskError::Broken`.
+/// Wraps `error`, the message from a compaction job that could not parse a segment's records, in a disk error.
 pub fn unreadable(error: &str) -> DiskError {
-    DiskError::Broken(format!("a segment being compacted: {error}"))
+    DiskError::Damaged(format!("a segment being compacted is damaged: {error}"))
 }

@@ -84,6 +84,7 @@ impl Log {
     /// offset as `old[0]`. It must be complete, durable and closed.
     pub(super) fn replace_segments(&mut self, disk: &mut dyn Disk, old: &[Source], now_ms: i64) -> DiskResult<()> {
         let base_offset = old[0].base_offset;
+        self.unflushed.remove(disk, &self.dir, |base| old.iter().any(|source| source.base_offset == base))?;
         files::rename(disk, &self.dir, base_offset, CLEANED, SWAP)?;
         let at = self.segment_at(base_offset);
         // Delete oldest first, so that an interruption never leaves an older value without the newer one.

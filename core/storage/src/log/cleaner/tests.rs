@@ -181,7 +181,8 @@ fn a_crash_at_any_step_costs_nothing() {
             } else {
                 disk.process_crash();
             }
-            let from = OpenFrom { recovery_point, ..OpenFrom::default() };
+            // The recovery point is current, stale or unknown.
+            let from = OpenFrom { recovery_point: recovery_point * (steps as i64 % 3) / 2, ..OpenFrom::default() };
             let (mut log, recovery) = Log::open_from(&mut disk, DIR, config, from).unwrap();
             let (values_after, offsets_after) = content(&log, &disk);
             assert_eq!(values_after, values, "after {steps} steps");
