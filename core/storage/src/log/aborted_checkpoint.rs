@@ -11,9 +11,21 @@ impl Log {
     /// Writes the `aborted-checkpoint` file, which lists each segment's last abort marker so that a lost `.txnindex`
     /// can be detected. Called when a segment is rolled or the log is closed.
     pub(super) fn checkpoint_aborted(&self, disk: &mut dyn Disk) -> DiskResult<()> {
+        let text = self.last_abort_markers();
+        // No flush syncs this file, so a power loss could tear it at any later time.
+        let durable = !disk.replays_old_recording();
+        if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), durable) }
+    }
+
+    /// Whether the `aborted-checkpoint` file is missing or damaged, or predates an abort marker.
+    pub(super) fn is_aborted_checkpoint_stale(&self, disk: &dyn Disk) -> bool {
+        let text = self.last_abort_markers();
+        !text.is_empty() && disk.read(&self.aborted_checkpoint()).unwrap_or_default() != text
+    }
+
+    fn last_abort_markers(&self) -> String {
         let last = self.segments.iter().filter_map(|segment| segment.aborted.entries().last());
-        let text: String = last.map(|aborted| format!("{}\n", aborted.last_offset)).collect();
-        if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), false) }
+        last.map(|aborted| format!("{}\n", aborted.last_offset)).collect()
     }
 
     /// Returns the base offset of the first segment whose transaction index must be rebuilt, because it lacks an abort

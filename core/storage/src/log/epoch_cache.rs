@@ -226,7 +226,8 @@ pub(super) fn format(entries: &[(i32, i64)]) -> String {
 }
 
 pub(super) fn parse(bytes: &[u8]) -> Option<Vec<(i32, i64)>> {
-    let mut lines = std::str::from_utf8(bytes).ok()?.lines();
+    // Without its last line break, the file may end within an offset.
+    let mut lines = std::str::from_utf8(bytes).ok().filter(|text| text.ends_with('\n'))?.lines();
     if lines.next()? != "0" {
         return None;
     }

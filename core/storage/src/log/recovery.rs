@@ -126,6 +126,8 @@ impl Log {
         self.rebuild_producers(disk, [unindexed, damaged, lacking].into_iter().flatten().fold(trusted, i64::min))?;
         if lacking.is_some() {
             disk.remove(&self.aborted_checkpoint())?;
+        }
+        if lacking.is_some() || (!disk.replays_old_recording() && self.is_aborted_checkpoint_stale(disk)) {
             // Ignore errors: a full disk must not prevent the log from opening.
             let _ = self.checkpoint_aborted(disk);
         }
@@ -241,6 +243,13 @@ fn load(
         Some(last) => last.timestamp == segment.max_timestamp && segment.offset_of_max_timestamp < segment.next_offset,
         None => segment.max_timestamp < 0,
     };
-    let overlaps = end.is_some_and(|end| segment.next_offset > end);
-    Ok((has_max_timestamp && !overlaps).then(|| batches.into_iter().flatten().collect()))
+    if !has_max_timestamp || end.is_some_and(|end| segment.next_offset > end) {
+        return Ok(None);
+    }
+    let is_outrun = if disk.replays_old_recording() { Ok(false) } else { segment.outruns_time_index(disk) };
+    match is_outrun {
+        Ok(false) => Ok(Some(batches.into_iter().flatten().collect())),
+        Ok(true) | Err(ScanError::Batch(_)) => Ok(None),
+        Err(ScanError::Disk(error)) => Err(error),
+    }
 }

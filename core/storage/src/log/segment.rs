@@ -268,6 +268,20 @@ impl Segment {
         Ok(first.zip(last).map(|((_, first), last)| [first, last]))
     }
 
+    /// Whether a batch that [`Self::load`] has skipped is newer than the time index, which has then lost its last entries.
+    /// Only the batches after the last entry are read, so none is if the timestamps increase.
+    pub(super) fn outruns_time_index(&self, disk: &dyn Disk) -> Result<bool, ScanError> {
+        let from = self.offsets.position_before(disk, self.times.last().map_or(0, |last| last.offset))?;
+        let to = self.offsets.last().map_or(0, |last| u64::from(last.position));
+        let mut scan = Scan::new(self.file, from, to.max(from), SMALL_WINDOW);
+        while let Some((_, header)) = scan.header(disk)? {
+            if header.max_timestamp > self.max_timestamp {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Recovers the segment: validates each batch's checksum and offsets, truncates the file at the first invalid
     /// batch, and rebuilds the indexes. Calls `visit` for each valid batch. Returns (bytes truncated, the error that
     /// caused it), or `None` if every batch was valid.
