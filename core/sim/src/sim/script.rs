@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `declare STATEMENT` | adds a scenario statement, which may contain spaces, to the next `start` |
 //! | `start SCENARIO [OPTION...] [seed=N]` | starts a new world |
+//! | `replay LINK 20s` | starts the run of a link, such as the fuzzer prints, and plays that much of it |
 //! | `run 5s`, `run 300ms` | advances time |
 //! | `until KIND [WORD=VALUE...] [limit=30s]` | runs to the next event of that kind and prints it |
 //! | `kill 1`, `cut 1 101 one-way`, `heal`, ... | applies an action, in link syntax with spaces |
@@ -44,7 +45,7 @@ use self::{
     events::{events, until},
     show::{files, log, processed, shares, view},
 };
-use super::{Scenario, World, parse_action};
+use super::{Scenario, Session, World, parse_action};
 use crate::goal::{Evidence, Expr, Scope};
 
 /// The simulated time that a test script waits for a Kafka command-line tool to exit. It is longer than the minute
@@ -102,6 +103,11 @@ impl Script {
         if verb == "start" && !names_node {
             words.append(&mut self.declared);
             self.world = Some(start(&words)?);
+            self.seen = 0;
+            return Ok(());
+        }
+        if verb == "replay" {
+            self.world = Some(replay(&words)?);
             self.seen = 0;
             return Ok(());
         }
@@ -176,6 +182,12 @@ fn start(words: &[String]) -> Result<World, String> {
     let seed =
         seeds.last().map_or(Ok(1), |seed| seed["seed=".len()..].parse().map_err(|_| "the seed is not a number"))?;
     Ok(World::new(Scenario::parse(&output.join(","))?, seed))
+}
+
+fn replay(words: &[String]) -> Result<World, String> {
+    let [link, duration] = words else { return Err("replay needs a link and a duration, such as 5s".into()) };
+    let session = Session::from_link(link).map_err(|error| error.to_string())?;
+    World::from_session(&Session { cursor: Time::from_ms(duration_ms(duration)?), ..session })
 }
 
 fn tool(world: &mut World, line: &str, out: &mut String) -> Result<(), String> {
