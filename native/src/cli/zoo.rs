@@ -6,7 +6,7 @@ use std::{io::Write, panic, process::exit, sync::mpsc, thread, time::Duration};
 use clap::Args;
 use lab_core::{
     sim::fuzz,
-    zoo::{BUGS, IS_ENABLED},
+    zoo::{BUGS, Bug, IS_ENABLED, has},
 };
 
 use crate::base::failure::{Failure, Outcome};
@@ -48,8 +48,10 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     if !IS_ENABLED {
         return Err(Failure::usage("this build cannot switch mutations on").next(HOW_TO_BUILD));
     }
-    let scenarios: &[&str] = match BUGS.iter().find(|&&(bug, ..)| lab_core::zoo::has(bug)).map(|&(_, of, _)| of) {
-        _ if lab_core::zoo::has(lab_core::zoo::Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
+    let scenarios: &[&str] = match BUGS.iter().find(|&&(bug, ..)| has(bug)).map(|&(_, of, _)| of) {
+        _ if has(Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
+        _ if has(Bug::UnknownRecoveryPointIsZero) => &[fuzz::ANY_STORAGE],
+        _ if has(Bug::VerificationExpiresByTicks) => &[fuzz::ANY_TIERED],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
         Some("log directories") => &[fuzz::ANY_DISKS],
         Some("failed syncs") => &[fuzz::ANY_STORAGE],

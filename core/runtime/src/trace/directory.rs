@@ -113,6 +113,8 @@ impl DirectoryEvent {
                     DirectoryFault::Replace => "was replaced with an empty one",
                     DirectoryFault::Fill => "is full",
                     DirectoryFault::Free => "has free space again",
+                    DirectoryFault::Withhold => "is not mounted, and an empty one takes its place",
+                    DirectoryFault::Return => "is mounted again",
                 };
                 format!("disk {} of {who} {what}", self.directory)
             }

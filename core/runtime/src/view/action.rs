@@ -200,4 +200,21 @@ pub enum Action {
         partition: TopicPartition,
         directory: usize,
     },
+    /// Damages each checkpoint or index file whose path contains `pattern`, on a node that is down.
+    DamageFiles {
+        node: NodeId,
+        pattern: String,
+        damage: super::FileDamage,
+    },
+    /// Removes the log of `partition` from one log directory of a broker that is down.
+    RemoveLog {
+        node: NodeId,
+        partition: TopicPartition,
+        directory: usize,
+    },
+    /// Shows a broker that is down an empty object store in place of the real one, as if that were not mounted. The fault
+    /// ends with the broker's next process, or with `Heal`.
+    WithholdStore {
+        node: NodeId,
+    },
 }

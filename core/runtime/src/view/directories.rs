@@ -2,7 +2,7 @@
 
 use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
-use strum::IntoStaticStr;
+use strum::{EnumString, IntoStaticStr};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DirectoryView {
@@ -41,6 +41,10 @@ pub enum DirectoryFault {
     #[strum(serialize = "full")]
     Fill,
     Free,
+    /// The disk is not mounted, and its empty mount point is formatted.
+    Withhold,
+    /// The withheld disk is mounted again, and hides what was written in its place.
+    Return,
 }
 
 impl DirectoryFault {
@@ -48,4 +52,17 @@ impl DirectoryFault {
     pub fn name(self) -> &'static str {
         self.into()
     }
+}
+
+/// What happens to a checkpoint or index file while its node is down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, EnumString)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum FileDamage {
+    Remove,
+    Zeros,
+    /// Random bytes replace its content.
+    Garbage,
+    /// It is cut to a random length.
+    Truncate,
 }

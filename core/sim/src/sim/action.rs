@@ -46,6 +46,13 @@ pub fn print_action(action: &Action) -> String {
             format!("move-replica:{node}:{}:{directory}", escape(&partition.to_string()))
         }
         Action::FailSync { node, pattern } => format!("fail-sync:{node}:{}", escape(pattern)),
+        Action::DamageFiles { node, pattern, damage } => {
+            format!("damage-files:{node}:{}:{}", escape(pattern), <&str>::from(damage))
+        }
+        Action::RemoveLog { node, partition, directory } => {
+            format!("remove-log:{node}:{}:{directory}", escape(&partition.to_string()))
+        }
+        Action::WithholdStore { node } => format!("withhold-store:{node}"),
         Action::Reauthenticate { node, user, next_user } => {
             format!("reauthenticate:{node}:{}:{}", escape(user), escape(next_user))
         }
@@ -159,6 +166,11 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "disk-fail" if words.0.len() > 1 => (words.directory(DirectoryFault::Fail)?, 2),
         "disk-replace" if words.0.len() > 1 => (words.directory(DirectoryFault::Replace)?, 2),
         "disk-repair" => (words.directory(DirectoryFault::Repair)?, 2),
+        "disk-withhold" => (words.directory(DirectoryFault::Withhold)?, 2),
+        "disk-return" => (words.directory(DirectoryFault::Return)?, 2),
+        "damage-files" => (words.damage_files()?, 3),
+        "remove-log" => (words.remove_log()?, 3),
+        "withhold-store" => (Action::WithholdStore { node: words.node(0)? }, 1),
         "move-replica" => (words.move_replica()?, 3),
         "disk-full" => (Action::DiskFull { node: words.node(0)?, full: true }, 1),
         "disk-free" => (Action::DiskFull { node: words.node(0)?, full: false }, 1),
@@ -203,12 +215,27 @@ impl<'a> Arguments<'a> {
         Ok(Action::Directory { node: self.node(0)?, directory: self.parse(1, "directory number")?, fault })
     }
 
+    fn damage_files(&self) -> Result<Action, String> {
+        let (node, pattern) = (self.node(0)?, self.text(1, "part of a path")?);
+        let damage = self.parse(2, "kind of damage (remove, zeros, garbage or truncate)")?;
+        Ok(Action::DamageFiles { node, pattern, damage })
+    }
+
     fn move_replica(&self) -> Result<Action, String> {
-        let (node, name) = (self.node(0)?, self.text(1, "partition")?);
+        let (node, partition) = (self.node(0)?, self.partition(1)?);
+        Ok(Action::MoveReplica { node, partition, directory: self.parse(2, "directory number")? })
+    }
+
+    fn remove_log(&self) -> Result<Action, String> {
+        let (node, partition) = (self.node(0)?, self.partition(1)?);
+        Ok(Action::RemoveLog { node, partition, directory: self.parse(2, "directory number")? })
+    }
+
+    fn partition(&self, i: usize) -> Result<TopicPartition, String> {
+        let name = self.text(i, "partition")?;
         let partition =
             name.rsplit_once('-').and_then(|(topic, at)| Some(TopicPartition::new(topic, at.parse().ok()?)));
-        let partition = partition.ok_or_else(|| format!("has {name:?} where a partition belongs"))?;
-        Ok(Action::MoveReplica { node, partition, directory: self.parse(2, "directory number")? })
+        partition.ok_or_else(|| format!("has {name:?} where a partition belongs"))
     }
 
     fn reauthenticate(&self) -> Result<Action, String> {

@@ -14,7 +14,7 @@ use lab_runtime::{
     view::{DirectoryFault, DirectoryView},
 };
 use lab_server::node::{META_PROPERTIES, format, format_log_dirs, log_dirs};
-use lab_storage::disk::{MemDisk, SyncTarget};
+use lab_storage::disk::{Disk, MemDisk, SyncTarget};
 
 use super::{
     World,
@@ -83,8 +83,14 @@ impl World {
             DirectoryFault::Repair if !has_failed => {
                 return Err(format!("disk {number} of broker {id} has not failed"));
             }
-            DirectoryFault::Repair | DirectoryFault::Replace if node.process.is_some() => {
+            DirectoryFault::Repair | DirectoryFault::Replace | DirectoryFault::Withhold | DirectoryFault::Return
+                if node.process.is_some() =>
+            {
                 return Err(format!("broker {id} is running; stop it before you {} a disk", fault.name()));
+            }
+            DirectoryFault::Withhold if has_failed => return Err(format!("disk {number} of broker {id} has failed")),
+            DirectoryFault::Withhold if node.withheld.contains_key(&number) => {
+                return Err(format!("disk {number} of broker {id} is already withheld"));
             }
             DirectoryFault::Fail | DirectoryFault::Repair if mount.is_empty() => node.has_failed_disk = !has_failed,
             DirectoryFault::Fail | DirectoryFault::Repair => node.disk.set_volume_failed(&mount, !has_failed),
@@ -92,6 +98,11 @@ impl World {
                 node.disk.set_volume_full(&mount, fault == DirectoryFault::Fill);
             }
             DirectoryFault::Replace => self.replace_directory(ix, number, &mount)?,
+            DirectoryFault::Withhold => {
+                node.withheld.insert(number, node.disk.clone());
+                self.replace_directory(ix, number, &mount)?;
+            }
+            DirectoryFault::Return => self.return_directory(ix, number, &mount)?,
         }
         let event = DirectoryEvent { directory: number, partition: None, change: DirectoryChange::Injected { fault } };
         let injected = self.record_event(ix, None, || event.into());
@@ -123,6 +134,22 @@ impl World {
         Ok(())
     }
 
+    /// Removes the log of `partition` from log directory `number` of broker `id`, as an operator would.
+    pub(super) fn remove_log(&mut self, id: NodeId, partition: &TopicPartition, number: usize) -> Result<(), String> {
+        let ix = self.broker_index(id)?;
+        let (mount, _) = self.directory(ix, number)?;
+        let node = &mut self.nodes[ix];
+        if node.process.is_some() {
+            return Err(format!("broker {id} is running; stop it before you remove a log"));
+        }
+        let path = format!("{mount}{partition}");
+        if node.disk.list(&path).unwrap_or_default().is_empty() {
+            return Err(format!("disk {number} of broker {id} has no log of {partition}"));
+        }
+        node.disk.remove(&path).map_err(|error| error.to_string())?;
+        node.disk.sync(&SyncTarget::Path(path)).map_err(|error| error.to_string())
+    }
+
     fn replace_directory(&mut self, ix: NodeIndex, number: usize, mount: &str) -> Result<(), String> {
         let config = self.config_for_new_disk(ix);
         let node = &mut self.nodes[ix];
@@ -139,6 +166,17 @@ impl World {
             broker.directories.get_mut(number - 1).into_iter().for_each(empty);
             broker.storage_error = None;
         }
+        Ok(())
+    }
+
+    fn return_directory(&mut self, ix: NodeIndex, number: usize, mount: &str) -> Result<(), String> {
+        let node = &mut self.nodes[ix];
+        let id = node.id;
+        let earlier =
+            node.withheld.remove(&number).ok_or_else(|| format!("disk {number} of broker {id} is not withheld"))?;
+        node.disk.mount_from(mount, &earlier);
+        node.has_failed_disk &= !mount.is_empty();
+        self.checks.iter_mut().for_each(|checks| checks.recovery.disk_changed(id));
         Ok(())
     }
 
@@ -164,7 +202,7 @@ impl World {
         config
     }
 
-    fn broker_index(&self, id: NodeId) -> Result<NodeIndex, String> {
+    pub(super) fn broker_index(&self, id: NodeId) -> Result<NodeIndex, String> {
         let ix = self.index(id).ok_or_else(|| format!("there is no node {id}"))?;
         if self.nodes[ix].role == Role::Broker { Ok(ix) } else { Err(format!("node {id} is not a broker")) }
     }
@@ -192,6 +230,14 @@ mod tests {
             ("disk-full 2 0", "has no disk 0"),
             ("disk-repair 2 1", "has not failed"),
             ("move-replica 1 orders-0 1", "is not running"),
+            ("disk-withhold 2 1", "is running"),
+            ("disk-withhold 1 1", "has failed"),
+            ("disk-return 1 1", "is not withheld"),
+            ("damage-files 2 .index zeros", "is running"),
+            ("damage-files 1 meta.properties zeros", "has no checkpoint or index file"),
+            ("remove-log 2 orders-0 1", "is running"),
+            ("remove-log 1 absent-0 1", "has no log of absent-0"),
+            ("withhold-store 1", "has no remote storage"),
             ("disk-replace 9", "there is no node 9"),
         ] {
             assert!(act(line).unwrap_err().contains(why), "{line}");

@@ -11,10 +11,12 @@ mod disks;
 mod exemptions;
 mod faults;
 mod groups;
+mod intervals;
 mod operations;
 mod quorum;
 mod security;
 mod shrink;
+mod starts;
 mod storage;
 mod streams;
 mod tiered;
@@ -107,6 +109,9 @@ pub const ANY_DISKS: &str = "any-disks";
 /// Like [`ANY`], with tiered storage whose object store fails (KIP-405).
 pub const ANY_TIERED: &str = "any-tiered";
 
+/// The families whose intervals and time-outs vary widely, and in which a start may lack a file, a disk or the store.
+const STORAGE_FAMILIES: [&str; 3] = [ANY_STORAGE, ANY_DISKS, ANY_TIERED];
+
 /// Like [`ANY`], with SASL sessions that expire, and with ACLs and client quotas that change.
 pub const ANY_SECURITY: &str = "any-security";
 
@@ -166,6 +171,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
         _ => None,
     };
+    let drawn = drawn.map(|text| if STORAGE_FAMILIES.contains(&name) { intervals::vary(seed, text) } else { text });
     // Background traffic would keep the logs from ever becoming quiescent.
     let scenario = Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))?;
     if scenario.mirror.is_some() {
@@ -249,6 +255,8 @@ struct Fuzz {
     migrates: bool,
     /// Whether an operator's action precedes each fault.
     operates: bool,
+    /// Whether some faults are followed by a start that lacks a file, a disk or the store.
+    disturbs_starts: bool,
     /// The tool commands that must still succeed to undo those actions.
     cleanup: Vec<String>,
     /// The faults that only the scenario's family has.
@@ -276,6 +284,7 @@ impl Fuzz {
             family_fault,
             migrates: name == ANY_CONSUMER_GROUPS,
             operates: name == ANY_OPERATIONS,
+            disturbs_starts: STORAGE_FAMILIES.contains(&name),
             ..Self::of(World::new(scenario(seed, name)?, seed))
         })
     }
@@ -291,6 +300,7 @@ impl Fuzz {
             any: false,
             migrates: false,
             operates: false,
+            disturbs_starts: false,
             cleanup: Vec::new(),
             family_fault: None,
         }
@@ -368,6 +378,7 @@ impl Fuzz {
             self.act(Action::SlowDisk { node, ms: 0 });
         }
         self.act(Action::Heal);
+        self.return_disks();
         self.repair_directories();
         self.repair_disks();
         for node in std::mem::take(&mut self.filled) {
@@ -445,6 +456,9 @@ impl Fuzz {
             if is_known && topic.is_some_and(|topic| view.headline().iter().all(|h| h.partition.name.topic != topic)) {
                 let topic = self.make_topic();
                 self.act(topic);
+                continue;
+            }
+            if now.ms_since(begun) >= OPERATOR_MS && now < limit && self.remove_damaged_logs(&view) {
                 continue;
             }
             let mut exemptions = Exemptions::of(&self.world);

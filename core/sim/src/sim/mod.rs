@@ -10,6 +10,7 @@ mod any_request_tests;
 pub mod check;
 pub mod compare;
 mod console;
+mod damage;
 mod disks;
 pub mod facts;
 pub mod fuzz;

@@ -57,6 +57,8 @@ pub(super) struct Node {
     pub(super) disk: MemDisk,
     /// Whether the disk has failed, so that the node cannot start.
     pub(super) has_failed_disk: bool,
+    /// For each withheld log directory, by number, the disk as it was when that directory was last mounted.
+    pub(super) withheld: BTreeMap<usize, MemDisk>,
     pub(super) out: Outbox,
     /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
     /// earlier start are dropped.
@@ -110,6 +112,7 @@ impl Node {
             disk: MemDisk::new(),
             out: Outbox::new(id, 0, tracing),
             has_failed_disk: false,
+            withheld: BTreeMap::new(),
             incarnation: 0,
             wake_at: None,
             idle_wakes: 0,

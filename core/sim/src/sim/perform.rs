@@ -71,6 +71,9 @@ impl World {
             Action::Directory { node, directory, fault } => self.change_directory(*node, *directory, *fault),
             Action::MoveReplica { node, partition, directory } => self.move_replica(*node, partition, *directory),
             Action::FailSync { node, pattern } => self.fail_sync(*node, pattern),
+            Action::DamageFiles { node, pattern, damage } => self.damage_files(*node, pattern, *damage),
+            Action::RemoveLog { node, partition, directory } => self.remove_log(*node, partition, *directory),
+            Action::WithholdStore { node } => self.withhold_store(*node),
             Action::Reauthenticate { node, user, next_user } => self.reauthenticate(*node, [user, next_user]),
             Action::Wire { connection, broker, frame } => self.deliver_wire(*connection, *broker, frame),
             Action::SlowDisk { node, ms } => self.slow_disk(*node, *ms),
@@ -267,7 +270,7 @@ impl World {
 
     /// Returns the index of `node` if it is a broker or controller, the only nodes with disks. Fails if it is a client
     /// or does not exist.
-    fn server(&self, node: NodeId) -> Result<NodeIndex, String> {
+    pub(super) fn server(&self, node: NodeId) -> Result<NodeIndex, String> {
         let ix = self.require_node(node)?;
         let is_server = self.nodes[ix].role.kind().is_server();
         is_server.then_some(ix).ok_or_else(|| format!("{node} is a client, not a node of the cluster"))
@@ -282,6 +285,7 @@ impl World {
         self.end_process(ix, event);
         if power {
             self.nodes[ix].disk.power_loss(&mut self.fault_rng);
+            self.checks.iter_mut().for_each(|checks| checks.recovery.disk_changed(id));
         }
         Ok(())
     }

@@ -196,6 +196,7 @@ pub(super) fn disk_fault(cx: &Cx<'_>, node: NodeId, directory: Option<usize>) ->
         EventKind::DiskReplaced => Some(DirectoryFault::Replace),
         EventKind::Directory(event) if Some(event.directory) == directory => match event.change {
             DirectoryChange::Injected { fault: DirectoryFault::Fill | DirectoryFault::Free } => None,
+            DirectoryChange::Injected { fault: DirectoryFault::Withhold } => Some(DirectoryFault::Replace),
             DirectoryChange::Injected { fault } => Some(fault),
             _ => None,
         },

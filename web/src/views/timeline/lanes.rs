@@ -167,8 +167,8 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
                 let verb = match fault {
                     DirectoryFault::Fail => "disk failed",
                     DirectoryFault::Fill => "disk full",
-                    DirectoryFault::Free | DirectoryFault::Repair => "healed",
-                    DirectoryFault::Replace => "new disk",
+                    DirectoryFault::Free | DirectoryFault::Repair | DirectoryFault::Return => "healed",
+                    DirectoryFault::Replace | DirectoryFault::Withhold => "new disk",
                 };
                 (verb, format!("{}/disk{}", node(), it.directory))
             }

@@ -12,6 +12,7 @@ pub(in crate::sim) enum Exemption {
     StaticMemberReturned,
     OnlyClassicMembers,
     ClearedElr,
+    DamagedReplica,
     ObserverWithoutVoters,
     // Unclean elections (`losses.rs`).
     RequestedElection,
@@ -31,6 +32,8 @@ pub(in crate::sim) enum Exemption {
     RecreatedTopic,
     ResetShareOffsets,
     FailedDeadLetter,
+    // Transactional writes (`verifications.rs`).
+    ClearedVerification,
 }
 
 impl Exemption {
@@ -42,6 +45,7 @@ impl Exemption {
             Self::StaticMemberReturned => "static member returned",
             Self::OnlyClassicMembers => "only classic members",
             Self::ClearedElr => "cleared ELR",
+            Self::DamagedReplica => "damaged replica",
             Self::ObserverWithoutVoters => "observer without voters",
             Self::RequestedElection => "requested election",
             Self::LostRecords => "lost records",
@@ -59,6 +63,7 @@ impl Exemption {
             Self::RecreatedTopic => "recreated topic",
             Self::ResetShareOffsets => "reset share offsets",
             Self::FailedDeadLetter => "failed dead letter",
+            Self::ClearedVerification => "cleared verification",
         }
     }
 }

@@ -21,21 +21,25 @@ mod failed_syncs;
 mod high_watermark;
 mod log_matching;
 mod losses;
+mod lost_copies;
 mod once;
 mod pipelines;
 mod producer_state;
 mod producers;
 mod reads;
 mod reassignment;
+mod recovery;
 mod remote_tier;
 mod retention;
 mod storage;
 mod tiered;
 mod transactions;
+mod verifications;
 
 // Groups.
 mod consumer_groups;
 mod deletions;
+mod expired_groups;
 mod groups;
 mod sessions;
 mod shares;
@@ -94,9 +98,12 @@ pub struct Checks {
     compaction: compaction::Compaction,
     retention: retention::Retention,
     storage: storage::Storage,
+    pub(in crate::sim) recovery: recovery::Recovery,
+    verifications: verifications::Verifications,
     directories: directories::Directories,
     remote: remote_tier::RemoteTier,
     tiered: tiered::Tiered,
+    lost_copies: lost_copies::LostCopies,
     acked: acked::Acked,
     reads: reads::Reads,
     pub(in crate::sim) losses: losses::Losses,
@@ -105,6 +112,7 @@ pub struct Checks {
     /// `None` until the cluster has a share group, so that a page without one need not load this code.
     shares: Option<shares::Shares>,
     deletions: deletions::Deletions,
+    expired_groups: expired_groups::ExpiredGroups,
     pub(in crate::sim) rewinds: rewinds::Rewinds,
     producers: producers::Producers,
     restarts: once::Restarts,
@@ -280,6 +288,7 @@ impl Checks {
         if let Some(shares) = &mut self.shares {
             shares.read_state(&changed, disk, &self.losses, &mut self.retention, found);
         }
+        self.recovery.check(id, &changed, found);
         self.tiered_replicas((id, disk), &changed, now, found);
         self.storage.check((id, disk), &changed, now, &self.retention, found);
         if !broker.config().log_dirs.is_empty() {
@@ -291,6 +300,7 @@ impl Checks {
             self.replicas((id, broker, disk), &changed, now, found);
         }
         self.deletions.observe(id, broker, &self.losses, &mut self.rewinds);
+        self.expired_groups.observe(id, broker, &mut self.rewinds);
         self.rewinds.broker(id, broker, &self.losses);
         if changed.iter().any(|partition| partition.name.topic == OFFSETS_TOPIC) {
             self.groups.broker(id, broker, &self.losses, &mut self.rewinds, found);
@@ -376,6 +386,7 @@ impl Checks {
             found.waive(Exemption::LostRemoteMetadata, lost.is_some() && p.name.topic == remote_tier::METADATA_TOPIC);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
             self.losses.cut(&p.name, p.key, leader_epoch, from);
+            self.lost_copies.elected(p.key, &self.remote);
             self.acked.lose(&p.name, from);
             self.compaction.lose(p.key, leader_epoch, from, found);
             self.reads.lose(&p.name, from);
@@ -399,6 +410,7 @@ impl Checks {
         self.compaction.ended(id);
         self.storage.ended(id);
         self.directories.ended(id);
+        self.verifications.ended(id);
         self.tiered.closed(id, None);
         self.acked.ended(id);
         self.producers.ended(id);
@@ -510,6 +522,7 @@ impl Checks {
         } else if let Process::Broker(broker) = process {
             self.retention.request(broker, frame);
             self.tiered.request((id, broker), conn, frame);
+            self.verifications.request((id, broker), conn, frame, &self.losses);
             self.rewinds.request(broker, frame);
             self.consumer_groups.streams.request(id, broker, conn, frame);
             self.deletions.request(id, broker, conn, frame, &self.losses);
@@ -532,6 +545,7 @@ impl Checks {
         self.tiered.response((id, process), conn, frame, &self.remote, found);
         if let Process::Broker(broker) = process {
             self.consumer_groups.streams.response((id, broker), conn, frame, found);
+            self.verifications.response((id, broker, disk), conn, frame, found);
         }
         self.shares.iter_mut().for_each(|shares| shares.response(id, conn, frame, &self.losses));
     }
@@ -542,6 +556,7 @@ impl Checks {
         self.security.closed(id, conn);
         self.responses.closed(id, conn);
         self.tiered.closed(id, Some(conn));
+        self.verifications.closed(id, conn);
         self.deletions.closed(id, conn);
         self.shares.iter_mut().for_each(|shares| shares.closed(id, conn));
     }

@@ -41,7 +41,7 @@ struct Tier {
 pub(super) struct Segment {
     id: Uuid,
     /// The name of its objects, without the directory and the extension.
-    name: String,
+    pub(super) name: String,
     pub(super) start_offset: i64,
     pub(super) end_offset: i64,
     pub(super) size: u64,

@@ -81,6 +81,7 @@ impl Checks {
                 retention_ms: log.config().retention_ms,
                 retention_bytes: log.config().retention_bytes,
             };
+            self.lost_copies.observe(replica.key, after.retention_ms);
             let before = self.tiered.replicas.insert(at, after);
             self.check_log_start(id, replica, [before.unwrap_or(after), after], now, found);
             let is_rebuilt = after.local_start == after.end && before.is_none_or(|before| before.end != after.end);
@@ -150,12 +151,13 @@ impl Checks {
 
     /// Checks that the deletion of the object `key` by broker `id` leaves a copy of each committed record that is still
     /// in the log, unless the topic is deleted or no longer tiered.
-    pub(in crate::sim) fn remote_deleted(&mut self, id: NodeId, key: &str, found: &mut Findings) {
+    pub(in crate::sim) fn remote_deleted(&mut self, id: NodeId, key: &str, now: Now, found: &mut Findings) {
         let Some((partition, segment)) = self.remote.deleted(key) else { return };
         let is_tiered = self.tiered.replicas.contains_key(&(id, partition));
         if !is_tiered || self.ledger.newest(partition).is_none() {
             return;
         }
+        self.lost_copies.deleted(id, (partition, &segment), &self.remote, now, found);
         let (released, others) = (self.remote.released(partition), self.remote.segments(partition));
         let is_needed = |batch: &Batch| {
             let offset = batch.header.last_offset();

@@ -101,6 +101,9 @@ impl Fuzz {
             if self.migrates && self.rng.bool() {
                 undo.extend(self.migrate_member());
             }
+            if self.disturbs_starts && self.rng.u8(..3) == 0 {
+                undo.extend(self.disturb_start()?);
+            }
             if is_calm {
                 self.advance_to(self.world.now().plus_ms(BURST_MS))?;
                 self.load_all(0..3);

@@ -12,7 +12,7 @@ use lab_storage::disk::SyncTarget;
 use super::{World, queue::ScheduledTask};
 use crate::sim::quorum::initial_voters;
 use crate::{
-    program::Program,
+    program::{Process, Program},
     recording::{Header, Recorder},
     sim::{
         network::NodeIndex,
@@ -190,6 +190,9 @@ impl World {
         let now = self.clock();
         let node = &mut self.nodes[ix];
         if let Some(checks) = &mut self.checks {
+            if let Some(Process::Broker(broker)) = &node.process {
+                checks.recovery.ended(node.id, broker, &node.disk);
+            }
             checks.ended(node.id, now);
         }
         node.process = None;

@@ -23,6 +23,7 @@ use crate::{
 const REMOTE_TIMEOUT_MS: u64 = 10_000;
 /// The interval at which a request is retransmitted while the store is cut off.
 const RETRANSMIT_MS: u64 = 200;
+const NO_STORE: &str = "this cluster has no remote storage; add remote-storage=50 to its scenario";
 
 #[derive(Clone, Default)]
 pub(in crate::sim) struct RemoteStore {
@@ -166,10 +167,11 @@ impl World {
             return stand_in.apply(operation);
         }
         let (result, mut found) = (self.remote.apply(operation), Findings::default());
+        let now = self.clock();
         match (&mut self.checks, &operation.request, &operation.content) {
             (Some(checks), RemoteRequest::Put { key, .. }, Ok(content)) => checks.remote_stored(key, content),
             (Some(checks), RemoteRequest::Delete { key }, _) => {
-                checks.remote_deleted(self.nodes[operation.node].id, key, &mut found);
+                checks.remote_deleted(self.nodes[operation.node].id, key, now, &mut found);
             }
             _ => {}
         }
@@ -192,11 +194,24 @@ impl World {
 
     pub(in crate::sim) fn set_remote_fault(&mut self, fault: RemoteStorageFault) -> Result<(), String> {
         if !self.scenario.has_remote_storage() {
-            return Err("this cluster has no remote storage; add remote-storage=50 to its scenario".into());
+            return Err(NO_STORE.into());
         }
         fault.check()?;
         self.remote.state.fault = fault;
         self.record_event(0, None, || EventKind::RemoteStorageFault { fault });
+        Ok(())
+    }
+
+    /// Gives the next process of broker `id` an empty store of its own.
+    pub(in crate::sim) fn withhold_store(&mut self, id: NodeId) -> Result<(), String> {
+        let ix = self.broker_index(id)?;
+        if !self.scenario.has_remote_storage() {
+            return Err(NO_STORE.into());
+        }
+        if self.nodes[ix].process.is_some() {
+            return Err(format!("broker {id} is running; stop it before you withhold its store"));
+        }
+        self.remote.stand_ins.insert((ix, self.nodes[ix].incarnation + 1), RemoteStore::default());
         Ok(())
     }
 

@@ -90,6 +90,23 @@ impl MemDisk {
         }
     }
 
+    /// Durably replaces the file at `path` with `bytes`, or removes it if they are `None`. Unlike a write, this also works
+    /// on a full or failed volume.
+    pub fn damage(&mut self, path: &str, bytes: Option<&[u8]>) {
+        let volume = self.volume_at_mut(path);
+        match bytes {
+            Some(bytes) => {
+                let file = volume.new_file(path);
+                let new = volume.files.get_mut(&file).expect("just made");
+                new.content.append(bytes);
+                new.set_synced();
+                volume.used += bytes.len() as u64;
+            }
+            None => volume.unlink(path.into()),
+        }
+        volume.sync_names(usize::MAX);
+    }
+
     pub(super) fn check_writable(&self) -> DiskResult<()> {
         if self.read_only { Err(DiskError::Broken("input/output error".into())) } else { Ok(()) }
     }

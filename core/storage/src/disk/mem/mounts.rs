@@ -23,6 +23,13 @@ impl MemDisk {
         self.mounts[at].1 = Self { next_handle: (at as u32 + 1) << VOLUME_SHIFT, ..empty };
     }
 
+    /// Puts the volume that `other` has at the path prefix `mount` in place of this disk's. `other` is an earlier state
+    /// of this disk.
+    pub fn mount_from(&mut self, mount: &str, other: &Self) {
+        let volume = self.volume_at_mut(mount);
+        *volume = Self { mounts: std::mem::take(&mut volume.mounts), ..other.volume_at(mount).clone() };
+    }
+
     /// Sets whether the volume that holds `path` is full.
     pub fn set_volume_full(&mut self, path: &str, full: bool) {
         self.volume_at_mut(path).full = full;
