@@ -42,7 +42,7 @@ pub use self::{
     pipeline::*,
     records::{PendingBatch, StoredBatch},
     reduce::Headline,
-    remote_storage::{RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
+    remote_storage::{RemoteObject, RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
     replicas::{FollowerView, InTransaction, RecordView, ReplicaView},
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
     state::{BrokerState, NodeState, replication_factor},

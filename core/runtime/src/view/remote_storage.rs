@@ -3,6 +3,8 @@
 use lab_common::{id::NodeId, time::Time};
 use serde::{Deserialize, Serialize};
 
+use crate::remote::RemoteRequest;
+
 /// The state of the object store. A real cluster reports only `fault`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoteStorageView {
@@ -47,6 +49,62 @@ pub enum RemoteOperation {
     Delete,
 }
 
+impl RemoteOperation {
+    pub const ALL: [Self; 3] = [Self::Put, Self::Get, Self::Delete];
+
+    pub fn of(request: &RemoteRequest) -> Self {
+        match request {
+            RemoteRequest::Put { .. } => Self::Put,
+            RemoteRequest::Get { .. } => Self::Get,
+            RemoteRequest::Delete { .. } => Self::Delete,
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Put => "put",
+            Self::Get => "get",
+            Self::Delete => "delete",
+        }
+    }
+}
+
+/// One of the objects that make up a remote segment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RemoteObject {
+    Log,
+    OffsetIndex,
+    TimeIndex,
+    TransactionIndex,
+    ProducerSnapshot,
+    LeaderEpochs,
+}
+
+impl RemoteObject {
+    pub const ALL: [Self; 6] = [
+        Self::Log,
+        Self::OffsetIndex,
+        Self::TimeIndex,
+        Self::TransactionIndex,
+        Self::ProducerSnapshot,
+        Self::LeaderEpochs,
+    ];
+
+    /// Returns the extension of the object's key.
+    pub fn extension(self) -> &'static str {
+        match self {
+            Self::Log => "log",
+            Self::OffsetIndex => "index",
+            Self::TimeIndex => "timeindex",
+            Self::TransactionIndex => "txnindex",
+            Self::ProducerSnapshot => "snapshot",
+            Self::LeaderEpochs => "leader_epoch_checkpoint",
+        }
+    }
+}
+
 /// A fault between all brokers and the object store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -61,6 +119,8 @@ pub enum RemoteStorageFault {
     Slow { ms: u64 },
     /// Operations take effect, but the broker sees them fail.
     LoseResponses,
+    /// The `operation` fails without any effect for this `object` of each segment, and works for the others.
+    FailObject { operation: RemoteOperation, object: RemoteObject },
 }
 
 impl RemoteStorageFault {
@@ -72,8 +132,26 @@ impl RemoteStorageFault {
             ["fail"] => Ok(Self::Fail),
             ["lose-responses"] => Ok(Self::LoseResponses),
             ["slow", ms] if let Ok(ms) = ms.parse() => Ok(Self::Slow { ms }),
-            _ => Err("needs cut, fail, lose-responses, heal, or slow with a delay in ms".into()),
+            ["fail-object", name, extension] => {
+                let operation = RemoteOperation::ALL.into_iter().find(|it| it.name() == name);
+                let operation = operation.ok_or_else(|| format!("has {name:?} where put, get or delete belongs"))?;
+                let object = RemoteObject::ALL.into_iter().find(|it| it.extension() == extension).ok_or_else(|| {
+                    let known = RemoteObject::ALL.map(RemoteObject::extension).join(", ");
+                    format!("has {extension:?} where an object belongs; the objects are {known}")
+                })?;
+                Ok(Self::FailObject { operation, object })
+            }
+            _ => Err("needs cut, fail, lose-responses, heal, or slow with a delay in ms, or fail-object with an \
+                      operation and an object"
+                .into()),
         }
+    }
+
+    /// Whether this fault fails `request` because of its object.
+    pub fn fails_object_of(self, request: &RemoteRequest) -> bool {
+        let Self::FailObject { operation, object } = self else { return false };
+        let extension = request.key().rsplit_once('.').map(|(_, extension)| extension);
+        RemoteOperation::of(request) == operation && extension == Some(object.extension())
     }
 
     /// Returns the first argument of the action that injects this fault.
@@ -84,6 +162,7 @@ impl RemoteStorageFault {
             Self::Fail => "fail",
             Self::Slow { .. } => "slow",
             Self::LoseResponses => "lose-responses",
+            Self::FailObject { .. } => "fail-object",
         }
     }
 
@@ -107,6 +186,9 @@ impl RemoteStorageFault {
             Self::Fail => "remote storage rejects every request".into(),
             Self::Slow { ms } => format!("remote storage has {ms} ms of extra latency"),
             Self::LoseResponses => "the responses of remote storage are lost".into(),
+            Self::FailObject { operation, object } => {
+                format!("remote storage rejects each {} of a .{} object", operation.name(), object.extension())
+            }
         }
     }
 }

@@ -35,6 +35,9 @@ pub fn print_action(action: &Action) -> String {
         Action::Slow { a, b, ms } => format!("slow:{a}:{b}:{ms}"),
         Action::Heal => "heal".into(),
         Action::RemoteStorage { fault: RemoteStorageFault::Slow { ms } } => format!("remote-storage:slow:{ms}"),
+        Action::RemoteStorage { fault: RemoteStorageFault::FailObject { operation, object } } => {
+            format!("remote-storage:fail-object:{}:{}", operation.name(), object.extension())
+        }
         Action::RemoteStorage { fault } => format!("remote-storage:{}", fault.name()),
         Action::Reset { a, b } => format!("reset:{a}:{b}"),
         Action::DiskFull { node, full: true } => format!("disk-full:{node}"),
@@ -124,7 +127,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "cut" => (words.cut()?, 3),
         "slow" => (Action::Slow { a: words.node(0)?, b: words.node(1)?, ms: words.parse(2, "delay in ms")? }, 3),
         "heal" => (Action::Heal, 0),
-        "remote-storage" => (Action::RemoteStorage { fault: RemoteStorageFault::parse(&words.0)? }, 2),
+        "remote-storage" => (Action::RemoteStorage { fault: RemoteStorageFault::parse(&words.0)? }, 3),
         "reset" => (Action::Reset { a: words.node(0)?, b: words.node(1)? }, 2),
         "add-consumer" if words.0.is_empty() => (Action::AddConsumer { consumer: None }, 0),
         "add-consumer" => (Action::AddConsumer { consumer: Some(words.node(0)?) }, 1),

@@ -164,6 +164,7 @@ mod tests {
             Action::Heal,
             Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::Slow { ms: 20 } },
             Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::LoseResponses },
+            crate::sim::read_action("remote-storage fail-object delete txnindex").unwrap(),
             Action::Wire { connection: 3, broker: a, frame: "0012".into() },
             Action::Reset { a, b },
             Action::Type { line: "kafka-topics --list".into() },

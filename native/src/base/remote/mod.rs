@@ -95,6 +95,9 @@ impl RemoteStore {
     /// Performs `request`. `upload` holds the parts of a put. Dropping the future abandons the operation.
     pub(crate) async fn perform(&self, request: &RemoteRequest, upload: Upload) -> RemoteResult {
         let fault = self.await_injected_fault().await?;
+        if fault.fails_object_of(request) {
+            return Err(RemoteError::Failed("remote storage rejected this object (injected fault)".into()));
+        }
         let (store, key) = (Arc::clone(&self.store), format!("{}{}", self.key_prefix, request.key()));
         let nothing = |()| Bytes::new();
         let result = match *request {

@@ -59,6 +59,9 @@ pub(crate) fn fault_text(fault: RemoteStorageFault) -> Option<String> {
         RemoteStorageFault::Fail => "Rejects requests".into(),
         RemoteStorageFault::Slow { ms } => format!("{ms} ms slower"),
         RemoteStorageFault::LoseResponses => "Loses responses".into(),
+        RemoteStorageFault::FailObject { operation, object } => {
+            format!("Rejects {} of .{}", operation.name(), object.extension())
+        }
     })
 }
 

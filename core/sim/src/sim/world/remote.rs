@@ -157,7 +157,12 @@ impl World {
                 let lost = RemoteError::Failed("the connection to remote storage was reset".into());
                 self.apply_remote(&operation).and(Err(lost))
             }
-            RemoteStorageFault::None | RemoteStorageFault::Slow { .. } => self.apply_remote(&operation),
+            fault @ RemoteStorageFault::FailObject { .. } if fault.fails_object_of(&operation.request) => {
+                Err(RemoteError::Failed("remote storage rejected the request for this object".into()))
+            }
+            RemoteStorageFault::None | RemoteStorageFault::Slow { .. } | RemoteStorageFault::FailObject { .. } => {
+                self.apply_remote(&operation)
+            }
         };
         self.complete_remote(&mut operation, result);
     }
@@ -236,11 +241,7 @@ impl World {
         let store = &self.remote;
         let view = |operation: &Operation| RemoteOperationView {
             node: self.nodes[operation.node].id,
-            kind: match operation.request {
-                RemoteRequest::Put { .. } => RemoteOperation::Put,
-                RemoteRequest::Get { .. } => RemoteOperation::Get,
-                RemoteRequest::Delete { .. } => RemoteOperation::Delete,
-            },
+            kind: RemoteOperation::of(&operation.request),
             key: operation.request.key().into(),
             bytes: operation.content.as_ref().map_or(0, |content| content.len() as u64),
             since: operation.since,
