@@ -227,6 +227,12 @@ bugs! {
         UnlistedTakenForDeleted,
         /// Injected bug: A broker uses whichever object store it finds, without reading the store's marker.
         StoreIdentityIgnored,
+        /// Injected bug: A copy is recorded as finished if its last put succeeds, although an earlier one failed.
+        LastPutDecides,
+        /// Injected bug: A deletion is recorded as finished if its last delete succeeds, although an object is left.
+        LastDeleteDecides,
+        /// Injected bug: A transaction index that the store fails to return counts as empty.
+        FailedIndexIsEmpty,
     }
     "failed syncs" {
         /// Injected bug: A log's recovery point advances although its flush has failed.
@@ -270,6 +276,12 @@ bugs! {
         MoveIgnoresTruncation,
         /// Injected bug: A move deletes the old log before the new one is on disk.
         MoveDeletesBeforeSync,
+        /// Injected bug: The cleaner continues to compact a log that has started to move (`LogCleaner.abortAndPauseCleaning`).
+        CleaningOutlivesMoveStart,
+        /// Injected bug: A replica switches to its new log directory before the controller has recorded it (KIP-858).
+        MoveBeforeAssignment,
+        /// Injected bug: A cancelled move leaves the controller with the destination as the replica's directory.
+        CancelledMoveUnreported,
     }
     "compaction" {
         /// Injected bug: Compaction removes the newest value of a key along with the older ones.
@@ -444,6 +456,10 @@ bugs! {
         SplitRepeatsSequence,
         /// Injected bug: The parts of a split batch get new sequence numbers although the whole batch was appended.
         SplitBatchRenumbered,
+        /// Injected bug: The parts of a split batch do not belong to its transaction.
+        SplitLeavesTransaction,
+        /// Injected bug: A transaction commits although a part of a split batch has failed.
+        FailedPartCommitted,
         /// Injected bug: A consumer commits offsets of records that it has fetched but not returned to the application
         /// (KAFKA-2942).
         CommitOfUnread,

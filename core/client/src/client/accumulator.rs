@@ -77,6 +77,7 @@ impl Batch {
             parts.push(&record, handle, self.created_ms, timestamp, bytes.len() / 2, serial);
         }
         let mut numbered = self.numbered;
+        bug!(SplitLeavesTransaction => is_transactional = false);
         for part in &mut parts.pending {
             part.is_part = true;
             part.seal(numbered, is_transactional);

@@ -218,7 +218,10 @@ impl<'a> Reader<'a> {
         while from < self.tier.log.local_log_start_offset() {
             let (segment, agreed_end) = self.find(from)?;
             if segment.has_aborted {
-                let index = self.cache.index(segment, Object::TransactionIndex, self.access)?;
+                let index = match self.cache.index(segment, Object::TransactionIndex, self.access) {
+                    Err(Stop::Failed) if bug!(FailedIndexIsEmpty) => Bytes::new(),
+                    index => index?,
+                };
                 for aborted in AbortedTxn::decode_all(&index).filter(|it| (from..agreed_end).contains(&it.last_offset))
                 {
                     found.extend((aborted.first_offset < offsets.end).then_some(aborted));

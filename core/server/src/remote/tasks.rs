@@ -222,6 +222,9 @@ impl Tasks {
                 && pending.contains(&token)
             {
                 pending.retain(|other| *other != token);
+                if task.deletes.map_or(bug!(LastPutDecides), |_| bug!(LastDeleteDecides)) {
+                    *error = None;
+                }
                 *error = error.take().or(result.as_ref().err().map(ToString::to_string));
             }
         }

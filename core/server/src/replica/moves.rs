@@ -122,7 +122,7 @@ impl ReplicaManager {
     }
 
     /// Returns the progress of the move of `partition`, if it has a future replica.
-    pub(crate) fn future_of(&self, partition: &Partition) -> Option<FutureView> {
+    pub fn future_of(&self, partition: &Partition) -> Option<FutureView> {
         let it = self.moves.active.get(&partition.key).filter(|it| !matches!(it.phase, Phase::Retiring(_)))?;
         let log_end_offset = it.copy.log_end_offset().unwrap_or(partition.log.log_start_offset());
         Some(FutureView { directory: it.to + 1, log_end_offset, size_bytes: it.copy.size() })
@@ -147,7 +147,9 @@ impl ReplicaManager {
     /// Creates the future replica in directory `to`, or reuses its `existing` path. Returns whether that succeeded.
     fn start_move(&mut self, ctx: &mut Ctx, key: PartitionKey, to: usize, existing: Option<String>) -> bool {
         // Compaction would replace the segments that have been copied.
-        self.stop_cleaning(ctx.disk, key);
+        if !bug!(CleaningOutlivesMoveStart) {
+            self.stop_cleaning(ctx.disk, key);
+        }
         let from = self.dir_of(key);
         assert!(from != to && !self.moves.contains(key), "a replica has one move, and that leads to another directory");
         let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return false };
@@ -224,6 +226,7 @@ impl ReplicaManager {
             || it.copy.advance(&self.partitions[&key].log, ctx.disk, budget)?;
         let copied = it.copy.size().saturating_sub(size);
         let assigned = image.partition_by_id(key.topic_id, key.partition).map(|p| p.directory(self.local));
+        bug!(MoveBeforeAssignment => assigned = Some(self.dirs[it.to].id));
         match it.phase {
             Phase::Copying if is_complete => {
                 let targets = it.copy.sync(&self.partitions[&key].log, ctx.disk)?;
@@ -369,7 +372,9 @@ impl ReplicaManager {
             files.iter().for_each(|file| ctx.disk.close(*file));
         } else {
             self.dirs[it.to].logs -= 1;
-            self.unreported.insert(key);
+            if !bug!(CancelledMoveUnreported) {
+                self.unreported.insert(key);
+            }
             ctx.out.note(|| event(it.to, Some(&self.partitions[&key].name), DirectoryChange::MoveCancelled));
         }
         Some(it)

@@ -12,16 +12,20 @@ mod exemptions;
 mod faults;
 mod groups;
 mod intervals;
+mod moves;
 mod operations;
 mod quorum;
 mod security;
 mod shrink;
+mod splits;
 mod starts;
 mod storage;
 mod streams;
 mod tiered;
 
-use lab_common::id::NodeId;
+use std::collections::BTreeMap;
+
+use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     command::ConsumerCommand,
     seam::Time,
@@ -261,6 +265,8 @@ struct Fuzz {
     cleanup: Vec<String>,
     /// The faults that only the scenario's family has.
     family_fault: Option<Inject>,
+    /// During the final outage of the store, the offset that each partition of `__remote_log_metadata` must replicate.
+    outage_ends: BTreeMap<TopicPartition, i64>,
 }
 
 /// A function that injects a random fault, and returns the actions that undo it.
@@ -303,6 +309,7 @@ impl Fuzz {
             disturbs_starts: false,
             cleanup: Vec::new(),
             family_fault: None,
+            outage_ends: BTreeMap::new(),
         }
     }
 
@@ -310,7 +317,7 @@ impl Fuzz {
     /// `enough` callback returns true, stops early and returns `Ok`. Fails with a description of the remaining problem
     /// if the cluster does not recover in time.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
-        let enough = |world: &World| enough(world) || tiered::has_lost_metadata(world);
+        let enough = &enough;
         self.heal();
         self.cleanup = self.cleanup_commands();
         self.converge(enough)?;
@@ -461,7 +468,8 @@ impl Fuzz {
             if now.ms_since(begun) >= OPERATOR_MS && now < limit && self.remove_damaged_logs(&view) {
                 continue;
             }
-            let mut exemptions = Exemptions::of(&self.world);
+            self.delete_unlisted_records(&view);
+            let mut exemptions = Exemptions::of(&self.world).during_outage(&self.outage_ends);
             let problem = first_problem(&view, self.world.scenario(), &mut exemptions).filter(|_| !enough(&self.world));
             let is_overdue = problem.as_ref() == Some(&before) && now.ms_since(since) == OPERATOR_MS;
             let needs_election = is_overdue && exemptions.needs_election(&view);

@@ -13,14 +13,17 @@ use crate::program::Process;
 impl World {
     pub(super) fn call_producer(&mut self, id: NodeId, command: &ProducerCommand) -> Result<(), String> {
         let ix = self.require_node(id)?;
-        match &self.nodes[ix].process {
-            Some(Process::Producer(producer)) => producer.check_command(command)?,
+        let producer = match &self.nodes[ix].process {
+            Some(Process::Producer(producer)) => producer,
             _ if self.nodes[ix].role.kind() == NodeKind::Producer => {
                 return Err(format!("producer {id} is not running"));
             }
             _ => return Err(format!("{id} is not a producer")),
+        };
+        producer.check_command(command)?;
+        if let (Some(checks), ProducerCommand::Send(_)) = (&mut self.checks, command) {
+            checks.producers.told_to_repeat(id, producer);
         }
-        self.checks.iter_mut().for_each(|checks| checks.allow_equal_batches());
         self.dispatch_or_queue(ix, Input::Command(Command::Producer(command.clone())));
         Ok(())
     }

@@ -252,6 +252,11 @@ impl Producer {
         self.config.acks == Acks::All
     }
 
+    /// The current producer ID, if the producer has one.
+    pub fn producer_id(&self) -> Option<i64> {
+        self.identity.map(|(id, _)| id)
+    }
+
     /// The number of records that `send` has accepted so far, whether or not they were delivered.
     pub fn records(&self) -> u64 {
         self.next_handle

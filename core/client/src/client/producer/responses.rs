@@ -190,7 +190,9 @@ impl Producer {
         error: ErrorCode,
         why: &str,
     ) {
-        self.must_abort(ctx, error);
+        if !(batch.is_part && bug!(FailedPartCommitted)) {
+            self.must_abort(ctx, error);
+        }
         let partition = TopicPartition::new(topic, partition);
         ctx.out.trace_because(batch.cause, || EventKind::BatchFailed {
             partition: partition.clone(),

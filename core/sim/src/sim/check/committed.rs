@@ -28,7 +28,7 @@ use super::{
     producers::Producers,
     remote_tier::RemoteTier,
     shared_map::SharedMap,
-    transactions::{Transactions, Verdicts},
+    transactions::{Transactions, Verdicts, check_membership},
 };
 use crate::sim::tally::partition_id;
 
@@ -76,9 +76,6 @@ struct CommittedLog {
     /// The offset after the last record that a leader had committed or inherited at an unclean election. Below it, the
     /// replicas may have had different records.
     loss_end: i64,
-    /// Each unclean election, as (new leader epoch, end of the history at that time). From that offset on, a deposed
-    /// leader may still commit other records than those that the new leader had inherited.
-    elections: Vec<(i32, i64)>,
 }
 
 /// A batch's producer id, producer epoch and base sequence number.
@@ -402,7 +399,6 @@ impl Committed {
         }
         let end = log.end;
         log.loss_end = log.loss_end.max(end).max(partition.log.log_end_offset());
-        log.elections.push((partition.leader_epoch(), end));
         log.transactions.lose(at.min(end), found);
         // A second unclean election may restore records that the first one lost.
         if at >= end && !log.has_lost {
@@ -473,7 +469,13 @@ impl CommittedLog {
                 }
                 next = header.next_offset();
                 let is_lost = known.losses.covers(partition.key, header.partition_leader_epoch, header.base_offset);
-                if found.waive(Exemption::LostRecords, is_lost || self.is_displaced(header)) {
+                let is_committed = |known: &BatchIdentity| BatchIdentity::of(header).matches(known, self.is_compacted);
+                let is_displaced =
+                    known.losses.may_displace(partition.key, partition.log.last_epoch(), header.base_offset)
+                        && !self.batches.get(header.base_offset).is_some_and(is_committed);
+                if found.waive(Exemption::LostRecords, is_lost)
+                    || found.waive(Exemption::DisplacedRecords, is_displaced)
+                {
                     self.lost.insert((header.base_offset, BatchIdentity::of(header).numbers()), ());
                     self.loss_end = self.loss_end.max(next);
                 } else {
@@ -481,15 +483,6 @@ impl CommittedLog {
                 }
             }
         }
-    }
-
-    /// Whether a deposed leader has committed this batch after an unclean election, where the history has another.
-    fn is_displaced(&self, header: &BatchHeader) -> bool {
-        let at = header.base_offset;
-        self.elections
-            .iter()
-            .any(|&(epoch, from)| header.partition_leader_epoch < epoch && (from..self.end).contains(&at))
-            && !self.batches.get(at).is_some_and(|known| BatchIdentity::of(header).matches(known, self.is_compacted))
     }
 
     fn check_batch(
@@ -535,6 +528,7 @@ impl CommittedLog {
             // Markers and batches that coordinators write for a producer have no sequence number, and may be
             // duplicated.
             if header.base_sequence >= 0 {
+                check_membership(name, header, known.producers, found);
                 let epoch_at = |offset| self.batches.get(offset).map_or(-1, |batch| batch.producer_epoch);
                 self.once.committed(partition, batch, epoch_at, &self.memories, known, found);
             }

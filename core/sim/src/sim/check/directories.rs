@@ -38,6 +38,8 @@ struct Replica {
     is_offline: bool,
     /// The path from which the replica has moved, while that exists.
     source: Option<String>,
+    /// While the replica is moving, its directory according to the metadata.
+    moving_as: Option<Uuid>,
 }
 
 fn exists(disk: &MemDisk, dir: &str) -> bool {
@@ -69,8 +71,9 @@ impl Directories {
             let replica = seen.replicas.entry(partition.key).or_insert_with(|| {
                 let earlier = seen.earlier.remove(&partition.key);
                 earlier.inspect(|earlier| check_reopened((id, broker, disk), partition, &earlier.dir, found));
-                Replica { dir: partition.dir.clone(), is_offline: false, source: None }
+                Replica { dir: partition.dir.clone(), is_offline: false, source: None, moving_as: None }
             });
+            replica.check_move((id, broker, disk), partition, found);
             replica.check(id, partition, disk, found);
         }
         for (mount, _) in log_dirs(broker.config()).into_iter().filter(|(mount, _)| disk.has_volume_failed(mount)) {
@@ -90,6 +93,34 @@ impl Directories {
 }
 
 impl Replica {
+    /// Checks that a moving replica is not compacted (`LogCleaner.abortAndPauseCleaning`), and that it switches only to
+    /// the directory that the controller has recorded. If that directory fails, the controller would otherwise not know
+    /// that the replica is offline (KIP-858).
+    fn check_move(
+        &mut self,
+        (id, broker, disk): (NodeId, &Broker, &MemDisk),
+        partition: &Partition,
+        found: &mut Findings,
+    ) {
+        let dir = &partition.dir;
+        // The metadata may have changed in the same step, before or after the switch.
+        if let Some(earlier) = self.moving_as.take().filter(|_| self.dir != *dir && partition.log.has_files())
+            && ![Some(earlier), assigned(id, broker, partition)].contains(&directory_id(disk, dir))
+        {
+            let detail = format!("{} on {id} has switched to {dir}", partition.name);
+            found.add("a move ends only after the controller has its directory", detail);
+        }
+        if broker.replicas().future_of(partition).is_none() {
+            return;
+        }
+        self.moving_as = assigned(id, broker, partition);
+        if broker.replicas().cleaner_progress().is_some()
+            && disk.list(dir).is_ok_and(|files| files.iter().any(|file| file.ends_with(".cleaned")))
+        {
+            found.add("a moving replica is not compacted", format!("the cleaner of {id} writes in {dir}"));
+        }
+    }
+
     fn check(&mut self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
         let (name, dir) = (&partition.name, &partition.dir);
         if partition.offline.is_some() && !std::mem::replace(&mut self.is_offline, true) {

@@ -14,9 +14,13 @@ pub(in crate::sim) enum Exemption {
     ClearedElr,
     DamagedReplica,
     ObserverWithoutVoters,
+    RecordedStoreFailures,
+    InterruptedCopy,
     // Unclean elections (`losses.rs`).
     RequestedElection,
     LostRecords,
+    DisplacedRecords,
+    DivergedRemoteTier,
     UndecidedTransaction,
     LostTransactionState,
     LostGroupState,
@@ -34,6 +38,9 @@ pub(in crate::sim) enum Exemption {
     FailedDeadLetter,
     // Transactional writes (`verifications.rs`).
     ClearedVerification,
+    // What a checker cannot tell from a fault (`producers.rs`, `shares/wire.rs`).
+    EqualBatches,
+    OverdueLock,
 }
 
 impl Exemption {
@@ -47,8 +54,12 @@ impl Exemption {
             Self::ClearedElr => "cleared ELR",
             Self::DamagedReplica => "damaged replica",
             Self::ObserverWithoutVoters => "observer without voters",
+            Self::RecordedStoreFailures => "recorded store failures",
+            Self::InterruptedCopy => "interrupted copy",
             Self::RequestedElection => "requested election",
             Self::LostRecords => "lost records",
+            Self::DisplacedRecords => "displaced records",
+            Self::DivergedRemoteTier => "diverged remote tier",
             Self::UndecidedTransaction => "undecided transaction",
             Self::LostTransactionState => "lost transaction state",
             Self::LostGroupState => "lost group state",
@@ -64,6 +75,8 @@ impl Exemption {
             Self::ResetShareOffsets => "reset share offsets",
             Self::FailedDeadLetter => "failed dead letter",
             Self::ClearedVerification => "cleared verification",
+            Self::EqualBatches => "equal batches",
+            Self::OverdueLock => "overdue lock",
         }
     }
 }

@@ -28,6 +28,7 @@ struct ReplicaState {
     /// The leader epoch in which this replica leads the partition, or `None` if it is not the leader.
     leads_in: Option<i32>,
     high_watermark: i64,
+    local_start: i64,
     log_end: i64,
     /// The last leader epoch in the replica's log, or -1.
     last_epoch: i32,
@@ -36,6 +37,14 @@ struct ReplicaState {
     /// Until then, the leader may be using a fetch offset from before the restart. So the replica is not yet required
     /// to have every record below the high watermark.
     has_copied: bool,
+}
+
+impl ReplicaState {
+    /// Whether an unclean election has lost records that this replica has only in the remote tier. Its disk then lacks
+    /// the producer state at the divergence, so it drops its whole log and starts again from the tier.
+    fn has_diverged_remotely(&self, key: PartitionKey, losses: &Losses) -> bool {
+        losses.may_have_lost(key, self.last_epoch, self.local_start - 1)
+    }
 }
 
 impl HighWatermark {
@@ -60,19 +69,20 @@ impl HighWatermark {
             let before = self.replicas.get(&(id, p.key)).copied();
             let has_copied = before.is_some_and(|b| b.has_copied || (b.log_end != log_end && leads_in.is_none()));
             let last_epoch = p.log.last_epoch().unwrap_or(-1);
-            self.replicas
-                .insert((id, p.key), ReplicaState { leads_in, high_watermark, log_end, last_epoch, has_copied });
+            let local_start = p.log.local_log_start_offset();
+            let after = ReplicaState { leads_in, high_watermark, local_start, log_end, last_epoch, has_copied };
+            self.replicas.insert((id, p.key), after);
             if !(p.log.log_start_offset()..=log_end).contains(&high_watermark) {
                 let start = p.log.log_start_offset();
                 let detail = format!("{} on {id}: {high_watermark} is not within {start}..={log_end}", p.name);
                 found.add("high watermark within the log", detail);
             }
             let Some(before) = before else { continue };
-            // A tiered replica that diverged before its local log also drops the earlier records, and reads them again.
             let starts_over = p.log.has_remote_tier() && log_end == p.log.log_start_offset();
-            let lost_from = if starts_over { before.log_end } else { log_end };
             if log_end < before.high_watermark
-                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, lost_from))
+                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, log_end))
+                && !found
+                    .waive(Exemption::DivergedRemoteTier, starts_over && before.has_diverged_remotely(p.key, losses))
             {
                 let detail =
                     format!("{} on {id}: the log ends at {log_end}, {} was committed", p.name, before.high_watermark);
@@ -139,5 +149,31 @@ impl HighWatermark {
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.replicas.retain(|(node, _), _| *node != id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::{TopicPartition, Uuid};
+
+    use super::*;
+
+    #[test]
+    fn a_replica_may_start_over_only_if_it_diverged_before_its_local_log_and_only_until_it_has_the_new_epoch() {
+        let key = PartitionKey { topic_id: Uuid::ZERO, partition: 0 };
+        let mut losses = Losses::default();
+        losses.cut(&TopicPartition::new("orders", 0), key, 3, 10);
+        let replica = |local_start, last_epoch| ReplicaState {
+            leads_in: None,
+            high_watermark: 20,
+            local_start,
+            log_end: 20,
+            last_epoch,
+            has_copied: true,
+        };
+        assert!(replica(11, 2).has_diverged_remotely(key, &losses));
+        assert!(!replica(10, 2).has_diverged_remotely(key, &losses));
+        assert!(!replica(11, 2).has_diverged_remotely(PartitionKey { partition: 1, ..key }, &losses));
+        assert!(!replica(11, 3).has_diverged_remotely(key, &losses));
     }
 }

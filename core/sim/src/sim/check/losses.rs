@@ -4,7 +4,10 @@
 //! With KIP-966, an unclean election happens only if `unclean.leader.election.enable` allows it, or if every member of
 //! the ISR and ELR restarted uncleanly, so that none is known to be complete.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use bytes::Bytes;
 use lab_common::id::TopicPartition;
@@ -41,6 +44,9 @@ pub(in crate::sim) struct Losses {
     /// Each partition's unclean elections, as (new leader epoch, first offset that may have been lost). The other
     /// checkers allow records to be lost from that offset on, if they belong to earlier leader epochs.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
+    /// For each unclean election, the new leader epoch and the offsets that the new leader had but that were not
+    /// committed yet. A deposed leader may still commit other records there.
+    inherited: BTreeMap<PartitionKey, Vec<(i32, Range<i64>)>>,
     /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
     /// coordinator checks know partitions only by name.
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
@@ -268,6 +274,18 @@ impl Losses {
         self.lost.entry(name.clone()).or_default().push(loss);
         self.pending.remove(&key);
         self.cuts.entry(key).or_default().push((epoch, at));
+    }
+
+    /// Notes that the unclean leader of `epoch` has inherited the uncommitted records at `offsets`.
+    pub(super) fn inherit(&mut self, key: PartitionKey, epoch: i32, offsets: Range<i64>) {
+        self.inherited.entry(key).or_default().push((epoch, offsets));
+    }
+
+    /// Whether a replica whose log ends in `last_epoch` may have committed another batch at `offset` than the one that
+    /// a later unclean leader inherited.
+    pub(super) fn may_displace(&self, key: PartitionKey, last_epoch: Option<i32>, offset: i64) -> bool {
+        let mut elections = self.inherited.get(&key).into_iter().flatten();
+        elections.any(|(epoch, offsets)| last_epoch < Some(*epoch) && offsets.contains(&offset))
     }
 
     /// Whether an unclean election may have lost the batch that was written at `offset` in leader epoch `epoch`.

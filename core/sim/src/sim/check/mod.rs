@@ -114,7 +114,7 @@ pub struct Checks {
     deletions: deletions::Deletions,
     expired_groups: expired_groups::ExpiredGroups,
     pub(in crate::sim) rewinds: rewinds::Rewinds,
-    producers: producers::Producers,
+    pub(in crate::sim) producers: producers::Producers,
     restarts: once::Restarts,
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
@@ -214,11 +214,6 @@ impl PartitionFingerprint {
 }
 
 impl Checks {
-    /// Stops identifying batches by their content within a producer epoch, because a producer may repeat it.
-    pub(super) fn allow_equal_batches(&mut self) {
-        self.producers.has_equal_batches = true;
-    }
-
     /// Checks the quorum and metadata invariants on controller `id` after it has handled an input, and adds any
     /// violations to `found`.
     pub fn controller(&mut self, id: NodeId, controller: &Controller, disk: &MemDisk, found: &mut Findings) {
@@ -382,11 +377,16 @@ impl Checks {
             if !self.losses.is_first_after_unclean(p.key, leader_epoch) {
                 continue;
             }
+            let committed_end = self.committed.end(p.key);
             let lost = self.committed.lose(p, disk, &self.remote, found);
-            found.waive(Exemption::LostRemoteMetadata, lost.is_some() && p.name.topic == remote_tier::METADATA_TOPIC);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
             self.losses.cut(&p.name, p.key, leader_epoch, from);
             self.lost_copies.elected(p.key, &self.remote);
+            self.losses.inherit(p.key, leader_epoch, committed_end..from);
+            if p.name.topic == remote_tier::METADATA_TOPIC {
+                self.remote.lose_metadata(p.key, from, found);
+                self.remote.read_metadata(p, disk, &self.losses, found);
+            }
             self.acked.lose(&p.name, from);
             self.compaction.lose(p.key, leader_epoch, from, found);
             self.reads.lose(&p.name, from);
@@ -437,6 +437,7 @@ impl Checks {
         now: Now,
         found: &mut Findings,
     ) {
+        self.producers.observe(id, producer);
         delivered.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
         if let Some((transactional_id, producer_id)) = producer.transactional_identity() {
             self.losses.identify(transactional_id, producer_id);
@@ -450,6 +451,11 @@ impl Checks {
     fn check_delivery(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
             self.producers.batch_failed(id, delivery, producer.records(), now.wall_ms);
+            if delivery.base_sequence >= 0 && self.producers.is_transactional(delivery.producer_id) {
+                // A transaction that lacks a batch must abort.
+                let aborted = ((delivery.producer_id, delivery.producer_epoch), false);
+                self.committed.verdicts.compare(&"a failed batch", aborted, &self.losses, found);
+            }
         }
         self.delivered(id, delivery, producer.acks_all(), found);
     }

@@ -18,7 +18,7 @@ use lab_history::{Checker, Kind, Operation, PartitionId, Position, RecordId};
 use lab_protocol::wire::batch::{Batch, HEADER_LEN};
 use lab_server::replica::partition::Partition;
 
-use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory};
+use super::{Exemption, Findings, committed::CheckContext, producer_state::ProducerStateHistory};
 
 /// Detects records that an idempotent producer stored twice in one partition, by indexing the committed batches by
 /// content.
@@ -59,8 +59,9 @@ impl StoredOnce {
         if h.is_transactional() && before.1 != now.1 {
             return;
         }
-        // Within an epoch, distinct batches may look alike.
-        if known.producers.has_equal_batches && before.1 == now.1 {
+        // Within an epoch, a retry that keeps its sequence number is still found by that number.
+        let may_be_distinct = before.1 == now.1 && known.producers.may_send_equal_batches(h.producer_id);
+        if found.waive(Exemption::EqualBatches, may_be_distinct) {
             return;
         }
         found.cover("a batch stored again after its producer gave one up");

@@ -1,24 +1,73 @@
 //! Tracks which records the idempotence guarantees cover: those created after the producer last failed a batch without
 //! knowing whether it was stored. Kafka guarantees neither ordering nor uniqueness for the others.
+//!
+//! It also tracks which producers are transactional, and which may send equal batches on purpose.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use lab_client::client::Delivery;
+use lab_client::client::{Delivery, Producer};
 use lab_common::id::{NodeId, TopicPartition};
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Producers {
+pub(in crate::sim) struct Producers {
     /// The time (Unix milliseconds) of each producer's last failed batch in each partition. That batch may or may not
     /// have been stored, so the idempotence guarantees cover only records created later.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
     /// For each (producer, partition), how many records the producer had accepted in total when a batch last failed.
     /// The idempotence guarantees apply only to later records.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
-    /// Whether a producer may send distinct batches with the same timestamp and content.
-    pub(super) has_equal_batches: bool,
+    /// The producer IDs of the simulated producers that have a transactional ID.
+    transactional: BTreeSet<i64>,
+    /// The producers that a command has told to send equal records, each with its number of records before that.
+    repeating: BTreeMap<NodeId, u64>,
+    /// Whether applications may get or compute equal records, which keep the timestamps of their input.
+    pub(in crate::sim) applications_repeat: bool,
+    /// The producer IDs that may have distinct batches with the same timestamp and content in flight.
+    equal_in_flight: BTreeSet<i64>,
 }
 
 impl Producers {
+    /// Notes a command that makes `producer` send equal records.
+    pub(in crate::sim) fn told_to_repeat(&mut self, id: NodeId, producer: &Producer) {
+        self.repeating.insert(id, producer.records());
+        self.applications_repeat = true;
+    }
+
+    /// Notes the state of `producer` after an input.
+    pub(super) fn observe(&mut self, id: NodeId, producer: &Producer) {
+        let Some(producer_id) = producer.producer_id() else { return };
+        if producer.transactional_identity().is_some() {
+            self.transactional.insert(producer_id);
+        }
+        if producer.waiting() > 0 {
+            if self.repeating.contains_key(&id) {
+                self.equal_in_flight.insert(producer_id);
+            }
+            return;
+        }
+        self.equal_in_flight.remove(&producer_id);
+        // A paused producer has not handled its command yet.
+        if self.repeating.get(&id).is_some_and(|before| producer.records() > *before) {
+            self.repeating.remove(&id);
+        }
+    }
+
+    /// Like [`Self::observe`], for what holds only for the `producer` of an application.
+    pub(in crate::sim) fn observe_application(&mut self, producer: &Producer) {
+        if self.applications_repeat && producer.waiting() > 0 {
+            self.equal_in_flight.extend(producer.producer_id());
+        }
+    }
+
+    /// Whether two batches of `producer_id` may be equal although neither is a retry of the other.
+    pub(super) fn may_send_equal_batches(&self, producer_id: i64) -> bool {
+        self.equal_in_flight.contains(&producer_id)
+    }
+
+    pub(super) fn is_transactional(&self, producer_id: i64) -> bool {
+        self.transactional.contains(&producer_id)
+    }
+
     /// Notes that the batch in `delivery` failed, and so may or may not have been stored. In that partition, the
     /// idempotence guarantees then cover only later records. Ignores a batch without a sequence number.
     ///
@@ -34,6 +83,7 @@ impl Producers {
     /// again after a restart.
     pub(super) fn ended(&mut self, producer: NodeId) {
         self.records.retain(|(node, _), _| *node != producer);
+        self.repeating.remove(&producer);
     }
 
     /// Whether the idempotent producer's guarantee (stored once and in order) covers a record created at `made_ms`, in

@@ -8,12 +8,12 @@ use lab_common::id::Uuid;
 use lab_protocol::wire::{
     batch::{Batch, batches},
     frame::decode_body,
-    remote_log_records::{RemoteLogSegmentMetadataRecord, RemoteLogSegmentMetadataUpdateRecord},
+    remote_log_records::{RemoteLogSegmentMetadataRecord, RemoteLogSegmentMetadataUpdateRecord, TopicIdPartitionEntry},
 };
 use lab_server::replica::{PartitionKey, partition::Partition};
 use lab_storage::disk::{DiskResult, MemDisk};
 
-use super::Findings;
+use super::{Exemption, Findings, losses::Losses};
 
 pub(super) const METADATA_TOPIC: &str = "__remote_log_metadata";
 /// The extensions of a segment's objects. The last one exists only if the segment has aborted transactions.
@@ -35,6 +35,12 @@ struct Tier {
     segments: Vec<Segment>,
     /// The highest log start offset of any replica. The copies below it may be gone before the others learn that.
     released: i64,
+    /// The offset after the last record of any segment that was ever listed.
+    listed_end: i64,
+    /// The partition of the metadata topic and the offset of the last record about these segments.
+    last_record: Option<(PartitionKey, i64)>,
+    /// `listed_end` when the metadata topic last lost such a record. Below it, brokers may disagree on the segments.
+    unlisted_below: i64,
 }
 
 #[derive(Clone, Debug)]
@@ -52,6 +58,8 @@ pub(super) struct Segment {
     expected: u8,
     /// A bit for each of [`OBJECTS`] that is in the store.
     stored: u8,
+    /// A bit for each of [`OBJECTS`] that was ever deleted. A put that timed out may store it again afterwards.
+    deleted: u8,
     records: Bytes,
 }
 
@@ -68,69 +76,65 @@ impl Segment {
 
 impl RemoteTier {
     /// Reads the newly committed records of a leader of the metadata topic.
-    pub(super) fn read_metadata(&mut self, leader: &Partition, disk: &MemDisk, found: &mut Findings) {
+    pub(super) fn read_metadata(&mut self, leader: &Partition, disk: &MemDisk, losses: &Losses, found: &mut Findings) {
         let (epoch, read_to) = self.read_to.get(&leader.key).copied().unwrap_or_default();
         // A deposed leader may still commit records, but its shorter log must not make the checker read any twice.
         let mut next = if leader.leader_epoch() < epoch { read_to } else { read_to.min(leader.log.log_end_offset()) };
         let read = (next < leader.high_watermark()).then(|| leader.log.read_batches(disk, next, usize::MAX).ok());
         for batch in read.iter().flatten().flatten().take_while(|it| it.header.base_offset < leader.high_watermark()) {
             next = batch.header.next_offset();
-            batch.records().flatten().filter_map(|record| record.value).for_each(|value| self.apply(&value, found));
+            let (epoch, offset) = (batch.header.partition_leader_epoch, batch.header.base_offset);
+            for value in batch.records().flatten().filter_map(|record| record.value) {
+                let Some(tier) = self.apply(&value, found).and_then(|key| self.partitions.get_mut(&key)) else {
+                    continue;
+                };
+                tier.last_record = tier.last_record.max(Some((leader.key, offset)));
+                if found.waive(Exemption::LostRemoteMetadata, losses.covers(leader.key, epoch, offset)) {
+                    tier.unlisted_below = tier.listed_end;
+                }
+            }
         }
         self.read_to.insert(leader.key, (leader.leader_epoch().max(epoch), next));
     }
 
-    fn apply(&mut self, value: &Bytes, found: &mut Findings) {
+    /// Notes that an unclean election has lost the records from offset `from` of the metadata topic's partition `key`.
+    pub(super) fn lose_metadata(&mut self, key: PartitionKey, from: i64, found: &mut Findings) {
+        if let Some((_, read_to)) = self.read_to.get_mut(&key) {
+            *read_to = from.min(*read_to);
+        }
+        for tier in self.partitions.values_mut() {
+            let is_affected = tier.last_record.is_some_and(|(partition, offset)| partition == key && offset >= from);
+            if found.waive(Exemption::LostRemoteMetadata, is_affected) {
+                tier.unlisted_below = tier.listed_end;
+            }
+        }
+    }
+
+    /// Returns the offset below which the segments of partition `key` may be unlisted, because their metadata was lost.
+    pub(super) fn unlisted_below(&self, key: PartitionKey) -> i64 {
+        self.partitions.get(&key).map_or(0, |tier| tier.unlisted_below)
+    }
+
+    /// Applies a record of the metadata topic, and returns the partition that it is about.
+    fn apply(&mut self, value: &Bytes, found: &mut Findings) -> Option<PartitionKey> {
         // A record starts with its frame version, its type and its version.
-        let (Some(&[_, kind, _]), body) = (value.first_chunk(), value.slice(value.len().min(3)..)) else { return };
-        if kind == 0
-            && let Ok(record) = decode_body::<RemoteLogSegmentMetadataRecord>(0, &body)
-        {
-            self.add(&record);
-        } else if kind == 1
-            && let Ok(update) = decode_body::<RemoteLogSegmentMetadataUpdateRecord>(0, &body)
-        {
-            self.update(&update, found);
+        let (&[_, kind, _], body) = (value.first_chunk()?, value.slice(value.len().min(3)..));
+        let key_of = |of: &TopicIdPartitionEntry| PartitionKey { topic_id: of.id, partition: of.partition };
+        match kind {
+            0 => {
+                let record: RemoteLogSegmentMetadataRecord = decode_body(0, &body).ok()?;
+                let key = key_of(&record.remote_log_segment_id.topic_id_partition);
+                self.partitions.entry(key).or_default().add(&record);
+                Some(key)
+            }
+            1 => {
+                let update: RemoteLogSegmentMetadataUpdateRecord = decode_body(0, &body).ok()?;
+                let key = key_of(&update.remote_log_segment_id.topic_id_partition);
+                self.partitions.get_mut(&key)?.update(&update, found);
+                Some(key)
+            }
+            _ => None,
         }
-    }
-
-    fn add(&mut self, record: &RemoteLogSegmentMetadataRecord) {
-        let (id, of) = (record.remote_log_segment_id.id, &record.remote_log_segment_id.topic_id_partition);
-        let key = PartitionKey { topic_id: of.id, partition: of.partition };
-        let segments = &mut self.partitions.entry(key).or_default().segments;
-        // The producer of these records is not idempotent.
-        if segments.iter().any(|segment| segment.id == id) {
-            return;
-        }
-        let segment = Segment {
-            id,
-            name: format!("{:020}-{id}", record.start_offset),
-            start_offset: record.start_offset,
-            end_offset: record.end_offset,
-            size: record.segment_size_in_bytes as u64,
-            state: record.remote_log_segment_state,
-            is_recorded: false,
-            expected: if record.txn_index_empty { 0b1_1111 } else { 0b11_1111 },
-            stored: 0,
-            records: Bytes::new(),
-        };
-        segments.insert(segments.partition_point(|other| other.start_offset <= segment.start_offset), segment);
-    }
-
-    fn update(&mut self, update: &RemoteLogSegmentMetadataUpdateRecord, found: &mut Findings) {
-        let (id, of) = (update.remote_log_segment_id.id, &update.remote_log_segment_id.topic_id_partition);
-        let Some(tier) = self.partitions.get_mut(&PartitionKey { topic_id: of.id, partition: of.partition }) else {
-            return;
-        };
-        let state = update.remote_log_segment_state;
-        let Some(segment) = tier.segments.iter_mut().find(|it| it.id == id && it.state < state) else { return };
-        segment.state = state;
-        segment.is_recorded |= state == COPY_FINISHED;
-        if state == COPY_FINISHED && !segment.is_usable() {
-            let detail = format!("{}-{}: segment {} lacks an object", of.name, of.partition, segment.name);
-            found.add("a copy is recorded only after it is stored", detail);
-        }
-        tier.segments.retain(|segment| segment.state != DELETE_FINISHED);
     }
 
     /// Returns the segment that has the object `key`, with its partition and the object's bit.
@@ -160,6 +164,7 @@ impl RemoteTier {
         let (partition, segment, bit) = self.owner(key)?;
         let before = segment.is_usable().then(|| (partition, segment.clone()));
         segment.stored &= !bit;
+        segment.deleted |= bit;
         before
     }
 
@@ -207,6 +212,58 @@ impl RemoteTier {
         let mut all = self.remote_batches(replica, from);
         all.extend(replica.log.read_batches(disk, from, max)?);
         Ok(all)
+    }
+}
+
+impl Tier {
+    fn add(&mut self, record: &RemoteLogSegmentMetadataRecord) {
+        self.listed_end = self.listed_end.max(record.end_offset.saturating_add(1));
+        let id = record.remote_log_segment_id.id;
+        let segments = &mut self.segments;
+        // The producer of these records is not idempotent.
+        if segments.iter().any(|segment| segment.id == id) {
+            return;
+        }
+        let segment = Segment {
+            id,
+            name: format!("{:020}-{id}", record.start_offset),
+            start_offset: record.start_offset,
+            end_offset: record.end_offset,
+            size: record.segment_size_in_bytes as u64,
+            state: record.remote_log_segment_state,
+            is_recorded: false,
+            expected: if record.txn_index_empty { 0b1_1111 } else { 0b11_1111 },
+            stored: 0,
+            deleted: 0,
+            records: Bytes::new(),
+        };
+        segments.insert(segments.partition_point(|other| other.start_offset <= segment.start_offset), segment);
+    }
+
+    fn update(&mut self, update: &RemoteLogSegmentMetadataUpdateRecord, found: &mut Findings) {
+        let (id, of) = (update.remote_log_segment_id.id, &update.remote_log_segment_id.topic_id_partition);
+        let state = update.remote_log_segment_state;
+        let Some(segment) = self.segments.iter_mut().find(|it| it.id == id && it.state < state) else { return };
+        segment.state = state;
+        segment.is_recorded |= state == COPY_FINISHED;
+        let describe = |bits: u8| {
+            let extension = OBJECTS[bits.trailing_zeros() as usize];
+            format!("{}-{}: {}.{extension}", of.name, of.partition, segment.name)
+        };
+        let missing = segment.expected & !segment.stored;
+        // A second unclean election can restore the records of a segment that has been deleted since.
+        if state == COPY_FINISHED
+            && missing != 0
+            && !found.waive(Exemption::LostRemoteMetadata, segment.end_offset < self.unlisted_below)
+        {
+            found.add("a copy is recorded only after it is stored", format!("{} is missing", describe(missing)));
+        }
+        let left = segment.stored & !segment.deleted;
+        if state == DELETE_FINISHED && left != 0 {
+            found
+                .add("a deletion is recorded only after each object is deleted", format!("{} is left", describe(left)));
+        }
+        self.segments.retain(|segment| segment.state != DELETE_FINISHED);
     }
 }
 

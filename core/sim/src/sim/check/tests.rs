@@ -13,6 +13,7 @@ use lab_protocol::wire::{
     records::Records,
 };
 use lab_runtime::view::{Action, GroupView};
+use lab_server::replica::PartitionKey;
 
 use super::Findings;
 use crate::{
@@ -246,4 +247,45 @@ fn delete_records_allows_only_the_deletion_of_records_that_existed() {
     let Some(Process::Broker(broker)) = &world.nodes[world.index(NodeId(1)).unwrap()].process else { panic!() };
     let replica = broker.replicas().partitions().find(|it| it.name == partition).unwrap();
     assert_eq!(world.checks.as_ref().unwrap().retention.allowed_start(replica), 5);
+}
+
+#[test]
+fn only_a_replica_without_the_new_epoch_may_displace_the_records_that_an_unclean_leader_inherited() {
+    // A follower copies two records that cannot be committed, because the other is down, and then wins an election.
+    let mut world = start(
+        "brokers=3,controllers=1,broker.session.timeout.ms=3000,topic orders partitions=1 rf=3 min.insync.replicas=1 \
+         unclean.leader.election.enable=true,producer P1 enable.idempotence=false acks=1 linger.ms=0",
+    );
+    produce(&mut world, 2);
+    let replicas = world.view().headline().remove(0).partition.replicas;
+    act(&mut world, &[&format!("kill {}", replicas[2]), "produce:1001:orders:0::a", "produce:1001:orders:0::b"], 300);
+    act(&mut world, &[&format!("kill {}", replicas[1])], 0);
+    act(&mut world, &[&format!("pause {}", replicas[0])], 6000);
+    act(&mut world, &[&format!("start {}", replicas[1])], 6000);
+
+    let checks = world.checks.as_ref().unwrap();
+    let key = checks.committed.key_of(&TopicPartition::new("orders", 0)).unwrap();
+    let epoch = world.view().headline()[0].partition.leader_epoch;
+    let exempt = |key, epoch| (0..6).filter(|at| checks.losses.may_displace(key, Some(epoch), *at)).collect::<Vec<_>>();
+    assert_eq!(exempt(key, 0), [2, 3]);
+    assert!(exempt(key, epoch).is_empty() && exempt(PartitionKey { partition: 1, ..key }, 0).is_empty());
+}
+
+#[test]
+fn equal_batches_are_exempt_only_for_the_producer_that_was_told_to_send_them_until_they_are_reported() {
+    let mut world = start("brokers=1,controllers=1,latency=50,topic orders partitions=1 rf=1,producer P1,producer P2");
+    act(&mut world, &["load 1001 orders 50 10 0", "load 1002 orders 50 10 0"], 2000);
+    let exempt = |world: &World| -> Vec<bool> {
+        let producers = &world.checks.as_ref().unwrap().producers;
+        world.view().producers().map(|it| producers.may_send_equal_batches(it.producer_id)).collect()
+    };
+    assert_eq!(exempt(&world), [false, false]);
+    act(&mut world, &["load 1001 orders 0 10 0", "producer 1001 send orders value=x count=2 size=10000"], 10);
+    assert_eq!(exempt(&world), [true, false]);
+
+    world.run_for(2000);
+    assert!(world.exempted.contains("equal batches"));
+    act(&mut world, &["load 1001 orders 50 10 0"], 1000);
+    assert_eq!(exempt(&world), [false, false]);
+    assert_eq!(world.violations(), [""; 0]);
 }

@@ -1,13 +1,13 @@
 //! Invariants of tiered storage (KIP-405). A local segment is deleted only after its copy is stored and recorded. Only
-//! stable records are copied, and a copy is deleted only as retention allows. No record of a diverged epoch is served,
-//! and a failure of the store does not fail a local read.
+//! stable records are copied, and a copy is deleted only as retention allows, and then completely. No record of a
+//! diverged epoch is served, and a failure of the store neither fails a local read nor makes an offset out of range.
 //!
 //! `fuzz/tiered.rs` checks that producers continue during an outage of the store, and that copies catch up after it.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::wire::{
     api::ApiKey,
     batch::{Batch, batches},
@@ -64,8 +64,12 @@ impl Checks {
     ) {
         for replica in changed.iter().filter(|replica| replica.offline.is_none()) {
             let (log, at) = (&replica.log, (id, replica.key));
-            if replica.name.topic == METADATA_TOPIC && replica.leadership().is_some() {
-                self.remote.read_metadata(replica, disk, found);
+            // The log of an unclean leader is read once its losses are known.
+            if replica.name.topic == METADATA_TOPIC
+                && replica.leadership().is_some()
+                && !self.losses.is_first_after_unclean(replica.key, replica.leader_epoch())
+            {
+                self.remote.read_metadata(replica, disk, &self.losses, found);
             }
             if log.config().tiering.is_none() {
                 // Disabling tiered storage deletes the remote part of the log (KIP-950).
@@ -125,6 +129,12 @@ impl Checks {
                 format!("{name} on {id} starts at {start}, past records aged {age_ms} ms, leaving {bytes} bytes");
             found.add("remote segments are deleted only within retention", detail);
         }
+    }
+
+    /// Returns the offset below which the remote segments of partition `name` may be unreachable, because
+    /// `__remote_log_metadata` has lost their records.
+    pub(in crate::sim) fn unlisted_below(&self, name: &TopicPartition) -> i64 {
+        self.committed.key_of(name).map_or(0, |key| self.remote.unlisted_below(key))
     }
 
     /// Checks an operation that broker `id` starts on the object store.
@@ -247,6 +257,13 @@ impl Tiered {
             }
             let records = data.records.bytes();
             let copied = remote.start(replica)..local_start;
+            // A consumer would reset its position, and skip the records.
+            if data.error_code == ErrorCode::OffsetOutOfRange.code()
+                && let Some(offset) = fetches.offsets.get(&key).filter(|offset| copied.contains(offset))
+            {
+                let detail = format!("{name} on {id} rejected {offset}; its remote tier has {copied:?}");
+                found.add("a copied record is not out of range", detail);
+            }
             for batch in batches(&records).flatten().filter(|batch| copied.contains(&batch.header.last_offset())) {
                 found.cover("a fetch from the remote tier");
                 if !is_of_lineage(replica, &batch) {

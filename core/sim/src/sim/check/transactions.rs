@@ -1,17 +1,18 @@
 //! Transaction atomicity (KIP-98): a transaction has the same outcome in all of its partitions and for its producer,
 //! the last stable offset never passes an open transaction, and `read_committed` consumers see no records of open or
-//! aborted transactions.
+//! aborted transactions. Each batch of a transactional producer belongs to a transaction, which aborts if one fails.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Display,
 };
 
+use lab_common::id::TopicPartition;
 use lab_history::{Checker, Operation, Position, RecordId};
-use lab_protocol::wire::batch::{Batch, EndMarker};
+use lab_protocol::wire::batch::{Batch, BatchHeader, EndMarker};
 use lab_server::replica::partition::Partition;
 
-use super::{Exemption, Findings, losses::Losses};
+use super::{Exemption, Findings, losses::Losses, producers::Producers};
 
 /// A transaction's outcome, as ((producer id, producer epoch), whether it committed).
 pub(super) type Verdict = ((i64, i16), bool);
@@ -37,6 +38,20 @@ impl Verdicts {
             let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
             found.add("a transaction has one verdict", detail);
         }
+    }
+}
+
+/// Checks that a committed batch of a transactional producer belongs to a transaction, whose abort would otherwise
+/// leave it readable.
+pub(super) fn check_membership(
+    name: &TopicPartition,
+    header: &BatchHeader,
+    producers: &Producers,
+    found: &mut Findings,
+) {
+    if !header.is_transactional() && producers.is_transactional(header.producer_id) {
+        let detail = format!("{name}: offset {} of producer {}", header.base_offset, header.producer_id);
+        found.add("a transactional producer writes only within transactions", detail);
     }
 }
 

@@ -25,6 +25,7 @@ pub(super) fn generate(seed: u64, finish: fn(&mut Generator)) -> String {
     draw.storage_pressure();
     draw.fit_application_batches();
     finish(&mut draw);
+    draw.oversized_batches();
     draw.text
 }
 

@@ -12,7 +12,7 @@ use crate::sim::Scenario;
 /// Describes the first sign that the cluster has not yet recovered from its faults, or returns `None` if it has. Checks
 /// replication, transactions, consumer groups and clients, ignoring the cases that `exemptions` allows.
 pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
-    replication_problem(view)
+    replication_problem(view, exemptions)
         .or_else(|| super::disks::problem(view))
         .or_else(|| scenario.kraft_version.and_then(|_| super::quorum::disagreement(view, exemptions)))
         .or_else(|| transaction_problem(view, exemptions))
@@ -21,13 +21,13 @@ pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions:
         .or_else(|| super::streams::task_problem(view, scenario))
         .or_else(|| client_problem(view, exemptions))
         .or_else(|| share_problem(view, exemptions))
-        .or_else(|| super::tiered::copy_problem(view))
+        .or_else(|| super::tiered::copy_problem(view, exemptions))
 }
 
 /// Describes the first replication problem in the cluster, or returns `None` if every partition is fully replicated. A
 /// problem is a partition with no leader or with a replica that is out of sync. Having no partitions or no active
 /// controller counts too.
-fn replication_problem(view: &ClusterView) -> Option<String> {
+fn replication_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
         return Some("no controller is active, or there is no partition".into());
@@ -50,7 +50,7 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
                 return Some(format!("{id} has not applied leader epoch {} of {name}", p.leader_epoch));
             }
             let is_behind = r.log_end_offset != h.log_end_offset || r.high_watermark != h.log_end_offset;
-            if is_behind && !super::tiered::is_recording_failures(view, name) {
+            if is_behind && !exemptions.may_trail_store_failures(r) {
                 let (hw, end) = (r.high_watermark, r.log_end_offset);
                 let there = h.log_end_offset;
                 return Some(format!(
@@ -71,11 +71,9 @@ fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Optio
             return Some(format!("{} is in {} for {:?}", it.transactional_id, it.state, it.partitions));
         }
     }
-    let headline = view.headline();
-    let partitions = headline.iter().map(|h| &h.partition);
-    for partition in partitions.filter(|it| !super::tiered::is_recording_failures(view, &it.name)) {
+    for partition in view.headline().iter().map(|h| &h.partition) {
         for (id, r) in partition.replicas.iter().filter_map(|&id| Some((id, view.replica(id, &partition.name)?))) {
-            if r.last_stable_offset != r.log_end_offset && !exemptions.may_hang(r) {
+            if r.last_stable_offset != r.high_watermark && !exemptions.may_hang(r) {
                 return Some(format!("a transaction hangs at offset {} of {} on {id}", r.last_stable_offset, r.name));
             }
         }

@@ -41,6 +41,9 @@ impl Fuzz {
         // The first directory holds the metadata log.
         let directory = if self.rng.u8(..8) == 0 { 1 } else { 2 + random::index(&mut self.rng, scenario.disks - 1) };
         self.faults += 1;
+        if self.rng.u8(..3) == 0 {
+            return self.disturb_move(node).unwrap_or_default();
+        }
         let undo = match self.rng.u8(..12) {
             0..=4 => self.interrupt_moves(node, directory),
             5 => self.truncate_during_move(node),

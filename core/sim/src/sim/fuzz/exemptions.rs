@@ -1,15 +1,15 @@
 //! Situations from which Apache Kafka does not recover by itself. Each one exempts only the partition, producer or group
 //! that it affects from the liveness check.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lab_client::client::ConsumerConfig;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     command::AdminCommand,
     view::{
-        Action, ClusterView, ConsumerView, GroupState, GroupView, PositionView, ProcessState, ReplicaView,
-        TransactionView,
+        Action, ClusterView, ConsumerView, GroupState, GroupView, PositionView, ProcessState, RemoteSegmentState,
+        RemoteSegmentView, ReplicaView, TransactionView,
     },
 };
 use lab_server::replica::{PartitionKey, partition::Partition};
@@ -34,12 +34,43 @@ pub(super) struct Exemptions<'a> {
     /// The transactional ids that an unclean election may have left in PrepareCommit or PrepareAbort forever. The
     /// liveness check does not require their producers to make progress.
     stuck: BTreeSet<String>,
+    /// During an outage of the store, the offset that each partition of `__remote_log_metadata` must replicate.
+    outage_ends: Option<&'a BTreeMap<TopicPartition, i64>>,
 }
 
 impl<'a> Exemptions<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         let checks = world.checks.as_deref().expect("the fuzzer runs with the checkers on");
-        Self { world, checks, found: Findings::default(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
+        Self {
+            world,
+            checks,
+            found: Findings::default(),
+            blocked: BTreeSet::new(),
+            stuck: BTreeSet::new(),
+            outage_ends: None,
+        }
+    }
+
+    pub(super) fn during_outage(self, ends: &'a BTreeMap<TopicPartition, i64>) -> Self {
+        Self { outage_ends: Some(ends), ..self }
+    }
+
+    /// Whether `replica` may be behind its leader because each attempt to use a failing store adds records to it. It
+    /// must have committed those that were written before the fuzzer began to wait.
+    pub(super) fn may_trail_store_failures(&mut self, replica: &ReplicaView) -> bool {
+        let end = self.outage_ends.and_then(|ends| ends.get(&replica.name));
+        self.found.waive(Exemption::RecordedStoreFailures, end.is_some_and(|end| replica.high_watermark >= *end))
+    }
+
+    /// Whether the unfinished `segment` may stay, because `leader` cannot copy its records again yet. They are in the
+    /// active segment if the former leader rolled and this one has not, or else behind a hanging transaction.
+    pub(super) fn may_keep_unfinished(&mut self, leader: &ReplicaView, segment: &RemoteSegmentView) -> bool {
+        let copied_end = leader.tiered.as_ref().map_or(i64::MAX, |tier| tier.highest_remote_offset + 1);
+        let first_uncopied = segment.start_offset.max(copied_end).max(leader.log_start_offset);
+        let applies = segment.state == RemoteSegmentState::CopyStarted
+            && first_uncopied <= segment.end_offset
+            && first_uncopied < leader.log_end_offset;
+        self.found.waive(Exemption::InterruptedCopy, applies)
     }
 
     fn has_admin_command(&self, matches: impl Fn(&AdminCommand) -> bool) -> bool {

@@ -7,11 +7,15 @@ use lab_common::{
 };
 use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, OffsetReset},
-    view::{Action, ClusterView, Headline, RemoteSegmentState, RemoteStorageFault},
+    view::{
+        Action, ClusterView, Headline, RemoteObject, RemoteOperation, RemoteSegmentState, RemoteStorageFault,
+        ReplicaView,
+    },
 };
+use lab_server::remote::METADATA_TOPIC;
 
-use super::{Fuzz, any::Generator};
-use crate::sim::{World, check::Exemption};
+use super::{Fuzz, any::Generator, exemptions::Exemptions};
+use crate::sim::World;
 
 const TOPIC: &str = "orders";
 /// The load of each producer while the fuzzer waits for segments to fill, in records per second.
@@ -65,7 +69,7 @@ impl Fuzz {
         if self.rng.bool() {
             self.rewind_consumers(&partition);
         }
-        let command = match self.rng.u8(..12) {
+        let command = match self.rng.u8(..17) {
             0..=3 => {
                 let fault = self.store_fault();
                 self.act(Action::RemoteStorage { fault });
@@ -81,7 +85,11 @@ impl Fuzz {
                 let end = headline(&self.world, &partition).map_or(0, |it| it.log_end_offset);
                 AdminCommand::DeleteRecords { partition, before: self.rng.i64(0..=end.max(0)) }
             }
-            _ => AdminCommand::Reassign { partition, replicas: self.some_brokers() },
+            10 | 11 => AdminCommand::Reassign { partition, replicas: self.some_brokers() },
+            _ => {
+                self.fail_object(&partition);
+                return vec![Action::RemoteStorage { fault: RemoteStorageFault::None }];
+            }
         };
         self.act(Action::Admin { command });
         Vec::new()
@@ -96,6 +104,38 @@ impl Fuzz {
             // The operations time out, and take effect later.
             _ => RemoteStorageFault::Slow { ms: self.rng.u64(10_000..20_000) },
         }
+    }
+
+    /// Makes the store fail one operation for one object of each segment, and gives the brokers a reason to try it.
+    fn fail_object(&mut self, partition: &TopicPartition) -> Option<()> {
+        let operation = RemoteOperation::ALL[random::index(&mut self.rng, RemoteOperation::ALL.len())];
+        // Only a segment with an aborted transaction has a transaction index.
+        let has_aborts = self.world.scenario().name.contains(".aborts=");
+        let objects = RemoteObject::ALL.into_iter().filter(|it| *it != RemoteObject::TransactionIndex);
+        let objects: Vec<_> =
+            objects.chain(vec![RemoteObject::TransactionIndex; if has_aborts { 4 } else { 0 }]).collect();
+        let object = objects[random::index(&mut self.rng, objects.len())];
+        self.act(Action::RemoteStorage { fault: RemoteStorageFault::FailObject { operation, object } });
+        self.produce_for(3000)?;
+        let state = headline(&self.world, partition)?;
+        match (operation, object) {
+            (RemoteOperation::Delete, _) => {
+                let before = self.rng.i64(state.high_watermark.max(0) / 2..=state.high_watermark.max(0));
+                self.act(Action::Admin {
+                    command: AdminCommand::DeleteRecords { partition: partition.clone(), before },
+                });
+            }
+            // Only a follower that starts from the remote tier reads these.
+            (RemoteOperation::Get, RemoteObject::ProducerSnapshot | RemoteObject::LeaderEpochs) => {
+                let node = *state.partition.isr.iter().rfind(|id| id.0 != state.partition.leader)?;
+                for action in [Action::DiskFail { node }, Action::DiskReplace { node }, Action::Start { node }] {
+                    self.act(action);
+                }
+            }
+            (RemoteOperation::Get, _) => self.rewind_consumers(partition),
+            _ => {}
+        }
+        Some(())
     }
 
     /// Moves the consumers that own `partition` to its start.
@@ -162,7 +202,7 @@ impl Fuzz {
     }
 
     /// Makes the store of a converged cluster fail. Producers must keep the pace that they have in a fork without the
-    /// fault, and replicas and consumers must catch up while it lasts.
+    /// fault, and replicas and consumers must catch up while it lasts. Copies must catch up afterwards.
     pub(super) fn survive_store_outage(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         const INVARIANT: &str = "a failed store stops no producer and no local read";
         if !self.world.scenario().has_remote_storage() {
@@ -178,41 +218,52 @@ impl Fuzz {
         {
             return Err(format!("{INVARIANT}: {committed} records were committed, and {expected} without the outage"));
         }
-        self.converge(enough).map_err(|why| format!("{INVARIANT}: {why}"))
+        let metadata = self.world.view().headline().into_iter().filter(|it| it.partition.name.topic == METADATA_TOPIC);
+        self.outage_ends = metadata.map(|it| (it.partition.name, it.log_end_offset)).collect();
+        self.converge(&enough).map_err(|why| format!("{INVARIANT}: {why}"))?;
+        self.outage_ends.clear();
+        self.act(Action::RemoteStorage { fault: RemoteStorageFault::None });
+        self.converge(enough)
     }
-}
 
-/// Whether `__remote_log_metadata` has lost committed records. As in Kafka, the segments that they listed are
-/// unreachable, so their partitions may never recover.
-pub(super) fn has_lost_metadata(world: &World) -> bool {
-    world.exempted.contains(Exemption::LostRemoteMetadata.name())
-}
-
-/// Whether `partition` is always being written, because it records each attempt to copy to a store that is failing.
-pub(super) fn is_recording_failures(view: &ClusterView, partition: &TopicPartition) -> bool {
-    let is_failing = view.remote_storage.as_ref().is_some_and(|store| store.fault != RemoteStorageFault::None);
-    is_failing && partition.topic == "__remote_log_metadata"
+    /// Deletes the records whose remote segments `__remote_log_metadata` no longer lists, as an operator would. As in
+    /// Kafka, no consumer or new follower can read them.
+    pub(super) fn delete_unlisted_records(&mut self, view: &ClusterView) {
+        for leader in leaders(view) {
+            let unlisted_below = self.world.checks.as_ref().map_or(0, |checks| checks.unlisted_below(&leader.name));
+            let before = unlisted_below.min(leader.high_watermark);
+            if leader.log_start_offset < before {
+                self.act(Action::Admin {
+                    command: AdminCommand::DeleteRecords { partition: leader.name.clone(), before },
+                });
+            }
+        }
+    }
 }
 
 fn headline(world: &World, partition: &TopicPartition) -> Option<Headline> {
     world.view().headline().into_iter().find(|it| it.partition.name == *partition)
 }
 
-/// Describes a leader that has not finished copying or deleting segments, although the store works.
-pub(super) fn copy_problem(view: &ClusterView) -> Option<String> {
-    view.remote_storage.as_ref().filter(|store| store.fault == RemoteStorageFault::None)?;
+/// Returns the leaders of the tiered partitions.
+fn leaders(view: &ClusterView) -> impl Iterator<Item = &ReplicaView> {
     let replicas = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.replicas);
-    replicas.filter(|replica| replica.is_leader).find_map(|leader| {
+    replicas.filter(|replica| replica.is_leader && replica.tiered.is_some())
+}
+
+/// Describes a leader that has not finished copying or deleting segments, although the store works.
+pub(super) fn copy_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
+    view.remote_storage.as_ref().filter(|store| store.fault == RemoteStorageFault::None)?;
+    leaders(view).find_map(|leader| {
         let (name, tier) = (&leader.name, leader.tiered.as_ref()?);
         if tier.backlog_segments > 0 && leader.last_stable_offset == leader.log_end_offset {
             return Some(format!("{name} has not copied the segments after offset {}", tier.highest_remote_offset));
         }
-        let unfinished = tier.segments.iter().find(|segment| match segment.state {
-            RemoteSegmentState::CopyFinished => false,
-            // An interrupted copy stays until its records are copied again, and they may now be in the active segment.
-            RemoteSegmentState::CopyStarted => segment.end_offset <= tier.highest_remote_offset,
-            _ => true,
-        })?;
-        Some(format!("the remote segment {} of {name} is in {:?}", unfinished.start_offset, unfinished.state))
+        let mut unfinished = tier.segments.iter().filter(|segment| segment.state != RemoteSegmentState::CopyFinished);
+        let segment = unfinished.find(|segment| !exemptions.may_keep_unfinished(leader, segment))?;
+        Some(format!("the remote segment {} of {name} is in {:?}", segment.start_offset, segment.state))
     })
 }
+
+#[cfg(test)]
+mod tests;

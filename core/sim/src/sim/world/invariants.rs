@@ -55,6 +55,7 @@ impl World {
             Process::Application(application) => {
                 let (producer, consumer) = (application.producer(), application.consumer());
                 checks.producer(node.id, producer, &deliveries, now, &mut found);
+                checks.producers.observe_application(producer);
                 checks.consumer(node.id, consumer, &mut found);
                 records.iter().for_each(|r| checks.read(node.id, consumer, r, &mut found));
             }
@@ -253,9 +254,8 @@ impl World {
         } else if self.checks.is_none() {
             let checks = self.checks.insert(Box::default());
             // A join's results can be equal, and they take their timestamps from its input.
-            if self.scenario.applications().any(|it| it.topology().view().join.is_some()) {
-                checks.allow_equal_batches();
-            }
+            checks.producers.applications_repeat =
+                self.scenario.applications().any(|it| it.topology().view().join.is_some());
         }
     }
 

@@ -4,8 +4,13 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_protocol::wire::initialize_share_group_state::{
     InitializeShareGroupStateRequest, InitializeStateData, PartitionData,
 };
+use lab_runtime::{
+    seam::Time,
+    view::{DeliveryState, SharePartitionView, ShareRangeView},
+};
 use lab_server::replica::PartitionKey;
 
+use super::wire::follows_overdue_lock;
 use crate::sim::{
     World,
     check::tests::{act, frame, produce, start, violation},
@@ -85,4 +90,24 @@ fn a_loss_of_the_group_exempts_only_a_repeated_initialization() {
     losses.cut(&losses.offsets_partition("workers"), PartitionKey { partition: 99, ..key }, 0, 0);
     assert_eq!(overwrite(&world, "workers", 0, -1), None);
     assert_eq!(overwrite(&world, "workers", 0, 1).as_deref(), GOES_BACK);
+}
+
+#[test]
+fn an_overdue_lock_exempts_only_the_unlocked_records_from_it_on_and_only_until_it_has_expired() {
+    let range = |offset, until_ms: Option<u64>| ShareRangeView {
+        first: offset,
+        last: offset,
+        state: if until_ms.is_some() { DeliveryState::Acquired } else { DeliveryState::Available },
+        delivery_count: 1,
+        lock: until_ms.map(|ms| ("other".into(), Time::from_ms(ms))),
+    };
+    let ranges = vec![range(0, None), range(1, Some(1000)), range(2, None), range(3, Some(5000))];
+    let mut state = SharePartitionView { ranges, ..SharePartitionView::default() };
+    let exempt = |state: &SharePartitionView, ms| -> Vec<i64> {
+        (0..4).filter(|offset| follows_overdue_lock(state, *offset, Time::from_ms(ms))).collect()
+    };
+    assert!(exempt(&state, 999).is_empty());
+    assert_eq!(exempt(&state, 1000), [1, 2]);
+    state.ranges[1] = range(1, None);
+    assert!(exempt(&state, 1000).is_empty());
 }

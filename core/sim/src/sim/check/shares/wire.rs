@@ -3,7 +3,7 @@
 //!
 //! A broker acquires records at some moment between a request and its response, so each check allows for that.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use lab_common::{
@@ -20,7 +20,7 @@ use lab_runtime::view::SharePartitionView;
 use lab_server::{broker::Broker, replica::PartitionKey};
 
 use super::{
-    Findings, History, LogContext, Losses, RequestId, ShareKey, Shares,
+    Exemption, Findings, History, LogContext, Losses, RequestId, ShareKey, Shares,
     evidence::Evidence,
     leaders::{COUNT, Limits},
     messages::{acknowledgements, results},
@@ -43,6 +43,8 @@ pub(super) struct Request {
     rejects: Vec<(PartitionKey, i64)>,
     /// For each partition, an acknowledged record that the member did not hold.
     foreign: BTreeMap<PartitionKey, i64>,
+    /// The partitions in which an overdue lock excuses the acknowledgement of such a record.
+    overdue: BTreeSet<PartitionKey>,
 }
 
 /// A response, which is checked once the other checkers have seen the step that sent it.
@@ -65,6 +67,14 @@ pub(super) struct Hold {
 fn kind(batch: &AcknowledgementBatch, offset: i64) -> Option<i8> {
     let index = usize::try_from(offset.saturating_sub(batch.first_offset)).ok();
     index.and_then(|index| batch.acknowledge_types.get(index)).or(batch.acknowledge_types.first()).copied()
+}
+
+/// Whether the record at `offset` has no valid lock at `now`, and is at or after an overdue one. The broker expires that
+/// lock first, after which the start offset may have passed the record, or the member may have acquired it.
+pub(super) fn follows_overdue_lock(state: &SharePartitionView, offset: i64, now: Time) -> bool {
+    let locked = || state.ranges.iter().filter_map(|range| Some((range, range.lock.as_ref()?.1)));
+    locked().any(|(range, until)| range.first <= offset && until <= now)
+        && !locked().any(|(range, until)| (range.first..=range.last).contains(&offset) && until > now)
 }
 
 impl Shares {
@@ -92,9 +102,9 @@ impl Shares {
         let Some((group, member, epoch, batches)) = acknowledgements(api_key, version, &body) else { return };
         self.members.insert((id, conn), member.clone());
         let leader_epochs = broker.replicas().partitions().map(|it| (it.key, it.leader_epoch())).collect();
-        let (completes, rejects, foreign) = Default::default();
+        let (completes, rejects, foreign, overdue) = Default::default();
         let mut request =
-            Request { api_key, version, group, member, at: now, leader_epochs, completes, rejects, foreign };
+            Request { api_key, version, group, member, at: now, leader_epochs, completes, rejects, foreign, overdue };
         for (key, batch) in batches.iter().filter(|(_, batch)| batch.first_offset <= batch.last_offset) {
             let known = request.completes.len();
             self.acknowledge(request_id, &mut request, *key, batch);
@@ -128,13 +138,15 @@ impl Shares {
 
         let leader = self.leaders.get(&id).into_iter().flatten().find(|leader| leader.key == key);
         let Some(state) = leader.and_then(|leader| leader.state.as_ref()) else { return };
-        // The records' states may change before the broker handles the request, if it is queued or a lock is overdue.
+        // The records' states may change before the broker handles a request that is queued.
         let is_queued = self.requests.range((id, conn, i32::MIN)..=(id, conn, i32::MAX)).next().is_some();
-        let is_overdue = state.ranges.iter().any(|range| range.lock.as_ref().is_some_and(|lock| lock.1 <= request.at));
         for offset in batch.first_offset.max(state.start_offset)..=batch.last_offset.min(end_offset(state)) {
-            if !is_queued && !is_overdue && Record::at(state, offset).holder != Some(request.member.as_str()) {
-                request.foreign.insert(partition, offset);
-                return;
+            if !is_queued && Record::at(state, offset).holder != Some(request.member.as_str()) {
+                if !follows_overdue_lock(state, offset, request.at) {
+                    request.foreign.insert(partition, offset);
+                    return;
+                }
+                request.overdue.insert(partition);
             }
             if !matches!(kind(batch, offset), Some(RELEASE | RENEW)) {
                 history.finished.insert(offset, ());
@@ -255,6 +267,10 @@ impl Delivery<'_> {
             let detail = format!("broker {broker} let {member} acknowledge {}", evidence.describe(offset));
             found.add("only the member that holds a record can acknowledge it", detail);
         }
+        found.waive(
+            Exemption::OverdueLock,
+            data.acknowledge_error_code == 0 && request.overdue.contains(&evidence.key.1),
+        );
         let what = |offset| format!("broker {broker} delivered {} to {member}", evidence.describe(offset));
         for &AcquiredRecords { first_offset, last_offset, delivery_count } in &data.acquired_records {
             let offsets = first_offset..last_offset + 1;

@@ -1,0 +1,120 @@
+//! Tests the scope and the end of the exemptions of tiered storage.
+
+use std::collections::BTreeMap;
+
+use lab_runtime::view::RemoteSegmentView;
+
+use super::*;
+use crate::sim::{Scenario, read_action};
+
+const CLUSTER: &str = "brokers=3,controllers=1,metadata.max.idle.interval.ms=0,offsets.topic.num.partitions=1,\
+    broker.session.timeout.ms=3000,remote-storage=50,log.retention.check.interval.ms=500,\
+    topic orders partitions=1 rf=2 min.insync.replicas=1 remote.storage.enable=true local.retention.ms=1 \
+    segment.ms=1000 unclean.leader.election.enable=true,producer P1 metadata.max.age.ms=1000,quiet";
+
+fn start(options: &str) -> Fuzz {
+    let mut fuzz = Fuzz::of(World::new(Scenario::parse(&format!("{CLUSTER}{options}")).unwrap(), 1));
+    fuzz.world.run_for(6000);
+    fuzz
+}
+
+fn orders() -> TopicPartition {
+    TopicPartition::new(TOPIC, 0)
+}
+
+impl Fuzz {
+    /// Applies the actions, and lets the cluster run for `ms`.
+    fn perform(&mut self, lines: &[&str], ms: u64) {
+        lines.iter().for_each(|line| self.world.act(&read_action(line).unwrap()).unwrap());
+        self.world.run_for(ms);
+    }
+
+    /// Produces `count` records, each of which begins a segment.
+    fn produce_segments(&mut self, count: usize) {
+        (0..count).for_each(|_| self.perform(&["produce:1001:orders:0::v"], 2000));
+    }
+
+    fn leader(&self) -> ReplicaView {
+        leaders(&self.world.view()).next().unwrap().clone()
+    }
+}
+
+#[test]
+fn an_interrupted_copy_may_stay_only_until_the_new_leader_rolls_its_segment() {
+    let mut fuzz = start("");
+    let replicas = headline(&fuzz.world, &orders()).unwrap().partition.replicas;
+    fuzz.produce_segments(1);
+    // The follower misses the record that makes the leader roll.
+    fuzz.perform(&[&format!("stop {}", replicas[1]), "remote-storage cut"], 1000);
+    fuzz.produce_segments(1);
+    fuzz.perform(&[&format!("kill {}", replicas[0]), &format!("start {}", replicas[1])], 11_000);
+    fuzz.perform(&["heal"], 10_000);
+    let mut exemptions = Exemptions::of(&fuzz.world);
+    assert_eq!(copy_problem(&fuzz.world.view(), &mut exemptions), None);
+    assert_eq!(exemptions.found.exempted, ["interrupted copy"]);
+
+    let leader = fuzz.leader();
+    let segment = leader.tiered.as_ref().unwrap().segments[0];
+    let deleting = RemoteSegmentView { state: RemoteSegmentState::DeleteStarted, ..segment };
+    let beyond_the_log = RemoteSegmentView { start_offset: 1, end_offset: 1, ..segment };
+    assert!(![deleting, beyond_the_log].iter().any(|it| exemptions.may_keep_unfinished(&leader, it)));
+
+    fuzz.produce_segments(2);
+    let mut exemptions = Exemptions::of(&fuzz.world);
+    assert!(!exemptions.may_keep_unfinished(&fuzz.leader(), &segment));
+    assert_eq!(copy_problem(&fuzz.world.view(), &mut exemptions), None);
+    assert_eq!((exemptions.found.exempted, fuzz.world.violations()), (vec![], &[][..]));
+}
+
+#[test]
+fn a_replica_may_trail_only_the_failures_that_were_recorded_while_the_fuzzer_waits() {
+    let mut fuzz = start("");
+    let metadata = TopicPartition::new(METADATA_TOPIC, 0);
+    let replica = |name: &TopicPartition, high_watermark| ReplicaView {
+        name: name.clone(),
+        high_watermark,
+        ..ReplicaView::default()
+    };
+    let ends = BTreeMap::from([(metadata.clone(), 10)]);
+    let mut exemptions = Exemptions::of(&fuzz.world).during_outage(&ends);
+    assert!(!exemptions.may_trail_store_failures(&replica(&metadata, 9)));
+    assert!(!exemptions.may_trail_store_failures(&replica(&orders(), 10)));
+    assert!(exemptions.may_trail_store_failures(&replica(&metadata, 10)));
+    assert_eq!(exemptions.found.exempted, ["recorded store failures"]);
+
+    assert_eq!(fuzz.survive_store_outage(|_| false), Ok(()));
+    assert!(fuzz.outage_ends.is_empty() && fuzz.leader().tiered.unwrap().backlog_segments == 0);
+}
+
+#[test]
+fn a_replica_that_diverged_in_the_remote_tier_starts_over() {
+    let mut fuzz = start("");
+    fuzz.produce_segments(3);
+    fuzz.diverge(&orders()).unwrap();
+    assert!(fuzz.world.exempted.contains("diverged remote tier"));
+    assert_eq!(fuzz.world.violations(), [""; 0]);
+}
+
+#[test]
+fn lost_metadata_exempts_only_the_segments_that_existed_and_only_until_their_records_are_deleted() {
+    let mut fuzz = start(",offsets.topic.replication.factor=1");
+    let unlisted_below = |fuzz: &Fuzz, name| fuzz.world.checks.as_ref().unwrap().unlisted_below(&name);
+    fuzz.produce_segments(4);
+    assert_eq!(unlisted_below(&fuzz, orders()), 0);
+
+    let metadata = TopicPartition::new(METADATA_TOPIC, 0);
+    let node = headline(&fuzz.world, &metadata).unwrap().partition.leader;
+    fuzz.perform(&[&format!("disk-fail {node}"), &format!("disk-replace {node}"), &format!("start {node}")], 10_000);
+    assert!(fuzz.world.exempted.contains("lost remote metadata"));
+    // A broker knows the segments until it restarts.
+    for node in 1..=3 {
+        fuzz.perform(&[&format!("stop {node}")], 3000);
+        fuzz.perform(&[&format!("start {node}")], 5000);
+    }
+    fuzz.produce_segments(3);
+    assert_eq!([unlisted_below(&fuzz, orders()), unlisted_below(&fuzz, metadata)], [3, 0]);
+
+    assert_eq!(fuzz.heal_and_converge(|_| false), Ok(()));
+    assert_eq!(fuzz.leader().log_start_offset, 3);
+    assert_eq!(fuzz.world.violations(), [""; 0]);
+}
