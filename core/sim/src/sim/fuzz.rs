@@ -29,7 +29,7 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     command::ConsumerCommand,
     seam::Time,
-    view::{Action, ConsumerView, ProcessState},
+    view::{Action, ClusterView, ConsumerView, ProcessState},
 };
 
 pub use self::shrink::Shrink;
@@ -425,6 +425,20 @@ impl Fuzz {
         }
     }
 
+    /// Restarts the servers that are down, and those of the consumers in `reading`.
+    fn restart_exited(&mut self, view: &ClusterView, reading: &[NodeId]) {
+        // A node that was still stopping during healing has only now exited.
+        for node in view.nodes.iter().filter(|n| n.process == ProcessState::Down) {
+            self.act(Action::Start { node: node.id });
+        }
+        // Also restart an application that exited with an error (`FencedInstanceIdException`).
+        let ended = |c: &&ConsumerView| c.process == ProcessState::Down && reading.contains(&c.id);
+        for consumer in view.consumers().filter(ended) {
+            self.act(Action::AddConsumer { consumer: Some(consumer.id) });
+            self.act(Action::TellConsumer { consumer: consumer.id, command: ConsumerCommand::Processing { ms: 0 } });
+        }
+    }
+
     /// Runs the simulation until the cluster has recovered from its faults, or until the `enough` callback returns
     /// true. Meanwhile it acts as an operator would, for example by restarting processes that exit. Fails with a
     /// description of the remaining problem if recovery takes too long.
@@ -436,19 +450,7 @@ impl Fuzz {
         loop {
             self.advance_to(self.world.now().plus_ms(250)).ok_or("stopped before the end")?;
             let (now, view) = (self.world.now(), self.world.view());
-            // A node that was still stopping during healing has only now exited.
-            for node in view.nodes.iter().filter(|n| n.process == ProcessState::Down) {
-                self.act(Action::Start { node: node.id });
-            }
-            // Also restart an application that exited with an error (`FencedInstanceIdException`).
-            let ended = |c: &&ConsumerView| c.process == ProcessState::Down && reading.contains(&c.id);
-            for consumer in view.consumers().filter(ended) {
-                self.act(Action::AddConsumer { consumer: Some(consumer.id) });
-                self.act(Action::TellConsumer {
-                    consumer: consumer.id,
-                    command: ConsumerCommand::Processing { ms: 0 },
-                });
-            }
+            self.restart_exited(&view, &reading);
             if self.clean_up() || self.restore_acls() {
                 if now.ms_since(begun) >= CONVERGENCE_MS {
                     return Err(format!(
