@@ -253,8 +253,8 @@ impl ObjectCache {
         tokens
     }
 
-    /// Notes that a response has returned the records of an attempt. Releases the blocks that it has consumed, and reads
-    /// ahead if it continued an earlier response.
+    /// Notes that a response has returned the records of an attempt. Releases the blocks that it has consumed, and
+    /// reads ahead if it continued an earlier response.
     pub fn served(&mut self, ctx: &mut Ctx, access: &Access) {
         // Older releases did neither, and their recordings list each read.
         if ctx.disk.replays_old_recording() {

@@ -11,8 +11,8 @@ use lab_runtime::view::RemoteSegmentState;
 use super::{RemoteSegment, Tier};
 
 impl<'a> Tier<'a> {
-    /// Returns the first offset that has not been deleted from both tiers. A new leader's log start offset can be lower,
-    /// if its predecessor deleted segments just before it failed (`RemoteLogManager.findLogStartOffset`).
+    /// Returns the first offset that has not been deleted from both tiers. A new leader's log start offset can be
+    /// lower, if its predecessor deleted segments just before it failed (`RemoteLogManager.findLogStartOffset`).
     pub fn first_offset(self) -> i64 {
         let start = self.log.log_start_offset();
         // A crash can undo a move of the log start offset, but not the removal of the epochs before it.

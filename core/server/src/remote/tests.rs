@@ -1,5 +1,5 @@
-//! Tests of remote reads, also against a store whose objects are damaged, of the store's identity, and of the records of
-//! the metadata topic.
+//! Tests of remote reads, also against a store whose objects are damaged, of the store's identity, and of the records
+//! of the metadata topic.
 
 use std::collections::BTreeMap;
 

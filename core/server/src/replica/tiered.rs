@@ -206,7 +206,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Reports what local retention has deleted of a tiered partition, and has the store checked if it could delete more.
+    /// Reports what local retention has deleted, and has the store checked if it could delete more.
     pub(super) fn local_retention_applied(&mut self, ctx: &mut Ctx, key: PartitionKey, result: RetentionResult) {
         self.check_remote_storage(ctx, key);
         let (Some(remote), Some(partition)) = (&mut self.remote, self.partitions.get_mut(&key)) else { return };

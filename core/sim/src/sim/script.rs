@@ -19,6 +19,7 @@
 //! | `swap-store 1` | shows a running broker an empty object store, until `heal` |
 //! | `files 1 orders-0` | lists the files in a directory |
 //! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | prints that part of the cluster view |
+//! | `view remote-errors` | prints the error of each replica for which remote storage is failing |
 //! | `shares workers` | prints the start offset and the in-flight records of each partition of that share group |
 //! | `processed orders` | prints per partition the records processed, processed twice, and committed but never processed |
 //! | `log orders-0` | prints each live replica's records (offset, epoch, key, value) and recent truncations |

@@ -35,6 +35,10 @@ pub(super) fn view(view: &ClusterView, what: &str, out: &mut String) -> Result<(
             .chain(view.consumers().map(|c| access(&c.name, &c.access)))
             .collect(),
         "security" => view.security.iter().flat_map(|view| security(view)).collect(),
+        "remote-errors" => {
+            let replicas = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|it| &it.replicas);
+            replicas.filter_map(|it| Some(format!("{}  {}", it.name, it.tiered.as_ref()?.error.as_ref()?))).collect()
+        }
         "links" => view.links.iter().map(link).collect(),
         _ => return Err(format!("there is no view of {what:?}")),
     };
