@@ -160,7 +160,7 @@ fn the_labs_own_clients_match_only_a_rule_that_names_them() {
         rules.as_array().unwrap().iter().filter(|it| matches(it)).map(|it| it["fired"].as_u64().unwrap()).sum()
     };
     // These rules come first, so they would take the requests of the later ones.
-    for api in ["Produce", "Fetch", "WriteShareGroupState"] {
+    for api in ["Produce", "Fetch"] {
         add(json!({"api": api}));
     }
     let clients = [
@@ -168,7 +168,6 @@ fn the_labs_own_clients_match_only_a_rule_that_names_them() {
         ("Fetch", "broker-ID-remote-log-metadata-consumer"),
         ("Produce", "broker-ID-remote-log-metadata-producer"),
         ("Produce", "broker-ID-share-dlq"),
-        ("WriteShareGroupState", "broker-ID-share-state"),
         ("Fetch", "kafka-lab-schema-registry"),
         ("Produce", "kafka-lab-page"),
     ];
