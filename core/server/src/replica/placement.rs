@@ -68,9 +68,9 @@ impl ReplicaManager {
         self.dirs.iter().any(|dir| !dir.is_online()) && self.dirs.iter().any(|dir| dir.futures.contains_key(&key))
     }
 
-    /// Claims the logs of partition `key` in all directories, and keeps the one that continues the others. There are two
-    /// after a crash at the end of a move, or when a directory returns. Kafka then refuses to start. Fails, and keeps all
-    /// of them, if they have different histories.
+    /// Claims the logs of partition `key` in all directories, and keeps the one that continues the others. There are
+    /// two after a crash at the end of a move, or when a directory returns. Kafka then refuses to start. Fails, and
+    /// keeps all of them, if they have different histories.
     fn newest_log(
         &mut self,
         ctx: &mut Ctx,
