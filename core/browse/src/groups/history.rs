@@ -90,7 +90,7 @@ impl Track {
     }
 
     fn status(&self, has_owner: bool) -> Option<Status> {
-        let (first, last) = self.window_ends()?;
+        let (_, last) = self.window_ends()?;
         // A consumer that commits the offset after its last record never passes a transaction's marker.
         let is_done = self.evidence.as_ref().is_some_and(|found| found.next.is_none() && found.until >= last.end);
         // A lag of zero anywhere in the window is `Ok`, so the rest of the window is not needed.
@@ -103,7 +103,9 @@ impl Track {
             return None;
         }
         let samples: Vec<_> = self.window().iter().map(|it| LagSample { committed: it.offset, end: it.end }).collect();
-        LagStatus::of(&samples, has_owner).filter(|_| last.at_ms - first.at_ms >= self.window_ms()).map(Status::from)
+        // Thinning may have removed the first sample that could be judged.
+        let is_complete = last.at_ms - self.judged_since_ms >= self.window_ms();
+        LagStatus::of(&samples, has_owner).filter(|_| is_complete).map(Status::from)
     }
 }
 
