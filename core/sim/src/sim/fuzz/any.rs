@@ -24,8 +24,8 @@ pub(super) fn generate(seed: u64, finish: fn(&mut Generator)) -> String {
     draw.segments_without_timestamps();
     draw.storage_pressure();
     draw.fit_application_batches();
-    finish(&mut draw);
     draw.oversized_batches();
+    finish(&mut draw);
     draw.text
 }
 
