@@ -24,7 +24,9 @@ impl Settings {
         let text = |key: &str| configs::topic_value(image, topic, key, node).unwrap_or_default();
         // The controller rejects non-numeric values, so the fallback is never used.
         let number = |key: &str, fallback: i64| text(key).trim().parse::<i64>().unwrap_or(fallback);
-        let size = |key: &str, fallback: u32| u32::try_from(number(key, i64::from(fallback))).unwrap_or(fallback);
+        // `internal.segment.bytes` may be negative, and then no batch fits in a segment (`LogConfig.segmentSize`).
+        let size =
+            |key: &str, fallback: u32| u32::try_from(number(key, i64::from(fallback)).max(0)).unwrap_or(fallback);
         let time = |key: &str, fallback: u64| u64::try_from(number(key, fallback as i64)).unwrap_or(fallback);
         let policies = text("cleanup.policy");
         let deletes = policies.split(',').any(|p| p.trim() == "delete");
