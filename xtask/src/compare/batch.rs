@@ -306,6 +306,11 @@ pub fn describe(mut bytes: &[u8]) -> Value {
     Value::Array(batches)
 }
 
+/// Whether an item that [`describe`] returned is a transactional control batch.
+pub fn is_marker(batch: &Value) -> bool {
+    batch.as_text().contains(" crc true attributes 0x30 ")
+}
+
 /// Describes each record's key, value and headers, if the uncompressed `records` are dead letters of a share group.
 /// Their order and their division into batches depend on timing.
 fn dead_letters(mut records: &[u8]) -> Option<Vec<Value>> {

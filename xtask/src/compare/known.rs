@@ -1,6 +1,7 @@
 //! The known differences: the rows of `core/sim/src/known_differences.txt`, which `core::fidelity` also displays.
 
 use super::{
+    batch,
     diff::Difference,
     pair::Outcome,
     request::Request,
@@ -39,7 +40,7 @@ impl Row {
         let mut paths = self.path.split_whitespace();
         self.apis.split_whitespace().any(|pattern| {
             let (name, condition) = pattern.split_once(':').unwrap_or((pattern, ""));
-            matches(name, api.name()) && meets_condition(condition, api, request, outcome)
+            matches(name, api.name()) && meets_condition(condition, api, request, outcome, &difference.path)
         }) && (self.path == difference.path || paths.any(|pattern| matches(pattern, &difference.path)))
             && matches(self.kafka, &difference.kafka)
             && matches(self.lab, &difference.lab)
@@ -58,20 +59,23 @@ impl Row {
 ///
 /// Apache Kafka leaves the group rebalancing after a JoinGroup that lists every protocol more than once. It also partly
 /// applies a WriteTxnMarkers that it rejects for a negative producer id or epoch, and writes one marker for a partition
-/// that is named twice. Once it has stored a state batch that ends at the largest offset, later writes fail.
+/// that is named twice. Once it has stored a state batch that ends at the largest offset, later writes fail. It
+/// locks the transaction markers that it delivers to a share consumer.
 pub fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> bool {
-    let meets = |condition| meets_condition(condition, api, request, outcome);
+    let meets = |condition| meets_condition(condition, api, request, outcome, "");
     match api.name() {
         "JoinGroup" => meets("nothing-once"),
         "WriteTxnMarkers" => meets("negative-producer") || meets("said-twice"),
         "WriteShareGroupState" => meets("largest-offset"),
+        "ShareFetch" => meets("only-markers"),
         _ => false,
     }
 }
 
 /// Whether `request` and its `outcome` meet `condition`, a keyword such as `null-records` that restricts a row of
-/// `known_differences.txt`. An empty condition always holds. Panics on an unknown keyword.
-fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outcome) -> bool {
+/// `known_differences.txt`. `path` is where the responses differ. An empty condition always holds. Panics on an unknown
+/// keyword.
+fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outcome, path: &str) -> bool {
     let fields = &api.request.fields;
     let responses = [outcome.kafka.body(), outcome.lab.body()];
     let error = |response: &Value| response.get(&api.response.fields, "ErrorCode").int();
@@ -84,6 +88,7 @@ fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outc
         "owned-tasks" => *request.body.get(fields, "ActiveTasks") != Value::Null,
         "both-fail" => responses.map(error) == [UNKNOWN_SERVER_ERROR; 2],
         "endpoint-without-tasks" => streams::has_endpoint_without_tasks(api, outcome.lab.body()),
+        "not-ready" => streams::is_not_ready(api, outcome.lab.body(), path),
         "other-topic" => streams::name_different_wrong_topics(api, responses),
         "nothing-once" => any(fields, &request.body, &|_, value| has_only_duplicates(value)),
         "said-twice" => any(fields, &request.body, &|_, value| has_duplicates(value)),
@@ -102,6 +107,9 @@ fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outc
             &request.body,
             &|kind, value| matches!(kind, Kind::Struct(fields) if *value.get(fields, "LastOffset") == Value::Int(i64::MAX)),
         ),
+        "only-markers" => any(&api.response.fields, outcome.kafka.body(), &|kind, value| {
+            matches!(kind, Kind::Records) && !value.items().is_empty() && value.items().iter().all(batch::is_marker)
+        }),
         "no-id" => any(fields, &request.body, &|_, value| *value == Value::Uuid([0; 16])),
         other => panic!("known_differences.txt: unknown condition {other}"),
     }

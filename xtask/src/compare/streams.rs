@@ -13,7 +13,7 @@ use super::{
     groups::{self, CURRENT_EPOCH, MEMBERS, member},
     names::PREFIX,
     pair::Pair,
-    request::Request,
+    request::{Request, plain},
     round::of_round,
     schema::Api,
     value::Value,
@@ -223,6 +223,14 @@ pub fn has_endpoint_without_tasks(api: &Api, response: &Value) -> bool {
     let mut problems = [MISSING_SOURCE_TOPICS, INCORRECTLY_PARTITIONED_TOPICS].into_iter();
     problems.any(|code| status(api, response, code).is_some())
         && !response.get(&api.response.fields, "PartitionsByUserEndpoint").items().is_empty()
+}
+
+/// Whether `path` leads into a group that the `response` to StreamsGroupDescribe reports as not ready.
+pub fn is_not_ready(api: &Api, response: &Value, path: &str) -> bool {
+    response.get(&api.response.fields, "Groups").items().iter().any(|described| {
+        let id = plain(member(described, 2)).replace('"', "");
+        member(described, 3).as_text() == "NotReady" && path.starts_with(&format!("Groups[{id}]"))
+    })
 }
 
 /// Whether two `responses` to a heartbeat each report an internal topic with a wrong partition count, but not the same.
