@@ -60,7 +60,8 @@ impl Row {
 /// Apache Kafka leaves the group rebalancing after a JoinGroup that lists every protocol more than once. It also partly
 /// applies a WriteTxnMarkers that it rejects for a negative producer id or epoch, and writes one marker for a partition
 /// that is named twice. Once it has stored a state batch that ends at the largest offset, later writes fail. It
-/// locks the transaction markers that it delivers to a share consumer.
+/// locks the transaction markers that it delivers to a share consumer, and takes the target of a static member of a
+/// streams group away when it rejects a rival.
 pub fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> bool {
     let meets = |condition| meets_condition(condition, api, request, outcome, "");
     match api.name() {
@@ -68,6 +69,7 @@ pub fn causes_divergence(api: &Api, request: &Request, outcome: &Outcome) -> boo
         "WriteTxnMarkers" => meets("negative-producer") || meets("said-twice"),
         "WriteShareGroupState" => meets("largest-offset"),
         "ShareFetch" => meets("only-markers"),
+        "StreamsGroupHeartbeat" => streams::is_rejected_rival(api, request, outcome.kafka.body()),
         _ => false,
     }
 }

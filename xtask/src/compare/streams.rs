@@ -10,6 +10,7 @@ use fastrand::Rng;
 use serde_json::{Value as Json, json};
 
 use super::{
+    errors,
     groups::{self, CURRENT_EPOCH, MEMBERS, member},
     names::PREFIX,
     pair::Pair,
@@ -223,6 +224,13 @@ pub fn has_endpoint_without_tasks(api: &Api, response: &Value) -> bool {
     let mut problems = [MISSING_SOURCE_TOPICS, INCORRECTLY_PARTITIONED_TOPICS].into_iter();
     problems.any(|code| status(api, response, code).is_some())
         && !response.get(&api.response.fields, "PartitionsByUserEndpoint").items().is_empty()
+}
+
+/// Whether `response` rejects a heartbeat, other than a leave, because its instance ID is in use.
+pub fn is_rejected_rival(api: &Api, request: &Request, response: &Value) -> bool {
+    let error = errors::name(response.get(&api.response.fields, "ErrorCode").int());
+    request.body.get(&api.request.fields, "MemberEpoch").int() >= 0
+        && ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"].contains(&error.as_str())
 }
 
 /// Whether `path` leads into a group that the `response` to StreamsGroupDescribe reports as not ready.
