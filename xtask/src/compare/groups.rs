@@ -197,6 +197,8 @@ pub struct Comparable {
     has_share_member_left: bool,
     /// Whether the state of a share group or its topic may have been replaced or deleted under its share sessions.
     is_share_state_reset: bool,
+    may_have_marker: bool,
+    may_have_deleted_records: bool,
     ties: streams::Ties,
 }
 
@@ -206,7 +208,11 @@ impl Comparable {
         let partitions = || field("Topics").items().iter().flat_map(|topic| member(topic, 1).items());
         self.has_share_member_left |= api.key == 76 && field("MemberEpoch").int() == -1;
         self.is_share_state_reset |= api.key == 20 || (self.has_share_member_left && matches!(api.key, 42 | 91 | 92));
+        self.may_have_marker |= matches!(api.name(), "EndTxn" | "WriteTxnMarkers" | "InitProducerId");
+        self.may_have_deleted_records |= api.name() == "DeleteRecords";
         match api.name() {
+            // The lab archives a marker that follows deleted records, although neither response shows the marker.
+            "ShareFetch" if self.may_have_marker && self.may_have_deleted_records => false,
             "ShareFetch" | "ShareAcknowledge" if self.is_share_state_reset => false,
             // The range assignor has one valid result, which depends on the order of the member IDs. The
             // coordinator generates a random one in version 0, and for a classic member.

@@ -112,6 +112,9 @@ fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outc
         "only-markers" => any(&api.response.fields, outcome.kafka.body(), &|kind, value| {
             matches!(kind, Kind::Records) && !value.items().is_empty() && value.items().iter().all(batch::is_marker)
         }),
+        "long-pattern" => ["TransactionalIdPattern", "SubscribedTopicRegex"]
+            .into_iter()
+            .any(|name| request.body.get(fields, name).as_text().len() > 16 << 10),
         "no-id" => any(fields, &request.body, &|_, value| *value == Value::Uuid([0; 16])),
         other => panic!("known_differences.txt: unknown condition {other}"),
     }
