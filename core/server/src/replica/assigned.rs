@@ -159,6 +159,9 @@ impl ReplicaManager {
                 let [high_watermark, .., cleaned] = self.dirs[at].checkpointed.take(name);
                 log.set_config(settings.log.clone());
                 log.set_cleaned_to(cleaned);
+                // The log has lost committed records, and other records may take their offsets.
+                let is_beyond = high_watermark.is_some_and(|offset| offset > log.log_end_offset());
+                self.dirs[at].checkpointed.are_stale |= is_beyond && !ctx.disk.replays_old_recording();
                 (at, log, high_watermark.unwrap_or(0))
             }
             None if self.awaits_source(key) => return Ok(false),

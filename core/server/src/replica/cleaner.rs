@@ -316,7 +316,14 @@ impl ReplicaManager {
     /// the truncation may have lowered (`LogManager.truncateTo`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
-        let Some(log) = self.partitions.get(&key).map(|partition| &partition.log) else { return };
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
+        // After an unclean election, the old high watermark and log start offset must not apply to the new records.
+        // Kafka leaves them in the files until the next periodic checkpoint.
+        if std::mem::take(&mut partition.has_lost_committed) && !ctx.disk.replays_old_recording() {
+            let _ = self.rewrite_checkpoints(ctx.disk, self.dir_of(key));
+            return;
+        }
+        let log = &self.partitions.get(&key).expect("it was just found").log;
         let may_be_lowered = log.recovery_point() == log.log_end_offset() && !bug!(RecoveryPointOutlivesTruncation);
         if log.cleaned_to().is_some() {
             let _ = self.checkpoint_cleaned(ctx.disk, self.dir_of(key), false);

@@ -43,6 +43,8 @@ pub struct Partition {
     /// The partition's directory, relative to the node's data directory.
     pub dir: String,
     high_watermark: i64,
+    /// Whether a truncation has removed committed records since the checkpoints were written.
+    pub(super) has_lost_committed: bool,
     /// The leader's high watermark, as reported in the last Fetch response that this follower received. It is used to
     /// compute the follower's lag. The value is -1 on a leader, and until the current leader's first response.
     pub(super) leader_high_watermark: i64,
@@ -113,6 +115,7 @@ impl Partition {
             offline: None,
             dir,
             high_watermark,
+            has_lost_committed: false,
             leader_high_watermark: -1,
             last_flush: Time::ZERO,
             cut: VecDeque::new(),
@@ -297,6 +300,7 @@ impl Partition {
         let is_remote = (self.log.log_start_offset()..self.log.local_log_start_offset()).contains(&to);
         self.log.truncate_to(ctx.disk, to)?;
         let to = if is_remote { self.log.log_end_offset() } else { to };
+        self.has_lost_committed |= to < self.high_watermark;
         self.high_watermark = self.high_watermark.min(to);
         self.cut.extend(lost);
         while self.cut.len() > RecordView::CUT {
@@ -317,6 +321,7 @@ impl Partition {
     ) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         self.log.truncate_fully_and_start_at(ctx.disk, offset)?;
+        self.has_lost_committed |= offset < self.high_watermark;
         self.high_watermark = offset;
         let partition = &self.name;
         ctx.out.note(|| EventKind::Truncated { partition: partition.clone(), from, to: offset, why: why() });
@@ -332,6 +337,7 @@ impl Partition {
     ) -> Result<(), DiskError> {
         self.log.restart_from_remote(ctx.disk, state, log_start)?;
         let (log_start_offset, local_log_start_offset) = (self.log.log_start_offset(), self.log.log_end_offset());
+        self.has_lost_committed |= local_log_start_offset < self.high_watermark;
         self.high_watermark = local_log_start_offset;
         ctx.out.note(|| TieredChange::Rebuilt { log_start_offset, local_log_start_offset }.of(&self.name));
         self.remote_succeeded(Operation::Rebuild);
