@@ -16,7 +16,6 @@
 //! | `metadata NODE` | prints the brokers and leaders in that broker's Metadata response |
 //! | `kafka-transactions list`, ... | runs a Kafka tool to completion |
 //! | `break-disk 1 orders-0`, `mend-disk 1 orders-0` | makes every access to a node's file or directory fail, or undoes that |
-//! | `swap-store 1` | shows a running broker an empty object store, until `heal` |
 //! | `files 1 orders-0` | lists the files in a directory |
 //! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | prints that part of the cluster view |
 //! | `view remote-errors` | prints the error of each replica for which remote storage is failing |
@@ -135,7 +134,6 @@ impl Script {
             "delete" => delete(world, &words, out),
             "break-disk" => break_disk(world, &words, Some("input/output error")),
             "mend-disk" => break_disk(world, &words, None),
-            "swap-store" => world.swap_store(parse_node(words.first().ok_or("swap-store needs a broker")?)?),
             "files" => files(world, &words, out),
             "view" => view(&world.view(), words.first().map_or("", String::as_str), out),
             "processed" => {

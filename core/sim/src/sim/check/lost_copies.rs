@@ -10,7 +10,7 @@ use lab_runtime::seam::Now;
 use lab_server::replica::PartitionKey;
 
 use super::{
-    Findings,
+    Exemption, Findings,
     remote_tier::{RemoteTier, Segment},
 };
 
@@ -53,7 +53,8 @@ impl LostCopies {
         let newest = segment.batches().map(|batch| batch.header.max_timestamp).max().unwrap_or(-1);
         let age_ms = now.wall_ms.saturating_sub(newest);
         let is_due = segment.end_offset < remote.released(key) || history.retention_ms.is_some_and(|it| age_ms > it);
-        if !is_due {
+        // Without the record of its end, a copy counts as interrupted.
+        if !is_due && !found.waive(Exemption::LostRemoteMetadata, segment.end_offset < remote.unlisted_below(key)) {
             let detail = format!("{id} deleted {}, aged {age_ms} ms, which the log start has not passed", segment.name);
             found.add("an unclean election deletes no remote segment", detail);
         }

@@ -112,7 +112,7 @@ impl Fuzz {
         Some(())
     }
 
-    fn load_all(&mut self, records_per_second: Range<u32>) {
+    pub(super) fn load_all(&mut self, records_per_second: Range<u32>) {
         for producer in self.producers() {
             let rate = self.rng.u32(records_per_second.clone());
             self.load(producer, rate);

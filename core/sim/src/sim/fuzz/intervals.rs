@@ -12,7 +12,7 @@ const MINUTE: u64 = 60_000;
 const HOUR: u64 = 60 * MINUTE;
 
 /// The settings that are independent of each other.
-const RANGES: [(&str, RangeInclusive<u64>); 31] = [
+const RANGES: [(&str, RangeInclusive<u64>); 30] = [
     // Background tasks.
     ("log.retention.check.interval.ms", 50..=5 * MINUTE),
     ("log.flush.scheduler.interval.ms", 100..=10 * MINUTE),
@@ -45,7 +45,6 @@ const RANGES: [(&str, RangeInclusive<u64>); 31] = [
     ("remote.fetch.max.wait.ms", 300..=5000),
     ("remote.list.offsets.request.timeout.ms", 1000..=MINUTE),
     // Clients.
-    ("retry.backoff.ms", 50..=1000),
     ("metadata.max.age.ms", 1000..=MINUTE),
     ("auto.commit.interval.ms", 500..=30_000),
 ];

@@ -7,7 +7,7 @@ use lab_common::{
 };
 use lab_runtime::{
     seam::Time,
-    view::{Action, BrokerState, ClusterView, DirectoryFault, FileDamage},
+    view::{Action, BrokerState, ClusterView, DirectoryFault, FileDamage, ProcessState, RemoteSegmentState},
 };
 use lab_server::node::log_dirs;
 use lab_storage::{disk::Disk, log::checkpoint};
@@ -30,25 +30,46 @@ impl Fuzz {
         let choice = self.rng.u8(..10);
         let nodes = if choice == 0 { &scenario.controllers } else { &scenario.brokers };
         let node = nodes[random::index(&mut self.rng, nodes.len())];
-        self.bring_down(node)?;
-        let undo = match choice {
-            1 | 2 => self.withhold_disk(node),
-            // Nothing distinguishes an empty store from one that has never been used.
-            3..=5 if self.world.remote.objects().keys().any(|key| key.ends_with(".log")) => {
-                self.act(Action::WithholdStore { node });
-                vec![Action::Kill { node }, Action::Start { node }]
-            }
-            _ => {
-                self.damage_files(node);
-                Vec::new()
-            }
-        };
-        self.act(Action::Start { node });
         self.faults += 1;
         // After a crash, a broker can register only once its session has expired.
-        let session_ms = self.world.scenario().node_config.broker_session_timeout_ms;
-        let at = self.world.now().plus_ms(self.rng.u64(..session_ms + 15_000));
+        let lasts_ms = self.rng.u64(..self.world.scenario().node_config.broker_session_timeout_ms + 15_000);
+        if (3..=5).contains(&choice) && can_recognize_store(&self.world.view()) {
+            return self.start_without_store(node, lasts_ms).map(|()| Vec::new());
+        }
+        if self.rng.u8(..5) == 0 {
+            self.act(Action::PowerLoss { node });
+        }
+        self.bring_down(node)?;
+        let mut undo = Vec::new();
+        if (1..=2).contains(&choice) {
+            undo = self.withhold_disk(node);
+        } else {
+            self.damage_files(node);
+        }
+        self.act(Action::Start { node });
+        let at = self.world.now().plus_ms(lasts_ms);
         Some(undo.into_iter().map(|action| (at, action)).collect())
+    }
+
+    /// Runs broker `node` with an empty store for `ms`. No other fault begins meanwhile, because a cluster that also loses
+    /// `__remote_log_metadata` takes the empty store for its own.
+    fn start_without_store(&mut self, node: NodeId, ms: u64) -> Option<()> {
+        // A broker that is down may have lost its disk.
+        if !self.is_running(node) {
+            return Some(());
+        }
+        self.bring_down(node)?;
+        self.act(Action::WithholdStore { node });
+        self.act(Action::Start { node });
+        self.load_all(1..3);
+        self.advance_to(self.world.now().plus_ms(ms))?;
+        if self.rng.bool() {
+            self.act(Action::Heal);
+        } else {
+            self.act(Action::Kill { node });
+            self.act(Action::Start { node });
+        }
+        Some(())
     }
 
     /// Mounts every withheld disk again, which takes a restart.
@@ -106,22 +127,21 @@ impl Fuzz {
         logs.into_iter().filter(|_| is_unusable).map(|(_, directory)| directory).collect()
     }
 
-    /// Ends the process of `node`, if it has one, with a clean shutdown, a crash or a power loss.
+    /// Ends the process of `node`, if it has one, with a clean shutdown or a crash.
     fn bring_down(&mut self, node: NodeId) -> Option<()> {
-        match self.rng.u8(..5) {
-            0 | 1 => {
-                self.act(Action::Stop { node });
-                let limit = self.world.now().plus_ms(SHUTDOWN_MS);
-                let is_running = |fuzz: &Self| fuzz.world.nodes.iter().any(|it| it.id == node && it.process.is_some());
-                while is_running(self) && self.world.now() < limit {
-                    self.advance_to(self.world.now().plus_ms(100))?;
-                }
+        if self.rng.bool() {
+            self.act(Action::Stop { node });
+            let limit = self.world.now().plus_ms(SHUTDOWN_MS);
+            while self.is_running(node) && self.world.now() < limit {
+                self.advance_to(self.world.now().plus_ms(100))?;
             }
-            2 => _ = self.act(Action::PowerLoss { node }),
-            _ => {}
         }
         self.act(Action::Kill { node });
         Some(())
+    }
+
+    fn is_running(&self, id: NodeId) -> bool {
+        self.world.nodes.iter().any(|node| node.id == id && node.process.is_some())
     }
 
     fn withhold_disk(&mut self, node: NodeId) -> Vec<Action> {
@@ -153,4 +173,18 @@ impl Fuzz {
         let damage = DAMAGES[random::index(&mut self.rng, DAMAGES.len())];
         self.act(Action::DamageFiles { node, pattern, damage });
     }
+}
+
+/// Whether the cluster can tell its store from an empty one. Every replica of `__remote_log_metadata` must be in sync, and
+/// a copy must be listed.
+fn can_recognize_store(view: &ClusterView) -> bool {
+    let headline = view.headline();
+    let mut metadata = headline.iter().map(|it| &it.partition).filter(|it| it.name.topic == "__remote_log_metadata");
+    let brokers =
+        view.nodes.iter().filter(|node| node.process == ProcessState::Alive).filter_map(|it| it.broker.as_ref());
+    let tiers = brokers.flat_map(|broker| &broker.replicas).filter_map(|replica| replica.tiered.as_ref());
+    let mut segments = tiers.flat_map(|tier| &tier.segments);
+    !headline.is_empty()
+        && metadata.all(|it| it.leader >= 0 && it.isr.len() == it.replicas.len())
+        && segments.any(|segment| segment.state == RemoteSegmentState::CopyFinished)
 }

@@ -207,16 +207,15 @@ impl World {
         Ok(())
     }
 
-    /// Gives the next process of broker `id` an empty store of its own.
+    /// Gives the process of broker `id` an empty store of its own. If the broker is down, its next process gets it.
     pub(in crate::sim) fn withhold_store(&mut self, id: NodeId) -> Result<(), String> {
         let ix = self.broker_index(id)?;
         if !self.scenario.has_remote_storage() {
             return Err(NO_STORE.into());
         }
-        if self.nodes[ix].process.is_some() {
-            return Err(format!("broker {id} is running; stop it before you withhold its store"));
-        }
-        self.remote.stand_ins.insert((ix, self.nodes[ix].incarnation + 1), RemoteStore::default());
+        let node = &self.nodes[ix];
+        let incarnation = node.incarnation + u32::from(node.process.is_none());
+        self.remote.stand_ins.insert((ix, incarnation), RemoteStore::default());
         Ok(())
     }
 
@@ -225,13 +224,6 @@ impl World {
         if self.remote.fault() != RemoteStorageFault::None {
             self.set_remote_fault(RemoteStorageFault::None).expect("only an existing store has a fault");
         }
-    }
-
-    /// Shows the running broker `id` an empty store of its own, until it ends or the faults are healed.
-    pub(in crate::sim) fn swap_store(&mut self, id: NodeId) -> Result<(), String> {
-        let ix = self.index(id).ok_or_else(|| format!("there is no node {id}"))?;
-        self.remote.stand_ins.insert((ix, self.nodes[ix].incarnation), RemoteStore::default());
-        Ok(())
     }
 
     pub(in crate::sim) fn remote_storage_view(&self) -> Option<Box<RemoteStorageView>> {
