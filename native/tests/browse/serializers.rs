@@ -73,7 +73,7 @@ fn each_format_is_encoded_decoded_and_filtered() {
             assert!(value.format == format && value.problem.as_ref().unwrap().contains(cause), "{value:?}");
         }
         let copy = browser.create("copy", 1, &[]);
-        let dump = |topic: &str| format!("kafka-lab consume {topic} --exit --json --decode --bootstrap $B");
+        let dump = |topic: &str| format!("kafka-lab consume {topic} --exit --json --schemas any --bootstrap $B");
         shell(&format!("{} | kafka-lab produce {copy} --input json --bootstrap $B", dump(&topic)));
         assert_eq!(shell(&dump(&copy)).replace(&copy, &topic), shell(&dump(&topic)));
         let last: Value = serde_json::from_str(shell(&dump(&topic)).lines().last().unwrap()).unwrap();

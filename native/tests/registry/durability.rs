@@ -35,7 +35,8 @@ fn register(registry: &Registry, name: &str) -> (i64, String) {
 }
 
 fn once(api: &str) -> RequestFault {
-    RequestFault { api: api.into(), count: Some(1), ..Default::default() }
+    let client_id = Some("kafka-lab-schema-registry".into());
+    RequestFault { api: api.into(), client_id, count: Some(1), ..Default::default() }
 }
 
 fn wait_for_faults(cluster: &TestCluster) {
