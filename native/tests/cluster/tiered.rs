@@ -58,6 +58,13 @@ impl Tiered {
         files(&self.cluster.dir.path().join(dir), suffix)
     }
 
+    /// Returns the files in the store whose names end with `suffix`, apart from its marker.
+    fn segment_objects(&self, suffix: &str) -> Vec<PathBuf> {
+        let mut files = self.files("remote-storage", suffix);
+        files.retain(|path| !path.to_string_lossy().contains("kafka-lab-store-"));
+        files
+    }
+
     fn local_segments(&self) -> Vec<PathBuf> {
         self.files("node-1/data/orders-0", ".log")
     }
@@ -109,9 +116,9 @@ fn freeze_during_an_upload(tiered: &mut Tiered) -> bool {
     tiered.cluster.control(&["remote-storage", "slow", "100"]);
     let began = Instant::now();
     while tiered.local_segments().len() > 1 && began.elapsed() < DEADLINE {
-        if !tiered.files("remote-storage", ".tmp").is_empty() {
+        if !tiered.segment_objects(".tmp").is_empty() {
             kill_process(pid, Signal::STOP).unwrap();
-            if !tiered.files("remote-storage", ".tmp").is_empty() {
+            if !tiered.segment_objects(".tmp").is_empty() {
                 return true;
             }
             kill_process(pid, Signal::CONT).unwrap();
@@ -130,12 +137,9 @@ fn a_broker_that_is_killed_during_an_upload_loses_nothing() {
     }
     tiered.produce();
     tiered.assert_all_is_read_from_the_store();
-    until("the unfinished copy to be deleted", || tiered.files("remote-storage", ".tmp").is_empty().then_some(()));
+    until("the unfinished copy to be deleted", || tiered.segment_objects(".tmp").is_empty().then_some(()));
     tiered.cluster.control(&["topics", "delete", "orders"]);
-    let is_marker = |path: &PathBuf| path.to_string_lossy().contains("/kafka-lab-store-");
-    until("the topic's objects to be deleted", || {
-        tiered.files("remote-storage", "").iter().all(is_marker).then_some(())
-    });
+    until("the topic's objects to be deleted", || tiered.segment_objects("").is_empty().then_some(()));
 }
 
 #[test]
