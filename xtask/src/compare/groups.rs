@@ -34,6 +34,10 @@ pub const MEMBERS: [&str; 2] = ["m1", "m2"];
 pub const TOPIC: i8 = 2;
 pub const GROUP: i8 = 32;
 
+// The types of acknowledgements (`AcknowledgeType`).
+const RELEASE: i64 = 2;
+const REJECT: i64 = 3;
+
 /// Whether the API belongs to consumer, share or streams groups.
 pub fn is_modern(key: i16) -> bool {
     matches!(key, 68 | 69 | 76..=79 | 83..=93)
@@ -50,15 +54,15 @@ pub fn continues_in_background(api: &Api, request: &Request, outcome: &Outcome) 
         || *field("SubscribedTopicRegex") != Value::Null
         || [-1, CURRENT_EPOCH - 2].contains(&field("ShareSessionEpoch").int())
         || api.key == 76
-        || (matches!(api.key, 78 | 79) && rejects_records(field("Topics")))
+        || (matches!(api.key, 78 | 79) && acknowledges(field("Topics"), REJECT))
         || streams::awaits_topics(api, outcome.kafka.body())
 }
 
-fn rejects_records(topics: &Value) -> bool {
-    const REJECT: Value = Value::Int(3);
+/// Whether `topics` has an acknowledgement of the type `kind`.
+fn acknowledges(topics: &Value, kind: i64) -> bool {
     let partitions = topics.items().iter().flat_map(|topic| member(topic, 1).items());
     let fields = partitions.flat_map(|partition| if let Value::Struct(fields) = partition { &fields[..] } else { &[] });
-    fields.flat_map(Value::items).any(|batch| member(batch, 2).items().contains(&REJECT))
+    fields.flat_map(Value::items).any(|batch| member(batch, 2).items().contains(&Value::Int(kind)))
 }
 
 /// Returns the request that sets `settings` on the resource `name` of type `kind`.
@@ -197,7 +201,7 @@ pub struct Comparable {
     has_share_member_left: bool,
     /// Whether the state of a share group or its topic may have been replaced or deleted under its share sessions.
     is_share_state_reset: bool,
-    may_have_marker: bool,
+    may_have_released_records: bool,
     may_have_deleted_records: bool,
     ties: streams::Ties,
 }
@@ -208,11 +212,11 @@ impl Comparable {
         let partitions = || field("Topics").items().iter().flat_map(|topic| member(topic, 1).items());
         self.has_share_member_left |= api.key == 76 && field("MemberEpoch").int() == -1;
         self.is_share_state_reset |= api.key == 20 || (self.has_share_member_left && matches!(api.key, 42 | 91 | 92));
-        self.may_have_marker |= matches!(api.name(), "EndTxn" | "WriteTxnMarkers" | "InitProducerId");
+        self.may_have_released_records |= matches!(api.key, 78 | 79) && acknowledges(field("Topics"), RELEASE);
         self.may_have_deleted_records |= api.name() == "DeleteRecords";
         match api.name() {
-            // The lab archives a marker that follows deleted records, although neither response shows the marker.
-            "ShareFetch" if self.may_have_marker && self.may_have_deleted_records => false,
+            // The two sides store at different times that a deleted record is archived.
+            "ShareFetch" if self.may_have_released_records && self.may_have_deleted_records => false,
             "ShareFetch" | "ShareAcknowledge" if self.is_share_state_reset => false,
             // The range assignor has one valid result, which depends on the order of the member IDs. The
             // coordinator generates a random one in version 0, and for a classic member.

@@ -73,7 +73,7 @@ impl Normalizer<'_> {
             (Kind::Struct(fields), _) => self.sorted_struct(fields, value),
             (Kind::Array(element), Value::Array(items)) => {
                 let items = items.iter().filter(|item| self.is_ours(item)).map(|item| self.sorted(element, item));
-                let mut items: Vec<(String, Value)> = items.map(|item| (self.sort_key(&item), item)).collect();
+                let mut items: Vec<(String, Value)> = items.map(|item| (self.item_key(element, &item), item)).collect();
                 items.sort_by(|(left, _), (right, _)| left.cmp(right));
                 // After a write that was too large, Kafka describes the member twice.
                 let is_member = matches!(&**element, Kind::Struct(fields) if fields[0].name == "MemberId");
@@ -106,6 +106,13 @@ impl Normalizer<'_> {
             Value::Struct(values) => !values.iter().any(of_another),
             _ => !of_another(item),
         }
+    }
+
+    /// Returns the sort key of an `item` of the type `element`, without its error message, whose wording may differ.
+    fn item_key(&self, element: &Kind, item: &Value) -> String {
+        let (Kind::Struct(fields), Value::Struct(values)) = (element, item) else { return self.sort_key(item) };
+        let compared = fields.iter().zip(values).filter(|(field, _)| !field.name.ends_with("ErrorMessage"));
+        compared.map(|(_, value)| self.sort_key(value) + ",").collect()
     }
 
     /// Returns the key by which an `item` of a response array is sorted. The key uses placeholders instead of
