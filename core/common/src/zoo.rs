@@ -280,8 +280,6 @@ bugs! {
         CleaningOutlivesMoveStart,
         /// Injected bug: A replica switches to its new log directory before the controller has recorded it (KIP-858).
         MoveBeforeAssignment,
-        /// Injected bug: A cancelled move leaves the controller with the destination as the replica's directory.
-        CancelledMoveUnreported,
     }
     "compaction" {
         /// Injected bug: Compaction removes the newest value of a key along with the older ones.
@@ -458,8 +456,8 @@ bugs! {
         SplitBatchRenumbered,
         /// Injected bug: The parts of a split batch do not belong to its transaction.
         SplitLeavesTransaction,
-        /// Injected bug: A transaction commits although a part of a split batch has failed.
-        FailedPartCommitted,
+        /// Injected bug: A transaction commits although one of its batches has failed.
+        FailedBatchCommitted,
         /// Injected bug: A consumer commits offsets of records that it has fetched but not returned to the application
         /// (KAFKA-2942).
         CommitOfUnread,

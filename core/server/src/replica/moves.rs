@@ -372,9 +372,7 @@ impl ReplicaManager {
             files.iter().for_each(|file| ctx.disk.close(*file));
         } else {
             self.dirs[it.to].logs -= 1;
-            if !bug!(CancelledMoveUnreported) {
-                self.unreported.insert(key);
-            }
+            self.unreported.insert(key);
             ctx.out.note(|| event(it.to, Some(&self.partitions[&key].name), DirectoryChange::MoveCancelled));
         }
         Some(it)

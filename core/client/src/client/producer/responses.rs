@@ -190,9 +190,7 @@ impl Producer {
         error: ErrorCode,
         why: &str,
     ) {
-        if !(batch.is_part && bug!(FailedPartCommitted)) {
-            self.must_abort(ctx, error);
-        }
+        self.must_abort(ctx, error);
         let partition = TopicPartition::new(topic, partition);
         ctx.out.trace_because(batch.cause, || EventKind::BatchFailed {
             partition: partition.clone(),

@@ -138,6 +138,9 @@ impl Producer {
     /// Aborts the transaction because part of it failed with `error`. With manual transactions, enters an error state
     /// instead (`maybeTransitionToErrorState`).
     pub(super) fn must_abort(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
+        if bug!(FailedBatchCommitted) {
+            return;
+        }
         if self.calls.is_manual {
             self.enter_error_state(ctx, error, is_fatal(error));
         } else if matches!(self.transactions.phase, Phase::Open { .. } | Phase::Ending { .. }) {

@@ -170,7 +170,10 @@ impl Retention {
                 found.add("the cleaner finishes its work", detail);
             }
             let Ok(retention_ms) = u64::try_from(seen.retention_ms) else { continue };
-            let is_due = idle_ms > retention_ms.saturating_add(overdue_ms);
+            // A tiered segment is copied in one run of the remote tasks, and expires in another (`RLMExpirationTask`).
+            let tasks_ms =
+                partition.log.config().tiering.map_or(0, |_| remote_task_interval_ms(broker).saturating_mul(2));
+            let is_due = idle_ms > retention_ms.saturating_add(overdue_ms).saturating_add(tasks_ms);
             let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
             if is_due && start < end && partition.high_watermark() == end {
                 let detail = format!("{} on {id} keeps {start} to {end} after {idle_ms} ms idle", partition.name);
@@ -178,4 +181,9 @@ impl Retention {
             }
         }
     }
+}
+
+fn remote_task_interval_ms(broker: &Broker) -> u64 {
+    let configured = broker.config().static_value("remote.log.manager.task.interval.ms");
+    configured.and_then(|ms| ms.parse().ok()).unwrap_or(30_000)
 }

@@ -108,13 +108,14 @@ impl Fuzz {
 
     /// Makes the store fail one operation for one object of each segment, and gives the brokers a reason to try it.
     fn fail_object(&mut self, partition: &TopicPartition) -> Option<()> {
-        let operation = RemoteOperation::ALL[random::index(&mut self.rng, RemoteOperation::ALL.len())];
-        // Only a segment with an aborted transaction has a transaction index.
-        let has_aborts = self.world.scenario().name.contains(".aborts=");
-        let objects = RemoteObject::ALL.into_iter().filter(|it| *it != RemoteObject::TransactionIndex);
-        let objects: Vec<_> =
-            objects.chain(vec![RemoteObject::TransactionIndex; if has_aborts { 4 } else { 0 }]).collect();
-        let object = objects[random::index(&mut self.rng, objects.len())];
+        let mut operation = RemoteOperation::ALL[random::index(&mut self.rng, RemoteOperation::ALL.len())];
+        let mut object = RemoteObject::ALL[random::index(&mut self.rng, RemoteObject::ALL.len())];
+        // Few clusters have a transaction index and a consumer that needs it, so those try it often.
+        let text = &self.world.scenario().name;
+        if text.contains(".aborts=") && text.contains("read_committed") && self.rng.bool() {
+            operation = RemoteOperation::Get;
+            object = RemoteObject::TransactionIndex;
+        }
         self.act(Action::RemoteStorage { fault: RemoteStorageFault::FailObject { operation, object } });
         self.produce_for(3000)?;
         let state = headline(&self.world, partition)?;
