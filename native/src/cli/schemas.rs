@@ -19,7 +19,7 @@ use crate::{
 /// The variables of the lab's own commands.
 const OWN_URL: &str = "KAFKA_LAB_SCHEMA_REGISTRY_URL";
 const OWN_USER_INFO: &str = "KAFKA_LAB_SCHEMA_REGISTRY_USER_INFO";
-/// The variables that a command does not inherit through `dev` or `practice run`, because they belong to another cluster.
+/// The variables that `dev` and `practice run` remove, because inherited values belong to another cluster.
 pub(super) const OWN_VARIABLES: [&str; 2] = [OWN_URL, OWN_USER_INFO];
 /// The variables of other programs, which may lead to a production registry. `dev` and `practice run` set the first.
 pub(super) const SHARED_URL: &str = "SCHEMA_REGISTRY_URL";
