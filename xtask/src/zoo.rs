@@ -177,8 +177,11 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a_revoked_permission_applies_to_the_idle_partitions_of_a_fetch_session",
         "the fuzzer misses it for an unknown reason",
     ),
-    ("SplitRepeatsSequence", "sim/split-batch.txt", "generated batches stay below the size limit"),
-    ("SplitBatchRenumbered", "sim/split-batch.txt", "generated batches stay below the size limit"),
+    (
+        "SplitBatchRenumbered",
+        "sim/split-batch.txt",
+        "the size limit has to be lowered while an appended batch waits for its retry",
+    ),
     (
         "FailedDirectoryUnreported",
         "sim/log-dirs-invariants.txt",

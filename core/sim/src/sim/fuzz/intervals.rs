@@ -74,9 +74,10 @@ impl Generator {
             self.within("broker.heartbeat.interval.ms", 300..=session_ms / 3);
         }
         // `KafkaConfig.validateValues`: a fetch waits no longer than the lag limit and the socket's time-out.
+        let mut wait_ms = scenario.node_config.replica_fetch_wait_max_ms;
         if self.rng.bool() {
             let lag_ms = self.within("replica.lag.time.max.ms", 1500..=MINUTE);
-            let wait_ms = self.within("replica.fetch.wait.max.ms", 200..=(lag_ms / 2).min(5000));
+            wait_ms = self.within("replica.fetch.wait.max.ms", 200..=(lag_ms / 2).min(5000));
             self.within("replica.socket.timeout.ms", wait_ms + 1000..=MINUTE);
         }
         // A member's session is at least `group.min.session.timeout.ms`.
@@ -84,9 +85,10 @@ impl Generator {
             let session_ms = self.within("session.timeout.ms", 6000..=MINUTE);
             self.within("heartbeat.interval.ms", 500..=session_ms / 3);
         }
+        // A follower whose idle fetch times out never learns the high watermark (`BrokerBlockingSender`).
         for broker in &scenario.brokers {
             if self.rng.bool() {
-                self.within(&format!("{broker}.request.timeout.ms"), 1500..=MINUTE);
+                self.within(&format!("{broker}.request.timeout.ms"), wait_ms.max(500) + 1000..=MINUTE);
             }
         }
         // `KafkaProducer.configureDeliveryTimeout`.

@@ -81,12 +81,13 @@ impl Fuzz {
         }
     }
 
-    /// Removes a log of each replica that keeps its partition leaderless until an operator decides, and restarts its broker.
-    /// Returns whether there was one.
+    /// Removes a log of each replica that stays offline until an operator decides, and restarts its broker. Returns whether
+    /// there was one.
     pub(super) fn remove_damaged_logs(&mut self, view: &ClusterView) -> bool {
         let mut removals = Vec::new();
-        for partition in view.headline().into_iter().map(|it| it.partition).filter(|it| it.leader < 0) {
-            for &node in &partition.replicas {
+        for partition in view.headline().into_iter().map(|it| it.partition) {
+            // A broker replaces any other such log by itself.
+            for &node in partition.replicas.iter().filter(|id| partition.leader < 0 || partition.elr.contains(id)) {
                 let directories = self.unusable_logs(node, &partition.name);
                 if !directories.is_empty() {
                     let directory = directories[random::index(&mut self.rng, directories.len())];
