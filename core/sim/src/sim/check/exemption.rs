@@ -28,6 +28,7 @@ pub(in crate::sim) enum Exemption {
     Reprocessing,
     CompactedBeforeLoss,
     LostRemoteMetadata,
+    ExpiredWhileLost,
     // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
     Seek,
     OverwrittenOffset,
@@ -67,6 +68,7 @@ impl Exemption {
             Self::Reprocessing => "reprocessing",
             Self::CompactedBeforeLoss => "compacted before a loss",
             Self::LostRemoteMetadata => "lost remote metadata",
+            Self::ExpiredWhileLost => "expired while lost",
             Self::Seek => "seek",
             Self::OverwrittenOffset => "overwritten offset",
             Self::DeletedOffsets => "deleted offsets",

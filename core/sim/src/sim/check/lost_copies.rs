@@ -45,16 +45,23 @@ impl LostCopies {
         &self,
         id: NodeId,
         (key, segment): (PartitionKey, &Segment),
-        remote: &RemoteTier,
+        remote: &mut RemoteTier,
         now: Now,
         found: &mut Findings,
     ) {
         let Some(history) = self.0.get(&key).filter(|history| history.segments.contains(&segment.name)) else { return };
         let newest = segment.batches().map(|batch| batch.header.max_timestamp).max().unwrap_or(-1);
         let age_ms = now.wall_ms.saturating_sub(newest);
-        let is_due = segment.end_offset < remote.released(key) || history.retention_ms.is_some_and(|it| age_ms > it);
+        if segment.end_offset < remote.released(key) {
+            return;
+        }
+        // A log that returns later finds these records expired, although no log start offset has passed them.
+        if found.waive(Exemption::ExpiredWhileLost, history.retention_ms.is_some_and(|limit| age_ms > limit)) {
+            remote.release(key, segment.end_offset + 1);
+            return;
+        }
         // Without the record of its end, a copy counts as interrupted.
-        if !is_due && !found.waive(Exemption::LostRemoteMetadata, segment.end_offset < remote.unlisted_below(key)) {
+        if !found.waive(Exemption::LostRemoteMetadata, segment.end_offset < remote.unlisted_below(key)) {
             let detail = format!("{id} deleted {}, aged {age_ms} ms, which the log start has not passed", segment.name);
             found.add("an unclean election deletes no remote segment", detail);
         }

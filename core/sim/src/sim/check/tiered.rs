@@ -167,7 +167,7 @@ impl Checks {
         if !is_tiered || self.ledger.newest(partition).is_none() {
             return;
         }
-        self.lost_copies.deleted(id, (partition, &segment), &self.remote, now, found);
+        self.lost_copies.deleted(id, (partition, &segment), &mut self.remote, now, found);
         let (released, others) = (self.remote.released(partition), self.remote.segments(partition));
         let is_needed = |batch: &Batch| {
             let offset = batch.header.last_offset();
