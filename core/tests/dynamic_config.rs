@@ -94,7 +94,7 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
 ];
 
 /// The dynamic broker settings that have their own test instead of an entry in `CASES`. Most of those tests are in this
-/// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`. `cordoned.log.dirs` is
+/// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/suite/settings.rs`. `cordoned.log.dirs` is
 /// tested in `core/testdata/sim/cordon.txt`, and tiered storage in the scripts `tiered-*.txt` beside it. The recorded
 /// responses in `core/testdata/answers` cover dead letters, streams groups and `max.decompressed.message.bytes`.
 const TESTED_SEPARATELY: &[&str] = &[
@@ -313,7 +313,7 @@ fn a_change_at_run_time_acts_like_the_same_line_in_the_file() {
 #[test]
 fn every_dynamic_key_that_is_reported_to_work_has_a_test() {
     let dynamic = table::keys(Scope::Broker).iter().filter(|key| key.update != Update::ReadOnly).map(|key| key.name);
-    // The simulator has no key stores. `native/tests/tls.rs` tests that a change reloads a listener's stores.
+    // The simulator has no key stores. `native/tests/suite/tls.rs` tests that a change reloads a listener's stores.
     let simulated = dynamic.filter(|key| !key.starts_with("ssl."));
     let reported: BTreeSet<&str> = simulated.filter(|key| without_effect(Scope::Broker, key).is_none()).collect();
     let tested = CASES.iter().map(|case| case.0).chain(TESTED_SEPARATELY.iter().copied()).collect();

@@ -3,10 +3,10 @@
 //! Each page has its own home directory and its own network and PID namespaces. So pages can use the default ports at
 //! the same time, and the kernel ends every process that a page started, including those that detached.
 
-#[path = "cluster/lab.rs"]
+#[path = "support/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
-#[path = "cluster/skip.rs"]
+#[path = "support/skip.rs"]
 mod skip;
 
 use std::{

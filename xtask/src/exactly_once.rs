@@ -1,7 +1,7 @@
 //! `cargo xtask exactly-once`: runs Kafka's own consume-transform-produce applications on three Kafka Lab nodes, or
 //! Apache Kafka nodes with `--kafka`, while nodes and applications are killed in turn with `kill -9`. The output is
 //! compared with the results computed from the input: none may be lost or duplicated. Finally it runs a longer version
-//! of `native/tests/money.rs`, which transfers money between accounts with core's own clients.
+//! of `native/tests/suite/money.rs`, which transfers money between accounts with core's own clients.
 
 mod copier;
 mod faults;
@@ -113,12 +113,12 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
     if moves_money { money(&binary, options.seconds) } else { Ok(()) }
 }
 
-/// Runs `native/tests/money.rs`, which transfers money between accounts in transactions, against `binary` for
+/// Runs `native/tests/suite/money.rs`, which transfers money between accounts in transactions, against `binary` for
 /// `seconds`. The test prints its own metrics.
 fn money(binary: &Path, seconds: u64) -> Result<()> {
     print_status(&format!("exactly-once: {MONEY}"));
     let sh = tools::shell()?;
-    let test = cargo::test_checked(&sh).args(["--quiet", "--test", MONEY, "--", "--nocapture"]);
+    let test = cargo::test_checked(&sh).args(["--quiet", "--test=suite", "--", "--nocapture", "money::"]);
     Ok(test.env("KAFKA_LAB", binary.canonicalize()?).env("SECONDS", seconds.to_string()).quiet().run()?)
 }
 

@@ -1,6 +1,6 @@
 //! `cargo xtask releases`: the client commands against real releases of Apache Kafka.
 //!
-//! The commands and their expected results are those of `native/tests/client_commands.rs`, which CI runs against a proxy.
+//! The commands and their expected results are those of `native/tests/suite/client_commands.rs`, which CI runs against a proxy.
 
 use std::{
     net::TcpStream,
@@ -38,7 +38,7 @@ fn test(version: &str, variable: &str, kafka: &Peer) -> Result<()> {
     let status = Command::new("cargo")
         .args(["test", "--quiet"])
         .args(HOST)
-        .args(["--test", "client_commands", "commands_work_with_other_releases"])
+        .args(["--test=suite", "client_commands::commands_work_with_other_releases"])
         .env(variable, &kafka.bootstrap)
         .current_dir(crate::root())
         .status()?;

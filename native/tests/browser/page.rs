@@ -14,7 +14,7 @@ use std::{
 use fantoccini::{Client, ClientBuilder, wd::WebDriverCompatibleCommand};
 use serde_json::{Value, json};
 
-#[path = "../cluster/ports.rs"]
+#[path = "../support/ports.rs"]
 mod ports;
 
 pub use ports::free_ports;

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::page::{WAIT_TIMEOUT, free_ports};
 
-#[path = "../cluster/skip.rs"]
+#[path = "../support/skip.rs"]
 pub mod skip;
 
 /// A `kafka-lab` process owned by one test, terminated by pid when the test ends.

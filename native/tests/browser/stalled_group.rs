@@ -1,6 +1,6 @@
 //! A developer finds the record that blocks a group of Java consumers, skips it and sees the group recover.
 
-#[path = "../cluster/kafka.rs"]
+#[path = "../support/kafka.rs"]
 #[allow(dead_code, reason = "other tests use the rest")]
 mod kafka;
 

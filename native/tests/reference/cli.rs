@@ -1,6 +1,6 @@
 //! The command reference, from clap's command tree and the help of Kafka's tools.
 
-#[path = "../cluster/lab.rs"]
+#[path = "../support/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
 

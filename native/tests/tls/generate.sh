@@ -1,5 +1,5 @@
 #!/bin/sh
-# Generates the stores that native/tests/tls.rs reads, as keytool and OpenSSL write them. They protect nothing.
+# Generates the stores that native/tests/suite/tls.rs reads, as keytool and OpenSSL write them. They protect nothing.
 set -eu
 cd "$(dirname "$0")"
 rm -f ./*.jks ./*.p12 ./*.pem

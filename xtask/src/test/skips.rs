@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use crate::tools::Tools;
 
 /// The environment variable that holds the path of the file to which tests append the checks that they skip (see
-/// `native/tests/cluster/skip.rs`).
+/// `native/tests/support/skip.rs`).
 pub(super) const FILE_VARIABLE: &str = "LAB_SKIPPED";
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]

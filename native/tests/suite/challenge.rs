@@ -1,0 +1,170 @@
+//! `challenge` and `chaos` with the lab's own clients, and with programs that do not work. `cargo xtask challenges`
+//! grades programs that use other clients.
+
+use std::{
+    fs,
+    path::Path,
+    process::{Command, Stdio},
+};
+
+use serde_json::Value;
+
+use crate::lab::{alive, lab, run, signal, stderr, until};
+
+/// Builds a command that grades the shell `script`, with the temporary files of both in `tmp`.
+fn grade(tmp: &Path, args: &[&str], script: &str) -> Command {
+    let mut command = lab(&[args, &["--seed", "5", "--", "sh", "-c", script]].concat());
+    let program = command.get_program().to_owned();
+    command.env("TMPDIR", tmp).env("LAB", program).current_dir(tmp);
+    command
+}
+
+/// Returns the exit status, and each round as `NAME VERDICT KIND...`.
+fn verdict(args: &[&str], script: &str) -> (i32, Vec<String>) {
+    let tmp = tempfile::tempdir().unwrap();
+    let output = grade(tmp.path(), &[args, &["--json"]].concat(), script).output().unwrap();
+    assert_eq!(fs::read_dir(tmp.path()).unwrap().count(), 0, "files were left behind");
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", stderr(&output)));
+    let describe = |round: &Value| {
+        let kinds = round["violations"].as_array().unwrap().iter().map(|violation| &violation["kind"]);
+        let words = [&round["name"], &round["verdict"]].into_iter().chain(kinds);
+        words.map(|word| word.as_str().unwrap()).collect::<Vec<_>>().join(" ")
+    };
+    (output.status.code().unwrap(), report["rounds"].as_array().unwrap().iter().map(describe).collect())
+}
+
+#[test]
+fn a_producer_needs_acks_all_and_idempotence() {
+    let producer = |acks| format!(r#""$LAB" produce orders --key-separator ' ' --acks {acks}"#);
+    let (status, rounds) = verdict(&["challenge", "run", "durable-producer"], &producer("all"));
+    assert_eq!((status, rounds.join(", ").as_str()), (0, "baseline passed, leader-crash passed, lost-response passed"));
+    let (status, rounds) = verdict(&["challenge", "run", "durable-producer"], &producer("1"));
+    assert_eq!(
+        (status, rounds[0].as_str(), rounds[2].as_str()),
+        (1, "baseline passed", "lost-response failed duplicated")
+    );
+    assert!(rounds[1].starts_with("leader-crash failed lost"), "{rounds:?}");
+}
+
+#[test]
+fn chaos_finds_only_what_the_frames_prove() {
+    let producer =
+        |acks| format!(r#"for i in $(seq 40); do echo "$i"; sleep 0.2; done | "$LAB" produce clicks --acks {acks}"#);
+    let args = ["chaos", "--for", "20s", "--topic", "clicks:1"];
+    std::thread::scope(|scope| {
+        scope.spawn(|| assert_eq!(verdict(&args, &producer("all")), (0, vec!["chaos passed".into()])));
+        let (status, rounds) = verdict(&args, &producer("1"));
+        assert!(status == 1 && rounds[0].starts_with("chaos failed lost"), "{rounds:?}");
+    });
+    assert_eq!(verdict(&args, r#""$LAB" topics list"#), (3, vec!["chaos inconclusive".into()]));
+}
+
+#[test]
+fn chaos_finds_a_skipping_commit_and_a_consumer_that_keeps_leaving() {
+    let (produce, group) =
+        (r#"seq 9 | "$LAB" produce t"#, r#"--bootstrap-server "$KAFKA_BOOTSTRAP_SERVERS" --group g --topic t"#);
+    let reset = format!(r#""$LAB" tool kafka-consumer-groups {group} --reset-offsets --to-latest --execute"#);
+    let skips = format!(r#"{produce} && "$LAB" consume t --group g --exit && {produce} && {reset}"#);
+    let options = "--from-beginning --max-messages 1 --command-property enable.auto.commit=false";
+    let leaves =
+        format!(r#"{produce} && for i in 1 2 3; do "$LAB" tool kafka-console-consumer {group} {options}; done"#);
+    let args = ["chaos", "--for", "60s", "--topic", "t:1"];
+    assert_eq!(verdict(&args, &skips).1, ["chaos failed skipped"]);
+    assert_eq!(verdict(&args, &leaves).1, ["chaos failed rebalance-loop"]);
+}
+
+#[test]
+fn a_program_that_does_not_work_fails_the_baseline_and_ends_the_run() {
+    let cases = [
+        ("echo 'no module named kafka' >&2; exit 3", "crashed"),
+        ("sleep 600", "no-connection"),
+        ("yes", "flooded"),
+        (r#""$LAB" topics list"#, "crash-loop"),
+    ];
+    std::thread::scope(|scope| {
+        for (script, kind) in cases {
+            scope.spawn(move || {
+                let (status, rounds) = verdict(&["challenge", "run", "at-least-once"], script);
+                assert_eq!((status, &rounds[0]), (1, &format!("baseline failed {kind}")), "{script}");
+                assert_eq!(rounds[1..], ["crash-in-effect inconclusive", "crash-before-commit inconclusive"]);
+            });
+        }
+    });
+    assert_eq!(
+        verdict(&["challenge", "run", "first-producer", "--round", "baseline"], "true").1,
+        ["baseline failed lost"]
+    );
+    let missing = run(&["challenge", "run", "first-producer", "--", "no-such-program"]);
+    assert!(
+        missing.status.code() == Some(2) && stderr(&missing).contains("cannot run no-such-program: no such command")
+    );
+}
+
+#[test]
+fn the_verdict_shows_the_output_as_text_and_the_command_that_repeats_it() {
+    let tmp = tempfile::tempdir().unwrap();
+    let args = ["challenge", "run", "first-consumer", "--report", "report.json"];
+    let output = grade(tmp.path(), &args, r"printf 'bad\033[2Jnews\n'; exit 7").output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(text.contains("exited with status 7 before it connected") && text.contains("| bad\\"), "{text}");
+    assert!(text.contains("run first-consumer --seed 5 --round baseline -- sh -c") && !text.contains('\x1b'), "{text}");
+    let report: lab_grader::Report =
+        serde_json::from_slice(&fs::read(tmp.path().join("report.json")).unwrap()).unwrap();
+    assert!(report.complete && !report.rounds[0].events.is_empty());
+}
+
+#[test]
+fn no_process_outlives_an_interrupted_or_killed_grader() {
+    for (name, status) in [("INT", Some(130)), ("KILL", None)] {
+        let (tmp, pids) = (tempfile::tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        // Only a grader that is still running can find a child that has left the process group.
+        let escape = if name == "INT" && cfg!(target_os = "linux") { "setsid" } else { "" };
+        let script = format!("trap '' INT TERM; {escape} sleep 600 & echo $$ $! > {}; wait", pids.path().display());
+        let mut grader =
+            grade(tmp.path(), &["challenge", "run", "at-least-once"], &script).stdout(Stdio::null()).spawn().unwrap();
+        let started = || fs::read_to_string(pids.path()).ok().filter(|text| text.ends_with('\n'));
+        let pids: Vec<u32> =
+            until("the program to start", started).split_whitespace().map(|pid| pid.parse().unwrap()).collect();
+        signal(grader.id(), name);
+        assert_eq!(grader.wait().unwrap().code(), status);
+        until("the program to end", || pids.iter().all(|pid| !alive(*pid)).then_some(()));
+        assert!(name == "KILL" || fs::read_dir(tmp.path()).unwrap().count() == 0);
+    }
+}
+
+#[test]
+fn init_writes_a_project_and_overwrites_nothing() {
+    let tmp = tempfile::tempdir().unwrap();
+    let init = |language| {
+        lab(&["challenge", "init", "rebalance", "--lang", language]).current_dir(tmp.path()).output().unwrap()
+    };
+    assert!(init("python").status.success());
+    let program = tmp.path().join("rebalance/main.py");
+    assert!(fs::read_to_string(&program).unwrap().contains("KAFKA_LAB_EFFECT_URL"));
+    fs::write(&program, "mine").unwrap();
+    assert!(stderr(&init("python")).contains("already exists") && stderr(&init("go")).contains("only in python, java"));
+    assert_eq!(fs::read_to_string(&program).unwrap(), "mine");
+}
+
+#[test]
+fn a_misread_record_is_explained_by_its_schema() {
+    // `consume` decodes with the writer's schema, so the default of a removed field is left to the script.
+    let consumer = |default| {
+        let field = |name| format!(r#"$(echo "$order" | sed -nE 's/.*"{name}":"?([^",}}]*).*/\1/p')"#);
+        let [id, cents, currency] = ["id", "cents", "currency"].map(field);
+        format!(
+            r#""$LAB" consume orders --group billing --decode | while read -r order; do
+                currency={currency}; curl -sd "{id} {cents} ${{currency:-{default}}}" "$KAFKA_LAB_EFFECT_URL"
+            done"#
+        )
+    };
+    let args = ["challenge", "run", "schema-change", "--round", "restart"];
+    assert_eq!(verdict(&args, &consumer("EUR")), (0, vec!["restart passed".into()]));
+    let tmp = tempfile::tempdir().unwrap();
+    let printed = String::from_utf8(grade(tmp.path(), &args, &consumer("none")).output().unwrap().stdout).unwrap();
+    for part in
+        ["[misread]", r#" none" instead of "order-"#, "It removes the field currency.", "sent GET /schemas/ids/"]
+    {
+        assert!(printed.contains(part), "{part:?} is not in:\n{printed}");
+    }
+}
