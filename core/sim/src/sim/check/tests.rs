@@ -280,7 +280,8 @@ fn equal_batches_are_exempt_only_for_the_producer_that_was_told_to_send_them_unt
         world.view().producers().map(|it| producers.may_send_equal_batches(it.producer_id)).collect()
     };
     assert_eq!(exempt(&world), [false, false]);
-    act(&mut world, &["load 1001 orders 0 10 0", "producer 1001 send orders value=x count=2 size=10000"], 10);
+    act(&mut world, &["load 1001 orders 0 10 0"], 1000);
+    act(&mut world, &["producer 1001 send orders value=x count=3 size=10000"], 10);
     assert_eq!(exempt(&world), [true, false]);
 
     world.run_for(2000);

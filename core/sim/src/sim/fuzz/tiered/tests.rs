@@ -41,22 +41,22 @@ impl Fuzz {
 
 #[test]
 fn an_interrupted_copy_may_stay_only_until_the_new_leader_rolls_its_segment() {
-    let mut fuzz = start("");
+    let mut fuzz = start(",orders.local.retention.ms=600000");
     let replicas = headline(&fuzz.world, &orders()).unwrap().partition.replicas;
-    fuzz.produce_segments(1);
+    fuzz.produce_segments(2);
     // The follower misses the record that makes the leader roll.
-    fuzz.perform(&[&format!("stop {}", replicas[1]), "remote-storage cut"], 1000);
-    fuzz.produce_segments(1);
-    fuzz.perform(&[&format!("kill {}", replicas[0]), &format!("start {}", replicas[1])], 11_000);
-    fuzz.perform(&["heal"], 10_000);
+    fuzz.perform(&[&format!("stop {}", replicas[1])], 3000);
+    // The leader checks the store for 3 s, and then uploads for 3 s.
+    fuzz.perform(&["remote-storage slow 3000", "produce:1001:orders:0::v"], 5000);
+    fuzz.perform(&[&format!("kill {}", replicas[0]), "heal", &format!("start {}", replicas[1])], 15_000);
     let mut exemptions = Exemptions::of(&fuzz.world);
     assert_eq!(copy_problem(&fuzz.world.view(), &mut exemptions), None);
     assert_eq!(exemptions.found.exempted, ["interrupted copy"]);
 
     let leader = fuzz.leader();
-    let segment = leader.tiered.as_ref().unwrap().segments[0];
+    let segment = leader.tiered.as_ref().unwrap().segments[1];
     let deleting = RemoteSegmentView { state: RemoteSegmentState::DeleteStarted, ..segment };
-    let beyond_the_log = RemoteSegmentView { start_offset: 1, end_offset: 1, ..segment };
+    let beyond_the_log = RemoteSegmentView { start_offset: 2, end_offset: 2, ..segment };
     assert!(![deleting, beyond_the_log].iter().any(|it| exemptions.may_keep_unfinished(&leader, it)));
 
     fuzz.produce_segments(2);
@@ -97,7 +97,7 @@ fn a_replica_that_diverged_in_the_remote_tier_starts_over() {
 
 #[test]
 fn lost_metadata_exempts_only_the_segments_that_existed_and_only_until_their_records_are_deleted() {
-    let mut fuzz = start(",offsets.topic.replication.factor=1");
+    let mut fuzz = start(",offsets.topic.replication.factor=1,orders.unclean.leader.election.enable=false");
     let unlisted_below = |fuzz: &Fuzz, name| fuzz.world.checks.as_ref().unwrap().unlisted_below(&name);
     fuzz.produce_segments(4);
     assert_eq!(unlisted_below(&fuzz, orders()), 0);
@@ -112,9 +112,9 @@ fn lost_metadata_exempts_only_the_segments_that_existed_and_only_until_their_rec
         fuzz.perform(&[&format!("start {node}")], 5000);
     }
     fuzz.produce_segments(3);
-    assert_eq!([unlisted_below(&fuzz, orders()), unlisted_below(&fuzz, metadata)], [3, 0]);
+    assert_eq!([unlisted_below(&fuzz, orders()), unlisted_below(&fuzz, metadata)], [4, 0]);
 
     assert_eq!(fuzz.heal_and_converge(|_| false), Ok(()));
-    assert_eq!(fuzz.leader().log_start_offset, 3);
+    assert_eq!(fuzz.leader().log_start_offset, 4);
     assert_eq!(fuzz.world.violations(), [""; 0]);
 }
