@@ -10,7 +10,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_protocol::wire::{
     api::ApiKey,
     elect_leaders::ElectLeadersRequest,
@@ -47,6 +47,8 @@ pub(in crate::sim) struct Losses {
     /// For each unclean election, the new leader epoch and the offsets that the new leader had but that were not
     /// committed yet. A deposed leader may still commit other records there.
     inherited: BTreeMap<PartitionKey, Vec<(i32, Range<i64>)>>,
+    /// The highest high watermark with which a leader has exited since the last unclean election.
+    at_exit: BTreeMap<PartitionKey, i64>,
     /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
     /// coordinator checks know partitions only by name.
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
@@ -119,6 +121,18 @@ impl Losses {
                 loss.scope = self.progress.clone();
             }
         }
+    }
+
+    /// Notes the high watermarks with which broker `id` exits. Its last flush can commit records in that step, after which
+    /// the other checkers cannot read its logs.
+    pub(in crate::sim) fn exited(&mut self, id: NodeId, broker: &Broker) {
+        for partition in broker.replicas().partitions().filter(|it| it.registration.leader() == Some(id)) {
+            raise(&mut self.at_exit, &partition.key, partition.high_watermark());
+        }
+    }
+
+    pub(super) fn committed_at_exit(&self, key: PartitionKey) -> i64 {
+        self.at_exit.get(&key).copied().unwrap_or(0)
     }
 
     /// Notes the partitions for which `frame` requests an unclean election, directly or through a broker.
@@ -270,6 +284,7 @@ impl Losses {
     }
 
     pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {
+        self.at_exit.remove(&key);
         let loss = Loss { leader_epoch: epoch, from: at, scope: self.progress.clone() };
         self.lost.entry(name.clone()).or_default().push(loss);
         self.pending.remove(&key);
@@ -316,7 +331,6 @@ fn unclean_election(frame: &Bytes) -> Option<ElectLeadersRequest> {
 
 #[cfg(test)]
 mod tests {
-    use lab_common::id::NodeId;
     use lab_runtime::view::Action;
 
     use super::*;

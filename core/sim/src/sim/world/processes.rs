@@ -170,6 +170,9 @@ impl World {
 
     pub(super) fn handle_exit(&mut self, ix: NodeIndex) {
         self.check_faults(ix);
+        if let (Some(checks), Some(Process::Broker(broker))) = (&mut self.checks, &self.nodes[ix].process) {
+            checks.losses.exited(self.nodes[ix].id, broker);
+        }
         if let Some(recorder) = &mut self.nodes[ix].recorder {
             recorder.end();
         }
