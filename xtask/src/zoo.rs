@@ -55,12 +55,6 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "log::tests::text_files",
         "a log has to be truncated within one fsync, and power to be lost soon after",
     ),
-    ("UnknownRecoveryPointIsZero", "log::tests::text_files", "a compacted log has to lose its recovery point"),
-    (
-        "VerificationExpiresByTicks",
-        "sim/paused-coordinator.txt",
-        "a verification has to take longer than two retention checks",
-    ),
     ("MoveIgnoresTruncation", "log::tests::text_files", "a replica has to truncate records that its move has copied"),
     (
         "HeartbeatInVain",
@@ -204,13 +198,12 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/tiered-invariants.txt",
         "a leader has to copy records that an unclean election then discards",
     ),
-    ("RemoteDeletedWithoutEvidence", "sim/tiered-missing-disk.txt", "an empty replica has to lead a tiered partition"),
     (
         "UnlistedTakenForDeleted",
         "sim/tiered-missing-disk.txt",
         "the remote log metadata has to be lost while a tiered replica survives",
     ),
-    ("StoreIdentityIgnored", "sim/tiered-store-identity.txt", "a broker has to see another store than the cluster's"),
+    ("StoreIdentityIgnored", "sim/tiered-store-identity.txt", "a broker that restarts without its store has to lead"),
     (
         "RemoteFetchBlocksLocal",
         "sim/tiered-invariants.txt",
