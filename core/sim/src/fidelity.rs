@@ -337,6 +337,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
+        "A replica that loses committed records rewrites its checkpoints immediately. Kafka keeps the old high watermark in the file until the next periodic checkpoint.",
+    ),
+    choice(
+        Area::Replication,
         "A fetch from beyond the high watermark or last stable offset gets its empty response after 10 ms, and later fetches of the same fetch session wait for fetch.max.wait.ms. Kafka responds to each immediately.",
     ),
     choice(

@@ -212,8 +212,8 @@ pub enum Action {
         partition: TopicPartition,
         directory: usize,
     },
-    /// Shows a broker that is down an empty object store in place of the real one, as if that were not mounted. The fault
-    /// ends with the broker's next process, or with `Heal`.
+    /// Shows a broker an empty object store in place of the real one, as if that were not mounted. The fault ends with
+    /// the broker's process (the next one, if it is down), or with `Heal`.
     WithholdStore {
         node: NodeId,
     },

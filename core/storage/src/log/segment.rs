@@ -268,8 +268,8 @@ impl Segment {
         Ok(first.zip(last).map(|((_, first), last)| [first, last]))
     }
 
-    /// Whether a batch that [`Self::load`] has skipped is newer than the time index, which has then lost its last entries.
-    /// Only the batches after the last entry are read, so none is if the timestamps increase.
+    /// Whether a batch that [`Self::load`] has skipped is newer than the time index, which has then lost its last
+    /// entries. Only the batches after the last entry are read, so none is if the timestamps increase.
     pub(super) fn outruns_time_index(&self, disk: &dyn Disk) -> Result<bool, ScanError> {
         let from = self.offsets.position_before(disk, self.times.last().map_or(0, |last| last.offset))?;
         let to = self.offsets.last().map_or(0, |last| u64::from(last.position));

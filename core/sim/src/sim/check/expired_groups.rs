@@ -1,5 +1,6 @@
-//! Tracks the classic groups that a coordinator deletes by itself. It deletes an empty group without offsets at its next
-//! check for expired offsets (`GroupCoordinatorShard.cleanupGroupMetadata`), and the group's generations then start again.
+//! Tracks the classic groups that a coordinator deletes by itself. It deletes an empty group without offsets at its
+//! next check for expired offsets (`GroupCoordinatorShard.cleanupGroupMetadata`), and the group's generations then
+//! start again.
 
 use lab_common::id::NodeId;
 use lab_server::{broker::Broker, group::classic::State};

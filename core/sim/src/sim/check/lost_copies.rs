@@ -1,5 +1,5 @@
-//! Invariant: an unclean election deletes no remote segment. The log that the segments belong to may be on a disk that is
-//! missing for only one start, so they stay until retention or DeleteRecords removes them. Kafka deletes them.
+//! Invariant: an unclean election deletes no remote segment. The log that the segments belong to may be on a disk that
+//! is missing for only one start, so they stay until retention or DeleteRecords removes them. Kafka deletes them.
 //!
 //! `tiered.rs` protects only the records of the committed history, which such an election replaces.
 

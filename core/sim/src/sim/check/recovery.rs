@@ -1,7 +1,7 @@
 //! Invariant: a restart keeps every batch that the disk kept, whatever has happened to the checkpoints and indexes.
 //!
-//! The other checkers miss such a loss. A follower fetches the records again, and the only replica of a partition is elected
-//! uncleanly after a crash, which excuses it.
+//! The other checkers miss such a loss. A follower fetches the records again, and the only replica of a partition is
+//! elected uncleanly after a crash, which excuses it.
 
 use std::collections::BTreeMap;
 

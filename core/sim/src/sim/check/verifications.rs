@@ -1,8 +1,9 @@
-//! Invariant: a transactional write gets INVALID_TXN_STATE, which is fatal to Kafka Streams, only where Kafka would give it.
+//! Invariant: a transactional write gets INVALID_TXN_STATE, which is fatal to Kafka Streams, only where Kafka would
+//! give it.
 //!
 //! A leader responds so if it has dropped its record of the pending verification before the coordinator confirms the
-//! transaction (KIP-890). Kafka drops it when it appends another batch of the producer (`UnifiedLog.updateProducers`), or
-//! reloads the producer state. A slow coordinator is no reason.
+//! transaction (KIP-890). Kafka drops it when it appends another batch of the producer (`UnifiedLog.updateProducers`),
+//! or reloads the producer state. A slow coordinator is no reason.
 
 use std::collections::BTreeMap;
 
@@ -56,8 +57,8 @@ impl Write {
         Self { producer_id, key: replica.key, leader_epoch: replica.leader_epoch(), log_end_offset }
     }
 
-    /// Whether Kafka may have dropped the verification since the request arrived. A replica that was a follower meanwhile
-    /// may have reloaded its producer state.
+    /// Whether Kafka may have dropped the verification since the request arrived. A replica that was a follower
+    /// meanwhile may have reloaded its producer state.
     fn may_be_cleared(&self, replica: &Partition, disk: &MemDisk) -> bool {
         let from = self.log_end_offset;
         let appended = replica.log.read_batches(disk, from, usize::MAX).unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Intervals and time-outs from wide ranges, to find code that depends on the ratio of two unrelated timers.
 //!
-//! The ranges end where a cluster cannot work, or cannot converge in time. A time-out exceeds a round trip and a sync of the
-//! slowest generated cluster, and nothing that convergence waits for takes longer than a minute.
+//! The ranges end where a cluster cannot work, or cannot converge in time. A time-out exceeds a round trip and a sync
+//! of the slowest generated cluster, and nothing that convergence waits for takes longer than a minute.
 
 use std::ops::RangeInclusive;
 
@@ -49,8 +49,8 @@ const RANGES: [(&str, RangeInclusive<u64>); 30] = [
     ("auto.commit.interval.ms", 500..=30_000),
 ];
 
-/// Returns the scenario `text` with other intervals and time-outs. A third of the seeds keep theirs, and in the others each
-/// setting changes with a probability of one half.
+/// Returns the scenario `text` with other intervals and time-outs. A third of the seeds keep theirs, and in the others
+/// each setting changes with a probability of one half.
 pub(super) fn vary(seed: u64, text: String) -> String {
     let mut draw = Generator { rng: fastrand::Rng::with_seed(seed ^ 0x71_3E), text };
     if draw.rng.u8(..3) == 0 {
@@ -109,8 +109,8 @@ impl Generator {
     }
 }
 
-/// Returns a value in `range`, with the same probability for each power of two. It uses no floating-point function, whose
-/// result could differ between platforms.
+/// Returns a value in `range`, with the same probability for each power of two. It uses no floating-point function,
+/// whose result could differ between platforms.
 fn log_uniform(rng: &mut fastrand::Rng, range: &RangeInclusive<u64>) -> u64 {
     assert!(!range.is_empty(), "the range {range:?} is empty");
     loop {

@@ -1,5 +1,5 @@
-//! Starts that lack something: a checkpoint or index file is missing or damaged, or an empty disk or object store appears
-//! in place of the real one. A node must not take what is missing for evidence.
+//! Starts that lack something: a checkpoint or index file is missing or damaged, or an empty disk or object store
+//! appears in place of the real one. A node must not take what is missing for evidence.
 
 use lab_common::{
     id::{NodeId, TopicPartition},
@@ -51,8 +51,8 @@ impl Fuzz {
         Some(undo.into_iter().map(|action| (at, action)).collect())
     }
 
-    /// Runs broker `node` with an empty store for `ms`. No other fault begins meanwhile, because a cluster that also loses
-    /// `__remote_log_metadata` takes the empty store for its own.
+    /// Runs broker `node` with an empty store for `ms`. No other fault begins meanwhile, because a cluster that also
+    /// loses `__remote_log_metadata` takes the empty store for its own.
     fn start_without_store(&mut self, node: NodeId, ms: u64) -> Option<()> {
         // A broker that is down may have lost its disk.
         if !self.is_running(node) {
@@ -81,8 +81,8 @@ impl Fuzz {
         }
     }
 
-    /// Removes a log of each replica that stays offline until an operator decides, and restarts its broker. Returns whether
-    /// there was one.
+    /// Removes a log of each replica that stays offline until an operator decides, and restarts its broker. Returns
+    /// whether there was one.
     pub(super) fn remove_damaged_logs(&mut self, view: &ClusterView) -> bool {
         let mut removals = Vec::new();
         for partition in view.headline().into_iter().map(|it| it.partition) {
@@ -104,8 +104,8 @@ impl Fuzz {
         has_removals
     }
 
-    /// Returns the directories with a log of `name` that the running broker `id` may refuse to use. Either a returned disk has
-    /// brought a second log, or a tiered log has lost its leader epochs.
+    /// Returns the directories with a log of `name` that the running broker `id` may refuse to use. Either a returned
+    /// disk has brought a second log, or a tiered log has lost its leader epochs.
     fn unusable_logs(&self, id: NodeId, name: &TopicPartition) -> Vec<usize> {
         let Some(node) = self.world.nodes.iter().find(|node| node.id == id) else { return Vec::new() };
         let Some(Process::Broker(broker)) = &node.process else { return Vec::new() };
@@ -176,8 +176,8 @@ impl Fuzz {
     }
 }
 
-/// Whether the cluster can tell its store from an empty one. Every replica of `__remote_log_metadata` must be in sync, and
-/// a copy must be listed.
+/// Whether the cluster can tell its store from an empty one. Every replica of `__remote_log_metadata` must be in sync,
+/// and a copy must be listed.
 fn can_recognize_store(view: &ClusterView) -> bool {
     let headline = view.headline();
     let mut metadata = headline.iter().map(|it| &it.partition).filter(|it| it.name.topic == "__remote_log_metadata");

@@ -90,8 +90,8 @@ impl MemDisk {
         }
     }
 
-    /// Durably replaces the file at `path` with `bytes`, or removes it if they are `None`. Unlike a write, this also works
-    /// on a full or failed volume.
+    /// Durably replaces the file at `path` with `bytes`, or removes it if they are `None`. Unlike a write, this also
+    /// works on a full or failed volume.
     pub fn damage(&mut self, path: &str, bytes: Option<&[u8]>) {
         let volume = self.volume_at_mut(path);
         match bytes {
