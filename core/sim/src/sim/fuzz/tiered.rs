@@ -8,8 +8,8 @@ use lab_common::{
 use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, OffsetReset},
     view::{
-        Action, ClusterView, Headline, RemoteObject, RemoteOperation, RemoteSegmentState, RemoteStorageFault,
-        ReplicaView,
+        Action, ClusterView, Headline, ProcessState, RemoteObject, RemoteOperation, RemoteSegmentState,
+        RemoteStorageFault, ReplicaView,
     },
 };
 use lab_server::remote::METADATA_TOPIC;
@@ -248,7 +248,9 @@ fn headline(world: &World, partition: &TopicPartition) -> Option<Headline> {
 
 /// Returns the leaders of the tiered partitions.
 fn leaders(view: &ClusterView) -> impl Iterator<Item = &ReplicaView> {
-    let replicas = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.replicas);
+    // The view keeps the last state of a broker that is down.
+    let running = view.nodes.iter().filter(|node| node.process == ProcessState::Alive);
+    let replicas = running.filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.replicas);
     replicas.filter(|replica| replica.is_leader && replica.tiered.is_some())
 }
 
