@@ -131,6 +131,16 @@ fn a_count_is_shared_by_the_processes_of_up_and_the_routes_need_the_token() {
     assert_eq!((status, &nodes["nodes"][2]["state"]), (200, &json!("down")));
 }
 
+/// A request that each of the lab's own clients sends, as (API, client ID). `ID` stands for a broker's ID.
+const OWN_CLIENTS: [(&str, &str); 6] = [
+    ("Fetch", "broker-ID-fetcher"),
+    ("Fetch", "broker-ID-remote-log-metadata-consumer"),
+    ("Produce", "broker-ID-remote-log-metadata-producer"),
+    ("Produce", "broker-ID-share-dlq"),
+    ("Fetch", "kafka-lab-schema-registry"),
+    ("Produce", "kafka-lab-page"),
+];
+
 #[test]
 fn the_labs_own_clients_match_only_a_rule_that_names_them() {
     let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1", "--tiered", "--schema-registry", "0"]);
@@ -160,15 +170,7 @@ fn the_labs_own_clients_match_only_a_rule_that_names_them() {
     for api in ["Produce", "Fetch"] {
         add(json!({"api": api}));
     }
-    let clients = [
-        ("Fetch", "broker-ID-fetcher"),
-        ("Fetch", "broker-ID-remote-log-metadata-consumer"),
-        ("Produce", "broker-ID-remote-log-metadata-producer"),
-        ("Produce", "broker-ID-share-dlq"),
-        ("Fetch", "kafka-lab-schema-registry"),
-        ("Produce", "kafka-lab-page"),
-    ];
-    for (api, client) in clients {
+    for (api, client) in OWN_CLIENTS {
         for id in ["1", "2"] {
             add(json!({"api": api, "client_id": client.replace("ID", id)}));
         }
@@ -187,7 +189,7 @@ fn the_labs_own_clients_match_only_a_rule_that_names_them() {
     let record = json!({"topic": "jobs", "key": "null", "value": {"text": "third"}, "headers": [], "acks": "all"});
     assert_eq!(http(port, "POST /api/browse/records/produce", &json, &record.to_string()).0, 200);
 
-    for (api, client) in clients {
+    for (api, client) in OWN_CLIENTS {
         let is_named =
             |it: &Value| it["api"] == api && ["1", "2"].iter().any(|id| it["client_id"] == client.replace("ID", id));
         lab::until(&format!("a {api} request of {client}"), || (fired(&is_named) > 0).then_some(()));
