@@ -81,7 +81,9 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     disk.process_crash();
     let mut kinds = std::collections::BTreeSet::new();
     for (path, len) in files.iter().filter(|(path, _)| !path.ends_with(".log")) {
-        let durable = disk.synced(path, 0).map_or(0, |(_, bytes)| bytes.len() as u64);
+        // Earlier releases did not sync `aborted-checkpoint`, so their file may end anywhere.
+        let synced = disk.synced(path, 0).filter(|_| !path.ends_with("aborted-checkpoint"));
+        let durable = synced.map_or(0, |(_, bytes)| bytes.len() as u64);
         for (cut, recovery_point) in (durable..*len).flat_map(|cut| [(cut, 0), (cut, flushed)]) {
             let mut disk = disk.clone();
             let file = disk.open(path).unwrap();
