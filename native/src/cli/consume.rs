@@ -298,6 +298,10 @@ impl Consume {
 }
 
 impl ConsumeCommand for Consume {
+    fn response_arrived(&self) {
+        self.decoder.records_arrived();
+    }
+
     fn accepts(&self, Polled { record, .. }: &Polled) -> bool {
         if !self.filter.uses_state() {
             return self.filter.matches(&Record::consumed(record, State::Unstable, &self.decoder));

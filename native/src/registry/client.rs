@@ -29,8 +29,6 @@ const MAX_RESPONSE_BYTES: u64 = 64 << 20;
 const MAX_CACHED: usize = 1000;
 /// The time for which a failure is cached, so that reading many records does not repeat it for each.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// The time for which a list of subjects is trusted not to have gained one.
-const LISTED_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Client {
@@ -47,8 +45,17 @@ struct Cache {
     failures: HashMap<Option<i32>, (Instant, ClientError)>,
     /// The IDs of the GUIDs that were found.
     guids: HashMap<String, i32>,
-    /// The subjects that a path listed, with the time of the response.
+    /// The subjects that a path listed, with the time of the request.
     listed: HashMap<String, (Instant, Vec<String>)>,
+    /// The time of the last call of [`Client::records_arrived`].
+    records_at: Option<Instant>,
+}
+
+impl Cache {
+    /// Whether what the registry lacked when it was asked `at` that time is also lacking for the records at hand.
+    fn shows_absence(&self, at: Instant) -> bool {
+        self.records_at.is_none_or(|records_at| records_at <= at)
+    }
 }
 
 /// One version of a subject. A schema that was fetched by ID has no subject or version.
@@ -142,6 +149,12 @@ impl Client {
 
     pub(crate) fn has_credentials(&self) -> bool {
         self.authorization.is_some()
+    }
+
+    /// Notes that records to decode have arrived. A producer registers a schema before it sends a record, so only a
+    /// later request can show that a schema or subject does not exist.
+    pub(crate) fn records_arrived(&self) {
+        self.cache().records_at = Some(Instant::now());
     }
 
     /// Returns the parsed schema with this ID.
@@ -251,11 +264,15 @@ impl Client {
     /// records can be read while the registry is down.
     fn find_listed(&self, path: String, test: impl Fn(&str) -> bool) -> Result<Option<String>, ClientError> {
         let find = |subjects: &[String]| subjects.iter().find(|subject| test(subject)).cloned();
-        match self.cache().listed.get(&path) {
-            Some((_, subjects)) if let Some(found) = find(subjects) => return Ok(Some(found)),
-            Some((at, _)) if at.elapsed() < LISTED_FOR => return Ok(None),
-            Some(_) | None => {}
+        {
+            let cache = self.cache();
+            match cache.listed.get(&path) {
+                Some((_, subjects)) if let Some(found) = find(subjects) => return Ok(Some(found)),
+                Some((at, _)) if cache.shows_absence(*at) => return Ok(None),
+                Some(_) | None => {}
+            }
         }
+        let asked_at = Instant::now();
         let subjects = match self.get_unless_failing(&path) {
             Ok(response) => subjects_in(&response),
             Err(error) if error.is_not_found() => Vec::new(),
@@ -264,7 +281,7 @@ impl Client {
             Err(error) => return Err(error),
         };
         let found = find(&subjects);
-        insert_bounded(&mut self.cache().listed, path, (Instant::now(), subjects));
+        insert_bounded(&mut self.cache().listed, path, (asked_at, subjects));
         Ok(found)
     }
 
@@ -291,17 +308,23 @@ impl Client {
                 return Ok(schema.clone());
             }
             let mut failures = [Some(id), None].into_iter().filter_map(|key| cache.failures.get(&key));
-            if let Some((_, error)) = failures.find(|(at, _)| at.elapsed() < RETRY_AFTER) {
+            let still_holds = |(at, error): &&(Instant, ClientError)| {
+                at.elapsed() < RETRY_AFTER && (!error.is_not_found() || cache.shows_absence(*at))
+            };
+            if let Some((_, error)) = failures.find(still_holds) {
                 return Err(error.clone());
             }
         }
+        let asked_at = Instant::now();
         let result = load();
         let mut cache = self.cache();
         match &result {
             Ok(schema) => insert_bounded(&mut cache.schemas, id, schema.clone()),
             Err(error) => {
                 let key = Some(id).filter(|_| !error.is_general);
-                insert_bounded(&mut cache.failures, key, (Instant::now(), error.clone()));
+                // A request that timed out must not count as an old failure at once.
+                let at = if error.is_not_found() { asked_at } else { Instant::now() };
+                insert_bounded(&mut cache.failures, key, (at, error.clone()));
             }
         }
         result

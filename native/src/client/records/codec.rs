@@ -1,9 +1,6 @@
 //! Converts between the bytes of a key or value and text: as it is, in hexadecimal, or as JSON through a schema.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use lab_browse::records::Schemas;
@@ -13,8 +10,8 @@ use lab_formats::{Envelope, Format, Schema, SchemaId};
 use super::{record::Headers, subjects::Subjects};
 use crate::registry::client::{Client, ClientError};
 
-/// The number of unknown schema IDs that are looked up in a second. Binary data that starts with a zero byte, such as
-/// a 64-bit key, would otherwise cost one request for each record.
+/// The number of unknown schema IDs that are looked up for one fetch. Binary data that starts with a zero byte, such
+/// as a 64-bit key, would otherwise cost one request for each record.
 const UNKNOWN_IDS: usize = 20;
 
 /// One of the two parts of a record that can have a schema.
@@ -60,8 +57,8 @@ pub(crate) struct Decoder {
 struct Lookups {
     /// The schemas that were found, with their IDs, newest first.
     known: Vec<(SchemaId, (i32, Schema))>,
-    /// The IDs that failed since the time, with the reasons.
-    unknown: (Option<Instant>, Vec<(SchemaId, ClientError)>),
+    /// The IDs that failed since records last arrived, with the reasons.
+    unknown: Vec<(SchemaId, ClientError)>,
 }
 
 /// The way in which a key or value is read.
@@ -86,6 +83,14 @@ pub(crate) struct Decoded {
 impl Decoder {
     pub(crate) fn new(registry: Option<Arc<Client>>, topic: &str, schemas: Schemas) -> Self {
         Self { registry, topic: topic.into(), schemas, lookups: Mutex::default() }
+    }
+
+    /// Call this after each fetch. Its records may use schemas that the registry lacked before.
+    pub(crate) fn records_arrived(&self) {
+        if let Some(registry) = &self.registry {
+            registry.records_arrived();
+            self.lookups.lock().unwrap_or_else(PoisonError::into_inner).unknown.clear();
+        }
     }
 
     /// Reads `bytes`, which are the key or the value of a record with these `headers`.
@@ -142,14 +147,10 @@ impl Decoder {
         if let Some((_, found)) = lookups.known.iter().find(|(known, _)| *known == name) {
             return Ok(found.clone());
         }
-        let (since, unknown) = &mut lookups.unknown;
-        if since.is_none_or(|since| since.elapsed() > Duration::from_secs(1)) {
-            (*since, *unknown) = (Some(Instant::now()), Vec::new());
-        }
-        if let Some((_, error)) = unknown.iter().find(|(known, _)| *known == name) {
+        if let Some((_, error)) = lookups.unknown.iter().find(|(known, _)| *known == name) {
             return Err(error.clone());
         }
-        if unknown.len() >= UNKNOWN_IDS {
+        if lookups.unknown.len() >= UNKNOWN_IDS {
             let why = "it was not looked up, because the registry lacks the IDs of many records";
             return Err(ClientError::invalid(why.into()));
         }
@@ -163,7 +164,7 @@ impl Decoder {
                 lookups.known.truncate(99);
                 lookups.known.insert(0, (name, found.clone()));
             }
-            Err(error) => unknown.push((name, error.clone())),
+            Err(error) => lookups.unknown.push((name, error.clone())),
         }
         found
     }

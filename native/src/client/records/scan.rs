@@ -224,6 +224,7 @@ impl<'a> Scan<'a> {
         let slices: Vec<_> = indexes.iter().map(|index| self.lanes[*index].next_slice()).collect();
         let topic = &self.query.topic;
         let response = self.cluster.broker(leader).and_then(|broker| fetch::fetch(broker, topic, &slices, is_stable));
+        self.decoder.records_arrived();
         // Only the first partition with records is sure to get a whole batch (KIP-74).
         let mut is_first = true;
         for &index in indexes {

@@ -16,6 +16,8 @@ use crate::tool::{INTERRUPT, Out};
 
 /// The parts in which the consuming commands differ: the format of a record, and the messages.
 pub trait ConsumeCommand: Send + Sync {
+    /// Called for each response from a broker, before any record in it is passed on.
+    fn response_arrived(&self) {}
     /// Whether to print a record. One that is left out is committed like the others, but does not count.
     fn accepts(&self, _polled: &Polled) -> bool {
         true
@@ -84,6 +86,9 @@ impl ConsumeLoop {
     /// Handles a network event, timer or interrupt, then polls the consumer and prints the records to `out`. Returns
     /// `true` once the tool has finished and requested its exit.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
+        if matches!(input, Input::Frame { .. }) {
+            self.command.response_arrived();
+        }
         match input {
             Input::Shutdown => self.stopping = true,
             Input::Command(Command::Type(line)) if line == INTERRUPT => self.stopping = true,
