@@ -98,15 +98,19 @@ impl Log {
     /// Rebuilds the producer state by loading the newest usable snapshot at or before the offset `trusted`, and
     /// replaying the batches after it. Without such a snapshot, the replay begins at the log start offset.
     ///
-    /// Also deletes all snapshots newer than the one loaded, and rebuilds the indexes of aborted transactions for the
-    /// replayed range.
+    /// Also deletes the newer snapshots, unless one is the only record of the remote tier's producers, and rebuilds the
+    /// indexes of aborted transactions for the replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.local_log_start_offset();
         let mut lacks_remote_state = self.log_start_offset < from;
         // The snapshot before a tiered log's first segment was synced before the earlier segments were deleted.
         let trusted = if self.tier.is_some() { trusted.max(self.segments[0].base_offset) } else { trusted };
+        let mut later = if lacks_remote_state { self.first_snapshot_after(disk, trusted) } else { None };
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
+            if later.as_ref().is_some_and(|(base, _)| *base == offset) {
+                continue;
+            }
             // As in `ProducerStateManager.truncateAndReload`, even a snapshot exactly at the log start offset is out of
             // range.
             let in_range = offset > self.log_start_offset && offset <= trusted;
@@ -116,6 +120,7 @@ impl Log {
                     self.producers = states;
                     from = offset;
                     lacks_remote_state = false;
+                    later = None;
                     break;
                 }
                 // The snapshot is for deleted or truncated records, or is corrupt.
@@ -124,7 +129,10 @@ impl Log {
         }
         for at in self.segment_at(from)..self.segments.len() {
             let base = self.segments[at].base_offset;
-            if self.tier.is_some() && base > from {
+            if let Some((_, states)) = later.take_if(|(offset, _)| *offset == base) {
+                self.producers = states;
+                lacks_remote_state = false;
+            } else if self.tier.is_some() && base > from && later.is_none() {
                 // Copies and local retention need a snapshot at each segment, and rebuild one that is missing.
                 let _ = self.producers.write_snapshot(disk, &self.dir, base);
             }
@@ -135,6 +143,18 @@ impl Log {
             self.segments[at].aborted.replace_from(disk, from, &aborted)?;
         }
         Ok(())
+    }
+
+    /// Returns the first intact snapshot at a segment's base offset, if it follows the offset `trusted`.
+    ///
+    /// It alone knows the producers and open transactions of the remote records. A power loss leaves a log in this
+    /// state if it keeps the removal of a segment's snapshot, and undoes that of the segment.
+    fn first_snapshot_after(&self, disk: &dyn Disk, trusted: i64) -> Option<(i64, ProducerStates)> {
+        if disk.replays_old_recording() {
+            return None;
+        }
+        let read = |base| Some((base, ProducerStates::read_snapshot(disk, &self.dir, base)?));
+        self.segment_base_offsets().find_map(read).filter(|(base, _)| *base > trusted)
     }
 }
 
