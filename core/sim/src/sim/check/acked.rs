@@ -14,7 +14,10 @@ use lab_server::{
 };
 use lab_storage::disk::{DiskResult, MemDisk};
 
-use super::{Findings, ledger::Ledger, producers::Producers, remote_tier::RemoteTier, shared_map::SharedMap};
+use super::{
+    Exemption, Findings, ledger::Ledger, losses::Losses, producers::Producers, remote_tier::RemoteTier,
+    shared_map::SharedMap,
+};
 use crate::sim::tally::partition_id;
 
 /// The number of a producer's records per partition whose order is remembered. Only neighbours are compared.
@@ -47,12 +50,20 @@ impl Acked {
         delivery: &Delivery,
         at: Position,
         producers: &Producers,
+        losses: &Losses,
         found: &mut Findings,
     ) {
         let (name, handles) = (&delivery.partition, &delivery.handles);
         let first = identity((delivery.producer_id, delivery.producer_epoch, delivery.base_sequence), at.offset);
         let batch = Records { first, count: handles.len() as u32, at };
         for reused in self.history.apply(Operation::Acknowledge(batch)) {
+            // A coordinator that has lost its state hands out an epoch again. The new producer's batch then has the
+            // numbers of a stored one, and is taken for its retry (`ProducerStateEntry.findDuplicateBatch`).
+            let is_epoch_reused = reused.other.is_some_and(|(record, _)| record == reused.record)
+                && losses.affects_transaction((delivery.producer_id, delivery.producer_epoch));
+            if found.waive(Exemption::LostTransactionState, is_epoch_reused) {
+                continue;
+            }
             let before = describe(reused.other.map_or(first, |(record, _)| record));
             let detail = format!("{name} offset {}: {before}, then {}", reused.at.offset, describe(reused.record));
             found.add("an offset is acknowledged once", detail);
@@ -258,7 +269,7 @@ mod tests {
                     base_sequence: offset as i32,
                 };
                 let at = Position { offset, ..Position::UNKNOWN };
-                acked.delivered(NodeId(1001), &delivery, at, &Producers::default(), &mut found);
+                acked.delivered(NodeId(1001), &delivery, at, &Producers::default(), &Losses::default(), &mut found);
             }
             assert!(found.broken.iter().all(|it| it.promise == "a producer's order is kept"));
             assert_eq!(!found.broken.is_empty(), is_reordered, "{batches:?}");

@@ -470,7 +470,7 @@ impl Checks {
         let Some(base_offset) = delivered else { return };
         if self.committed.acknowledged(delivery, base_offset, found) {
             let at = self.committed.position(&delivery.partition, base_offset);
-            self.acked.delivered(id, delivery, at, &self.producers, found);
+            self.acked.delivered(id, delivery, at, &self.producers, &self.losses, found);
         }
     }
 

@@ -175,12 +175,26 @@ impl Retention {
                 partition.log.config().tiering.map_or(0, |_| remote_task_interval_ms(broker).saturating_mul(2));
             let is_due = idle_ms > retention_ms.saturating_add(overdue_ms).saturating_add(tasks_ms);
             let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
-            if is_due && start < end && partition.high_watermark() == end {
+            if is_due
+                && start < end
+                && partition.high_watermark() == end
+                && !found.waive(Exemption::HangingTransaction, is_held_by_transaction(partition))
+            {
                 let detail = format!("{} on {id} keeps {start} to {end} after {idle_ms} ms idle", partition.name);
                 found.add("retention deletes what has expired", detail);
             }
         }
     }
+}
+
+/// Whether the first segment of a tiered log reaches into an open transaction, which the liveness check has judged. Such
+/// a segment is not copied, and so not deleted (`RLMCopyTask.candidateLogSegments`).
+fn is_held_by_transaction(partition: &Partition) -> bool {
+    let log = &partition.log;
+    let first_segment_end = log.segment_base_offsets().nth(1).unwrap_or(log.log_end_offset());
+    log.config().tiering.is_some()
+        && log.log_start_offset() == log.local_log_start_offset()
+        && partition.last_stable_offset() < first_segment_end
 }
 
 fn remote_task_interval_ms(broker: &Broker) -> u64 {

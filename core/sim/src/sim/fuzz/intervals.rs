@@ -21,7 +21,9 @@ const RANGES: [(&str, RangeInclusive<u64>); 30] = [
     ("replica.high.watermark.checkpoint.interval.ms", 100..=10 * MINUTE),
     ("leader.imbalance.check.interval.seconds", 1..=300),
     ("metadata.log.max.snapshot.interval.ms", 1000..=HOUR),
-    ("offsets.retention.check.interval.ms", 100..=10 * MINUTE),
+    // This check deletes an empty group between the two JoinGroup requests of its first member (KIP-394), so it must
+    // not run during every round trip.
+    ("offsets.retention.check.interval.ms", 1000..=10 * MINUTE),
     ("transaction.abort.timed.out.transaction.cleanup.interval.ms", 100..=30_000),
     ("transaction.remove.expired.transaction.cleanup.interval.ms", 100..=HOUR),
     ("remote.log.manager.task.interval.ms", 100..=30_000),
