@@ -36,6 +36,21 @@ static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
     basic.chain(read(further)).chain(messages).collect()
 });
 
+/// Each spelling that is marked in lesson text, with its term, by its first byte in lower case.
+static FORMS: LazyLock<Vec<Vec<(&str, &Word)>>> = LazyLock::new(|| {
+    let mut forms = vec![Vec::new(); 256];
+    for word in WORDS.iter().filter(|word| !word.is_message) {
+        for form in std::iter::once(word.name).chain(word.forms()) {
+            forms[first_byte(form)].push((form, word));
+        }
+    }
+    forms
+});
+
+fn first_byte(text: &str) -> usize {
+    text.bytes().next().map_or(0, |byte| byte.to_ascii_lowercase().into())
+}
+
 /// Returns all glossary terms in teaching order.
 pub fn words() -> &'static [Word] {
     &WORDS
@@ -123,9 +138,8 @@ fn longest(text: &str) -> Option<(usize, &'static Word)> {
         let begins = text.get(..form.len()).is_some_and(|start| start.eq_ignore_ascii_case(form));
         begins && !text[form.len()..].starts_with(is_letter)
     };
-    let words = WORDS.iter().filter(|word| !word.is_message);
-    let forms = words.flat_map(|word| std::iter::once(word.name).chain(word.forms()).map(move |form| (form, word)));
-    forms.filter(|(form, _)| fits(form)).map(|(form, word)| (form.len(), word)).max_by_key(|(length, _)| *length)
+    let fitting = FORMS[first_byte(text)].iter().filter(|(form, _)| fits(form));
+    fitting.map(|(form, word)| (form.len(), *word)).max_by_key(|(length, _)| *length)
 }
 
 fn is_letter(c: char) -> bool {

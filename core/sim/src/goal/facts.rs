@@ -44,8 +44,13 @@ pub(super) struct FactType {
 /// Translates a trace event into the events that goal expressions can match, each as (name, fields). There may be none
 /// or several. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
-    let derived = |derived: &FactType| {
-        (derived.tell)(event, known).into_iter().map(|fields| (derived.name, fields)).collect::<Vec<_>>()
-    };
-    EVENTS.iter().flat_map(derived).collect()
+    let mut facts = Vec::new();
+    for fact_type in EVENTS {
+        let told = (fact_type.tell)(event, known);
+        // Nearly every type tells nothing about an event.
+        if !told.is_empty() {
+            facts.extend(told.into_iter().map(|fields| (fact_type.name, fields)));
+        }
+    }
+    facts
 }

@@ -176,6 +176,7 @@ impl World {
         if let Some(Process::External(registry)) = &mut self.nodes[ix].process {
             registry.set_compatibility(scenario.compatibility);
         }
+        self.presets = scenario.presets().into();
         self.scenario = Arc::new(scenario);
         let value = if is_secret_setting(key) { "[hidden]" } else { value };
         let configured = PipelineEvent::Configured { key: key.into(), value: value.into() };

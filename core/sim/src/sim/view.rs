@@ -35,7 +35,7 @@ impl World {
             events: self.events.len() as u64,
             links: self.link_views(),
             in_flight: self.frames_in_flight(),
-            presets: self.scenario.presets(),
+            presets: self.presets.to_vec(),
             violations: self.violations.clone(),
             security: self.security_view(),
             network: self.network_use(),

@@ -45,7 +45,7 @@ use lab_common::{
 use lab_runtime::{
     seam::{Input, Now, Output, Time},
     trace::{Event, EventKind, FrameFacts},
-    view::{Action, MirrorView},
+    view::{Action, MirrorView, Preset},
 };
 use lab_storage::disk::MemDisk;
 
@@ -80,6 +80,8 @@ const MIN_KEPT_EVENTS: usize = 20_000;
 #[derive(Clone)]
 pub struct World {
     pub(in crate::sim) scenario: Arc<Scenario>,
+    /// The result of [`Scenario::presets`], which every view repeats and which is slow to compute.
+    pub(in crate::sim) presets: Arc<[Preset]>,
     pub(in crate::sim) seed: u64,
     pub(in crate::sim) now: Time,
     queue: BinaryHeap<Reverse<Entry>>,
@@ -274,6 +276,7 @@ impl World {
             guard: guard::Guard::default(),
             loads: BTreeMap::new(),
             outputs: Vec::new(),
+            presets: scenario.presets().into(),
             scenario: Arc::new(scenario),
         };
         world.set_checking(true);
