@@ -41,7 +41,7 @@ const READS: &[ApiKey] = &[
     ApiKey::DescribeDelegationToken,
 ];
 
-/// What a request may do to a cluster.
+/// The effect that a request may have on a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     Reads,

@@ -72,7 +72,7 @@ enum Step {
     },
 }
 
-/// What the broker knows about the cluster's use of remote storage, apart from the catalog.
+/// The broker's evidence of the cluster's earlier use of remote storage, apart from the catalog.
 pub(crate) struct History<'a> {
     /// The ID of `__remote_log_metadata`. A store that has segments but no marker gets it too.
     pub topic_id: Uuid,

@@ -91,7 +91,7 @@ enum Step {
     },
 }
 
-/// What a task does once the store is confirmed.
+/// The step that a task takes once the store is confirmed.
 #[derive(Clone, Copy, Debug)]
 enum Next {
     /// It records this state of its segment, as in [`Step::Recording`].
