@@ -94,7 +94,6 @@ fn the_lessons_of_releases_still_load() {
 }
 
 #[test]
-#[expect(clippy::too_many_lines, reason = "a table of mistakes")]
 fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
     // Each case: file, original text, replacement, text that locates the line, expected message.
     let cases = [

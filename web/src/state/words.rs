@@ -88,7 +88,6 @@ fn missing_node_error(verb: &str) -> String {
 
 /// Parses a console command such as `kill 1` into an `Action`. `view` is used to resolve client names and list broker
 /// ids. The error is a message for the user that names the problem and the expected input.
-#[expect(clippy::too_many_lines, reason = "one flat match")]
 pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();

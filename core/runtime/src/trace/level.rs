@@ -21,7 +21,6 @@ impl LogLevel {
 
 impl EventKind {
     /// Returns the level of this event in a node's log. Only events that a machine notes are logged at all.
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn level(&self) -> LogLevel {
         match self {
             Self::Directory(event) => event.change.level(),

@@ -5,7 +5,6 @@ use crate::trace::EventKind;
 impl EventKind {
     /// Returns the name of the Apache Kafka 4.4 class that implements the behavior this event reports, followed by the
     /// relevant KIP if there is one. Returns an empty string for most user actions and for sent frames.
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn rule(&self) -> &'static str {
         match self {
             Self::Killed

@@ -108,7 +108,6 @@ pub(super) struct RawRequest {
 pub(super) type Handler = fn(&mut Broker, &mut Ctx, RawRequest) -> Result<(), FrameError>;
 
 /// Returns the handler for an API, or `None` if brokers do not serve it.
-#[expect(clippy::too_many_lines, reason = "one flat match")]
 pub(super) fn handler(key: ApiKey) -> Option<Handler> {
     Some(match key {
         // Records.

@@ -12,7 +12,6 @@ use super::limits::check_load;
 
 /// Formats a simulator action, such as killing a node, in the text form used in shareable links and scripts: `kill:1`,
 /// `cut:1:101:one-way`.
-#[expect(clippy::too_many_lines, reason = "one flat match")]
 pub fn print_action(action: &Action) -> String {
     let optional = |id: &Option<NodeId>| id.map(|id| id.to_string()).unwrap_or_default();
     let partition = |p: &Option<i32>| p.map(|p| p.to_string()).unwrap_or_default();
@@ -104,7 +103,6 @@ pub fn print_action(action: &Action) -> String {
 
 /// Parses a simulator action in the form that [`print_action`] writes, such as `kill:1`. The error is a sentence
 /// fragment, such as "has too many arguments", for the caller to put after "the action".
-#[expect(clippy::too_many_lines, reason = "one flat match")]
 pub fn parse_action(text: &str) -> Result<Action, String> {
     let mut words = text.split(':');
     let verb = words.next().unwrap_or_default();

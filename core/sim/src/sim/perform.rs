@@ -42,7 +42,6 @@ impl World {
         Ok(())
     }
 
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub(super) fn perform_action(&mut self, action: &Action) -> Result<(), String> {
         match action {
             Action::Kill { node } => self.kill(*node, false),

@@ -132,7 +132,6 @@ mod tests {
 
     use super::*;
 
-    #[expect(clippy::too_many_lines, reason = "one flat table")]
     fn every_action() -> Vec<Action> {
         let (a, b) = (NodeId(1), NodeId(101));
         let topic = "orders".to_string();

@@ -60,7 +60,6 @@ impl World {
 
     /// Runs a script command that modifies the current log, and returns its output. Passes any other command to
     /// `inject_fault`.
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn run_action(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {

@@ -494,7 +494,6 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Performs the state machine's outputs in order, then flushes each connection that got output.
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&self, state: &mut State<M, D>, now: Now) {
         let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, guard, rejection, .. } =
             &mut *state;

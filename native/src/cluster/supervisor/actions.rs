@@ -16,7 +16,6 @@ use crate::{
 };
 
 impl Supervisor {
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub(super) fn act(&mut self, action: Action, reply: oneshot::Sender<Result<(), String>>) {
         let reply = match self.forward_to_lesson_clients(&action, reply) {
             Ok(()) => return,

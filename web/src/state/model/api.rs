@@ -16,7 +16,6 @@ pub fn api_mark(api_key: i16) -> (&'static str, Family) {
 
 /// Returns how the diagrams draw a message of this API, as (two-character label, API family). The family determines the
 /// shape of the message's marker. Returns `None` for an API that Kafka Lab's brokers and controllers do not serve.
-#[expect(clippy::too_many_lines, reason = "one flat match")]
 fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
     Some(match api {
         ApiKey::Produce => ("Pr", Family::Data),

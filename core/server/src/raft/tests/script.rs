@@ -43,7 +43,6 @@ struct Script {
 }
 
 impl Script {
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&mut self, line: &str, out: &mut String) {
         let words: Vec<&str> = line.split_whitespace().collect();
         match words.as_slice() {

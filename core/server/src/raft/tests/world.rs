@@ -275,7 +275,6 @@ impl World {
         true
     }
 
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn step(&mut self) {
         let Some(((at, _), happening)) = self.queue.pop_first() else { return };
         assert!(at >= self.now, "time goes forward");
