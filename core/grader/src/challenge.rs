@@ -52,7 +52,8 @@ pub(crate) struct InputSpec {
 
 impl Default for InputSpec {
     fn default() -> Self {
-        let (topic, configs) = ("orders".into(), BTreeMap::new());
+        let topic = "orders".into();
+        let configs = BTreeMap::new();
         Self { topic, partitions: 3, configs, records: 0, aborted: 0, format: Format::Order }
     }
 }
@@ -176,9 +177,11 @@ impl Challenge {
             let body = sections.get(heading).map(|body| body.trim().to_owned());
             body.ok_or_else(|| format!("{name}/en.md: the section `## {heading}` is missing"))
         };
-        (this.task, this.solution) = (section("Task")?, section("Solution")?);
+        this.task = section("Task")?;
+        this.solution = section("Solution")?;
         this.hints = (1..=3).map(|number| section(&format!("Hint {number}"))).collect::<Result<_, _>>()?;
-        (this.name, this.title) = (name.into(), title.trim().into());
+        this.name = name.into();
+        this.title = title.trim().into();
         this.summary = summary.split_whitespace().collect::<Vec<_>>().join(" ");
         Ok(this)
     }

@@ -253,7 +253,8 @@ impl Simulation {
     }
 
     fn send(&mut self, run: usize, input: ToProgram) {
-        let (arrival, process) = (self.now_ms() + LATENCY_MS, &mut self.processes[run]);
+        let arrival = self.now_ms() + LATENCY_MS;
+        let process = &mut self.processes[run];
         process.inbox.push(input);
         process.due = Some(process.due.map_or(arrival, |due| due.min(arrival)));
     }
@@ -351,7 +352,9 @@ impl Simulation {
 
     /// Returns the round's report, and the session that replays its cluster. Call it after [`Next::Done`].
     pub fn finish(self) -> (RoundReport, Session) {
-        let (seed, actions, cursor) = (self.world.seed(), self.world.actions().to_vec(), self.world.now());
+        let seed = self.world.seed();
+        let actions = self.world.actions().to_vec();
+        let cursor = self.world.now();
         (self.report.unwrap_or_default(), Session { scenario: self.scenario, seed, actions, cursor })
     }
 }

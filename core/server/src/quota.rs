@@ -90,7 +90,8 @@ impl MutationQuota {
         if self.applied.update(image) {
             self.applied.configure(&mut self.manager, "controller_mutation_rate", config);
         }
-        (self.request, self.throttle_ms) = (self.manager.is_enabled().then(|| request.clone()), 0);
+        self.request = self.manager.is_enabled().then(|| request.clone());
+        self.throttle_ms = 0;
         self.manager.is_enabled()
     }
 

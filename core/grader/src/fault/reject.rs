@@ -111,7 +111,8 @@ pub(crate) const WITH_TOPICS: &[ApiKey] = &[
 ];
 
 pub(crate) fn topics(head: &RequestHead, body: &Bytes) -> Option<Vec<TopicRef>> {
-    let (version, named) = (head.api_version, |name| (name, Uuid::ZERO));
+    let version = head.api_version;
+    let named = |name| (name, Uuid::ZERO);
     Some(match head.api_key {
         ApiKey::Produce => {
             map(decode_body::<ProduceRequest>(version, body).ok()?.topic_data, |it| (it.name, it.topic_id))

@@ -60,7 +60,8 @@ impl Lab {
 
     /// Sends a request to the first broker that responds.
     async fn call_any<R: Request>(&self, version: i16, request: &R) -> Result<R::Response, String> {
-        let (brokers, mut result) = (self.state().cluster.broker_ids(), Err(String::new()));
+        let brokers = self.state().cluster.broker_ids();
+        let mut result = Err(String::new());
         for broker in brokers {
             result = self.call(broker, version, request).await;
             if result.is_ok() {
@@ -136,8 +137,9 @@ impl Lab {
             random::shuffle(&mut self.state().rng, &mut broker_ids);
             let assign =
                 |partition_index| CreatableReplicaAssignment { partition_index, broker_ids: broker_ids.clone() };
-            (topic.assignments, topic.num_partitions, topic.replication_factor) =
-                ((0..partitions).map(assign).collect(), -1, -1);
+            topic.assignments = (0..partitions).map(assign).collect();
+            topic.num_partitions = -1;
+            topic.replication_factor = -1;
         }
         let request = CreateTopicsRequest { topics: vec![topic], ..Default::default() };
         let create = async || {
@@ -192,7 +194,8 @@ impl Lab {
         if was_member {
             let mut state = self.state();
             let text = format!("The grader expired the group session of {} early.", state.instance(run).to_lowercase());
-            let (to, cause) = (Some(state.lane(run)), state.programs.runs[run].ended);
+            let to = Some(state.lane(run));
+            let cause = state.programs.runs[run].ended;
             let event =
                 state.log(Event { to, cause, ..Event::new(EventKind::Left, Lane::Kafka, "Session expired", text) });
             state.note(event, "Its partitions would otherwise be idle for session.timeout.ms.");

@@ -219,7 +219,8 @@ fn commit(request: OffsetCommitRequest, names: &TopicNames) -> Call {
         let place = |partition, offset| Place { topic: names.of(&topic.name, topic.topic_id), partition, offset };
         topic.partitions.iter().map(move |it| place(it.partition_index, it.committed_offset))
     });
-    let (offsets, has_generation) = (offsets.collect(), request.generation_id_or_member_epoch >= 0);
+    let offsets = offsets.collect();
+    let has_generation = request.generation_id_or_member_epoch >= 0;
     Call::Commit { group: request.group_id, offsets, transactional_id: None, has_generation }
 }
 
@@ -228,6 +229,7 @@ fn transactional_commit(request: TxnOffsetCommitRequest, names: &TopicNames) -> 
         let place = |partition, offset| Place { topic: names.of(&topic.name, topic.topic_id), partition, offset };
         topic.partitions.iter().map(move |it| place(it.partition_index, it.committed_offset))
     });
-    let (offsets, has_generation) = (offsets.collect(), request.generation_id >= 0);
+    let offsets = offsets.collect();
+    let has_generation = request.generation_id >= 0;
     Call::Commit { group: request.group_id, offsets, transactional_id: Some(request.transactional_id), has_generation }
 }

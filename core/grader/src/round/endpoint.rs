@@ -103,7 +103,8 @@ impl State {
             if self.is_held(&post) || !self.is_past(post.due) {
                 self.endpoint.pending.push(post);
             } else {
-                let (id, status) = (post.id, self.perform(post));
+                let id = post.id;
+                let status = self.perform(post);
                 self.outputs.push(Output::Reply { id, status });
                 has_moved = true;
             }
@@ -113,8 +114,11 @@ impl State {
 
     /// Records a POST, and returns its HTTP status.
     fn perform(&mut self, post: Post) -> u16 {
-        let (instance, lane, kind) = (self.instance(post.run), self.lane(post.run), self.challenge.output.endpoint);
-        let (records, cause) = (post.records.clone(), self.origin(post.run, &post.records));
+        let instance = self.instance(post.run);
+        let lane = self.lane(post.run);
+        let kind = self.challenge.output.endpoint;
+        let records = post.records.clone();
+        let cause = self.origin(post.run, &post.records);
         let is_wrong = records.is_empty() || self.misread(post.body.trim_ascii()).is_some();
         let what = if is_wrong { format!("{:?}", excerpt(&post.body)) } else { self.names(&records) };
         let event = |kind, label: &str, text| Event {

@@ -104,7 +104,8 @@ impl State {
     /// Explains a violation of a whole run, such as a crash loop, by the last things that happened to it.
     pub fn about_run(&self, kind: &str, summary: String, run: usize) -> Violation {
         let fault = self.last(0..self.events.len(), &[Fault], |_| true);
-        let (known, lane) = (&self.programs.runs[run], self.lane(run));
+        let known = &self.programs.runs[run];
+        let lane = self.lane(run);
         let since = known.started.unwrap_or_default()..self.events.len();
         let own = |kinds: &[EventKind]| self.last(since.clone(), kinds, |it| it.lane == lane || it.to == Some(lane));
         // A consumer keeps failing at a malformed record, or else at the first that is missing.
@@ -135,7 +136,8 @@ impl State {
         run: usize,
         post: Option<usize>,
     ) -> Violation {
-        let (record, all) = (records[0], 0..post.unwrap_or(self.events.len()));
+        let record = records[0];
+        let all = 0..post.unwrap_or(self.events.len());
         let since = self.programs.runs[run].started.unwrap_or_default()..all.end;
         let at = self.records[record].places.first();
         let is_past = |event: &Event| at.is_some_and(|at| is_past(event, at));
@@ -190,7 +192,8 @@ impl State {
 
     /// Explains an Avro record that the program fetched, and then misread, skipped or never got past.
     fn about_decoding(&self, kind: &str, summary: &str, records: &[usize]) -> Option<Violation> {
-        let (record, end) = (records[0], self.events.len());
+        let record = records[0];
+        let end = self.events.len();
         let at = self.records[record].places.last().filter(|_| self.challenge.has_registry())?;
         let fetched = self.last(0..end, &[Fetched], |it| it.records.contains(&record))?;
         let symptom = match kind {
@@ -218,7 +221,8 @@ impl State {
     fn unprocessed(&self, record: usize) -> Vec<Option<usize>> {
         let (end, Some(at)) = (self.events.len(), self.records[record].places.last()) else { return Vec::new() };
         let with_it = |kinds: &[EventKind]| self.first(0..end, kinds, |it| it.records.contains(&record));
-        let (fetched, commit) = (with_it(&[Fetched]), self.first(0..end, &[Committed], |it| is_past(it, at)));
+        let fetched = with_it(&[Fetched]);
+        let commit = self.first(0..end, &[Committed], |it| is_past(it, at));
         let resumed = self.first(commit.unwrap_or_default()..end, &[Position], |it| is_past(it, at));
         if fetched.is_none() {
             return vec![with_it(&[Input]), resumed, commit];
@@ -235,7 +239,8 @@ impl State {
         let any = |range: Range<usize>, kinds: &[EventKind]| self.first(range, kinds, |_| true);
         // A program that buffers may deliver both copies after whatever made it fetch the record again.
         let fetched = self.first(0..first, &[Fetched], has_it);
-        let (window, places) = (fetched.unwrap_or(first)..second, &self.records[record].places);
+        let window = fetched.unwrap_or(first)..second;
+        let places = &self.records[record].places;
         let is_before = |it: &Event| {
             places.iter().any(|at| it.at.as_ref().is_some_and(|it| it.is_beside(at) && it.offset <= at.offset))
         };

@@ -33,7 +33,8 @@ const TRANSACTIONAL_ID: &str = "grader";
 impl State {
     /// Adds `number` records to the round. Consecutive ones go to different partitions, so that a few cover them all.
     pub fn generate(&mut self, number: usize, role: Role) -> Vec<usize> {
-        let (format, partitions) = (self.challenge.input.format, self.challenge.input.partitions as usize);
+        let format = self.challenge.input.format;
+        let partitions = self.challenge.input.partitions as usize;
         let noun = if format == Format::Price { "product" } else { "customer" };
         let names = || (1..).map(|number| format!("{noun}-{number}"));
         let of = |partition| names().filter(move |key| partition_for_key(key.as_bytes(), partitions) == partition);
@@ -46,8 +47,8 @@ impl State {
         let mut generate = |index: usize| {
             // A regular pattern would let a producer that ignores keys keep each in one partition.
             let index = if self.challenge.stdin { random::index(&mut self.rng, KEYS) } else { index };
-            let (key, id) =
-                (keys[index % partitions][order[index / partitions % order.len()]].clone(), base + self.records.len());
+            let key = keys[index % partitions][order[index / partitions % order.len()]].clone();
+            let id = base + self.records.len();
             let name = format!("{}-{id}", if format == Format::Price { "price" } else { "order" });
             let (key, value) = match (format, role) {
                 (_, Role::Invalid) if index % 2 == 0 => (key, format!(r#"{{"order":"{name}","quant"#)),
@@ -106,7 +107,8 @@ impl Lab {
 
     /// Writes `records` in a transaction, and aborts it.
     pub async fn write_aborted(&self, records: &[usize]) -> Result<(), String> {
-        let (producer, input) = (self.init_transactions(TRANSACTIONAL_ID).await?, self.state().challenge.input.clone());
+        let producer = self.init_transactions(TRANSACTIONAL_ID).await?;
+        let input = self.state().challenge.input.clone();
         let InitProducerIdResponse { producer_id, producer_epoch, .. } = producer;
         let coordinator = self.coordinator(TRANSACTION, TRANSACTIONAL_ID).await?;
         let add = AddPartitionsToTxnRequest {

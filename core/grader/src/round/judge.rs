@@ -122,7 +122,8 @@ impl State {
     }
 
     fn check_arrival(&self, arrival: &Arrival, found: &mut Findings) {
-        let (output, record) = (&self.challenge.output, arrival.record);
+        let output = &self.challenge.output;
+        let record = arrival.record;
         if arrival.wrong_key.is_some() {
             return found.add("wrong-key", record);
         }
@@ -172,7 +173,9 @@ impl State {
 
     /// Compares a posted table with the latest value of each key.
     pub fn judge_table(&mut self, post: &Post, event: Option<usize>) {
-        let (table, mut found, mut rows) = (self.table(), Findings::default(), Vec::new());
+        let table = self.table();
+        let mut found = Findings::default();
+        let mut rows = Vec::new();
         for line in lines(&post.body) {
             let (key, value) = line.split_at(line.iter().position(|byte| *byte == b' ').unwrap_or(line.len()));
             let known = self.by_value.get(value.trim_ascii()).copied().filter(|it| self.records[*it].key == key);
@@ -194,7 +197,8 @@ impl State {
         }
         for ((_, kind), records) in found.0 {
             let record = &self.records[records[0]];
-            let (key, others) = (String::from_utf8_lossy(&record.key), count(records.len() - 1, "other key"));
+            let key = String::from_utf8_lossy(&record.key);
+            let others = count(records.len() - 1, "other key");
             let others = if records.len() > 1 { format!(", and likewise for {others}") } else { String::new() };
             let summary = match kind {
                 "lost" => format!("The table had no row for {key}{others}."),
@@ -228,9 +232,12 @@ impl State {
     }
 
     fn summarize(&self, kind: &str, records: &[usize]) -> String {
-        let (names, first, output) = (self.names(records), &self.records[records[0]], &self.challenge.output);
+        let names = self.names(records);
+        let first = &self.records[records[0]];
+        let output = &self.challenge.output;
         let (was, is) = if records.len() == 1 { ("was", "is") } else { ("were", "are") };
-        let (is_stored, key) = (self.challenge.stdin, String::from_utf8_lossy(&first.key));
+        let is_stored = self.challenge.stdin;
+        let key = String::from_utf8_lossy(&first.key);
         let topic = output.topic.as_deref().unwrap_or_default();
         match kind {
             "lost" if output.endpoint == Some(Endpoint::Failures) => {

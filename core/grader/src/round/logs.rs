@@ -39,7 +39,8 @@ pub(super) struct Log {
 
 impl Log {
     fn append(&mut self, batch: &Batch) -> Vec<Record> {
-        let (header, from) = (&batch.header, self.end);
+        let header = &batch.header;
+        let from = self.end;
         self.end = header.next_offset();
         if header.is_control() {
             let is_committed = EndMarker::read(header, &batch.records_bytes()).is_some_and(|marker| marker.committed);
@@ -49,8 +50,8 @@ impl Log {
         }
         let records =
             batch.records_within(MAX_BATCH_BYTES).map_while(Result::ok).filter(|record| record.offset >= from);
-        let (records, open): (Vec<Record>, _) =
-            (records.collect(), header.is_transactional().then_some(header.producer_id));
+        let records: Vec<Record> = records.collect();
+        let open = header.is_transactional().then_some(header.producer_id);
         self.unstable.extend(records.iter().map(|record| (record.clone(), open)));
         records
     }
@@ -92,10 +93,10 @@ impl Lab {
         let data = response.responses.into_iter().flat_map(|it| it.partitions).next().ok_or("the response is empty")?;
         if data.error_code == ErrorCode::OffsetOutOfRange.code() {
             let start = self.log_start(partition, leader).await?;
-            self.state()
-                .logs
-                .entry(partition.clone())
-                .and_modify(|log| (log.start, log.end) = (start, log.end.max(start)));
+            self.state().logs.entry(partition.clone()).and_modify(|log| {
+                log.start = start;
+                log.end = log.end.max(start);
+            });
             return Ok(start > fetch_offset);
         }
         check(data.error_code)?;

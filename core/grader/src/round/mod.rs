@@ -99,7 +99,8 @@ impl Grader {
 
     fn start<F: Future<Output = Result<(), String>> + 'static>(state: State, script: impl FnOnce(Lab) -> F) -> Self {
         let lab = Lab::new(state);
-        let (script, own) = (script(lab.clone()), lab.clone());
+        let script = script(lab.clone());
+        let own = lab.clone();
         lab.spawn(async move {
             let failure = script.await.err();
             own.state().finish(failure);

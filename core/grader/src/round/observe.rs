@@ -173,7 +173,8 @@ impl State {
         if error.is_ok() {
             return Some(());
         }
-        let (api, instance) = (request.api(), self.instance(request.run).to_lowercase());
+        let api = request.api();
+        let instance = self.instance(request.run).to_lowercase();
         let about = if records.is_empty() { String::new() } else { format!(" with {}", self.names(&records)) };
         let text = format!("Kafka rejected {instance}'s {api} request{about}: {}.", error.name());
         let cause = self.latest(|event| matches!(event.kind, EventKind::Fault | EventKind::Left));
@@ -184,11 +185,13 @@ impl State {
 
     /// Notes that the connection of `request` closed. `was_seen` says that the broker's response had reached the relay.
     pub fn observe_loss(&mut self, request: &Request, was_seen: bool) {
-        let (records, events) = (self.records_in(request.writes()), self.events.len());
+        let records = self.records_in(request.writes());
+        let events = self.events.len();
         self.traffic.iter_mut().for_each(|traffic| traffic.lose_response(request, was_seen, events));
         if !was_seen && !records.is_empty() {
             let text = format!("{} sent {}, and got no response.", self.instance(request.run), self.names(&records));
-            let (to, cause) = (Some(Lane::Kafka), self.latest(|event| event.kind == EventKind::Fault));
+            let to = Some(Lane::Kafka);
+            let cause = self.latest(|event| event.kind == EventKind::Fault);
             self.log(Event {
                 to,
                 records,
@@ -222,10 +225,12 @@ impl State {
 
     /// Logs an append at `offset`, which is -1 with `acks=0`.
     fn appended(&mut self, request: &Request, write: &Write, offset: i64) {
-        let (records, at) = (self.records_in(std::slice::from_ref(write)), Place::new(&write.partition, offset));
+        let records = self.records_in(std::slice::from_ref(write));
+        let at = Place::new(&write.partition, offset);
         let what = if records.is_empty() { count(write.records.len(), "record") } else { self.names(&records) };
         let what = if self.challenge.output.prefix.is_empty() { what } else { format!("the output for {what}") };
-        let (instance, name) = (self.instance(request.run), at.name());
+        let instance = self.instance(request.run);
+        let name = at.name();
         let within = if request.transaction().is_some() { " in a transaction" } else { "" };
         let text = match offset {
             -1 => format!("{instance} sent {what} to {name}."),
@@ -238,7 +243,8 @@ impl State {
         let cause = self.origin(request.run, &records);
         let event = Event::new(EventKind::Produced, self.lane(request.run), "Produce", text);
         let event = self.log(Event { to: Some(Lane::Kafka), records, at: Some(at), cause, ..event });
-        let (acks, is_transactional) = (request.acks().unwrap_or_default(), request.transaction().is_some());
+        let acks = request.acks().unwrap_or_default();
+        let is_transactional = request.transaction().is_some();
         let append = Append { acks, has_producer_id: write.has_producer_id, is_transactional };
         self.observed.appends.extend(event.map(|event| (event, append)));
         self.observed.has_new_output = true;
@@ -259,7 +265,8 @@ impl State {
 
     /// Logs where a run starts to read a partition, and any later jump.
     fn positioned(&mut self, run: usize, at: &Place, is_read_committed: bool) {
-        let (partition, offset) = (at.partition(), at.offset);
+        let partition = at.partition();
+        let offset = at.offset;
         let old = self.programs.runs[run].positions.get(&partition).copied();
         let (lowest, event) = old.map_or((offset, None), |old| (old.lowest.min(offset), old.event));
         let new = Position { lowest, event, requested: offset, next: offset, is_read_committed };
@@ -282,7 +289,8 @@ impl State {
     }
 
     fn fetched(&mut self, request: &Request, frame: &Bytes) -> Option<bool> {
-        let (run, mut has_records) = (request.run, false);
+        let run = request.run;
+        let mut has_records = false;
         for topic in parse::<FetchRequest>(request, frame)?.responses {
             for data in topic.partitions {
                 let partition = (self.observed.topics.of(&topic.topic, topic.topic_id), data.partition_index);
@@ -299,7 +307,8 @@ impl State {
     }
 
     fn delivered(&mut self, run: usize, partition: &Partition, position: Position) {
-        let (at, last) = (Place::new(partition, position.requested), position.next - 1);
+        let at = Place::new(partition, position.requested);
+        let last = position.next - 1;
         let known = self.by_place.get(partition).into_iter().flat_map(|it| it.range(at.offset..=last));
         let records: Vec<usize> = known.map(|(_, record)| *record).collect();
         records.iter().for_each(|record| *self.observed.deliveries.entry(*record).or_default() += 1);

@@ -117,7 +117,8 @@ impl State {
         self.programs.runs[run].exit = Some(exit);
         self.drop_posts(run);
         if !self.programs.runs[run].is_killed {
-            let (lane, text) = (self.lane(run), format!("{} {}.", self.instance(run), exit.describe()));
+            let lane = self.lane(run);
+            let text = format!("{} {}.", self.instance(run), exit.describe());
             let is_cause =
                 |it: &Event| it.to == Some(lane) && matches!(it.kind, EventKind::Rejected | EventKind::Fetched);
             let cause = self.programs.runs[run].ended.or(self.latest(is_cause));
@@ -149,7 +150,8 @@ impl State {
         let text = format!("{} {what}.", self.instance(run));
         let event = self.log(Event { cause, ..Event::new(kind, self.lane(run), label, text) });
         let known = &mut self.programs.runs[run];
-        (known.restarts, known.ended) = (false, event);
+        known.restarts = false;
+        known.ended = event;
         known.is_killed |= signal == Signal::Kill;
         known.is_stopping |= signal == Signal::Terminate;
         if signal == Signal::Kill {
@@ -164,7 +166,9 @@ impl Lab {
     /// Starts `instance`, and returns its run. Unless it reads its input from `stdin`, it is restarted when it exits.
     pub fn start(&self, instance: u32, stdin: Bytes) -> usize {
         let mut state = self.state();
-        let (run, now, restarts) = (state.programs.runs.len(), state.now, !state.challenge.stdin);
+        let run = state.programs.runs.len();
+        let now = state.now;
+        let restarts = !state.challenge.stdin;
         let cause = state.programs.runs.iter().rfind(|run| run.instance == instance).map(|run| run.ended);
         let text = format!("Instance {instance} was {}.", if cause.is_some() { "restarted" } else { "started" });
         let event = Event::new(EventKind::Started, Lane::Instance(instance), "Started", text);
@@ -239,7 +243,8 @@ impl State {
         }
         // A restart empties a cache of schemas, so it would hide the mistake.
         if let Some(record) = self.undecoded(run).filter(|_| restarts) {
-            let (summary, ended) = (format!("The program {}.", exit.describe()), self.programs.runs[run].ended);
+            let summary = format!("The program {}.", exit.describe());
+            let ended = self.programs.runs[run].ended;
             let violation = self.about_schema("undecoded", &summary, &[record], run, &[ended]);
             self.programs.is_broken |= violation.is_some();
             self.violations.extend(violation);

@@ -65,7 +65,8 @@ impl Lab {
         let schema = change.iter().fold(latest.unwrap_or_default(), Schema::with);
         let id = self.register_text(subject.clone(), schema.text()).await?;
         let mut state = self.state();
-        let (index, number) = (state.registry.versions.len(), state.registry.versions.len() + 1);
+        let index = state.registry.versions.len();
+        let number = state.registry.versions.len() + 1;
         let effect = change.as_ref().map(|it| format!(" It {}.", it.describe())).unwrap_or_default();
         let text = format!("Version {number} of {subject} was registered with schema ID {id}.{effect}");
         let kind = if change.is_some() { EventKind::Fault } else { EventKind::Note };
@@ -100,7 +101,8 @@ impl State {
         let partitions = self.challenge.input.partitions as usize;
         let records = self.generate(versions.len() * partitions, Role::Valid);
         for (position, &index) in records.iter().enumerate() {
-            let (record, writer) = (&mut self.records[index], versions[position / partitions]);
+            let record = &mut self.records[index];
+            let writer = versions[position / partitions];
             let Version { id, schema, .. } = &self.registry.versions[writer];
             let (value, expected) = schema.generate(*id, &record.name, &mut self.rng);
             self.by_value.remove(&record.value.replace(value).unwrap_or_default());
@@ -129,7 +131,8 @@ impl State {
     }
 
     fn found_at(&self, path: &str) -> Found {
-        let (versions, subject) = (&self.registry.versions, self.subject());
+        let versions = &self.registry.versions;
+        let subject = self.subject();
         match path.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
             ["schemas", "ids", id] | ["schemas", "ids", id, "schema"] => {
                 versions.iter().position(|it| id.parse() == Ok(it.id)).map_or(Found::Nothing, Found::Exact)
@@ -174,7 +177,8 @@ impl State {
         run: usize,
         symptoms: &[Option<usize>],
     ) -> Option<Violation> {
-        let (record, writer) = (records[0], *self.registry.writers.get(&records[0])?);
+        let record = records[0];
+        let writer = *self.registry.writers.get(&records[0])?;
         let is_fetch = |event: &Event| event.kind == EventKind::Fetched && event.records.contains(&record);
         let end = symptoms.iter().flatten().min().copied().unwrap_or(self.events.len());
         let fetched = self.events[..end].iter().rposition(is_fetch)?;
@@ -183,7 +187,8 @@ impl State {
             Some(Found::Latest(latest) | Found::Exact(latest)) => &self.registry.versions[latest.max(writer)],
             _ => &self.registry.versions[writer],
         };
-        let (name, id) = (&self.records[record].name, self.registry.versions[writer].id);
+        let name = &self.records[record].name;
+        let id = self.registry.versions[writer].id;
         let summary = format!("{summary} {name} has schema ID {id} (version {}){}.", writer + 1, cause.clause);
         let lookup = lookup.map(|it| it.event);
         let context = [changed.event.filter(|_| changed.change.is_some()), lookup, Some(fetched)];

@@ -74,7 +74,9 @@ impl State {
         if !std::mem::replace(&mut self.programs.runs[run].has_connected, true) {
             self.progress_at = self.now;
         }
-        let (queue, in_flight, kept) = (VecDeque::new(), None, None);
+        let queue = VecDeque::new();
+        let in_flight = None;
+        let kept = None;
         let new = Conn { run, broker, queue, is_held: false, in_flight, keeps_response: false, kept, has_client: true };
         self.relay.conns.insert(conn, new);
     }
@@ -100,7 +102,8 @@ impl State {
             let is_performed = self.observe_response(&request, &frame);
             let known = self.relay.conns.get_mut(&conn).expect("found above");
             if known.keeps_response {
-                (known.in_flight, known.kept) = (Some(request), Some((frame, is_performed)));
+                known.in_flight = Some(request);
+                known.kept = Some((frame, is_performed));
             } else {
                 self.respond(&request, frame);
             }
@@ -108,7 +111,9 @@ impl State {
     }
 
     fn respond(&mut self, request: &Request, frame: Bytes) {
-        let (conn, api, version) = (request.conn, request.head.api_key, request.head.api_version);
+        let conn = request.conn;
+        let api = request.head.api_key;
+        let version = request.head.api_version;
         self.outputs.push(Output::Respond { conn, api, version, frame });
     }
 
@@ -128,7 +133,8 @@ impl State {
     pub fn drop_requests(&mut self, run: usize) {
         for conn in self.relay.conns.values_mut().filter(|conn| conn.run == run) {
             conn.queue.clear();
-            (conn.is_held, conn.has_client) = (false, false);
+            conn.is_held = false;
+            conn.has_client = false;
             // A kept response will never be delivered.
             conn.in_flight.take_if(|_| conn.kept.is_some());
             conn.keeps_response = false;
@@ -174,7 +180,8 @@ impl State {
         let Some(conn) = self.relay.conns.get_mut(&id) else { return };
         let Some(request) = conn.queue.pop_front() else { return };
         self.outputs.push(Output::Forward { conn: id, broker: conn.broker, frame: request.frame.clone() });
-        (conn.is_held, conn.keeps_response) = (false, keeps_response);
+        conn.is_held = false;
+        conn.keeps_response = keeps_response;
         conn.in_flight = Some(request.clone()).filter(|request| request.acks() != Some(0));
         self.observe_request(&request);
     }

@@ -44,7 +44,8 @@ impl Subject<'_> {
             .partition(|acl| acl.permission == Permission::Allow);
         let denied: BTreeSet<(PatternType, &str)> = denies.iter().map(|acl| (acl.pattern_type, &*acl.name)).collect();
         let is_usable = |acl: &&AclBinding| {
-            let (is_literal, name) = (acl.pattern_type == PatternType::Literal, acl.name.as_str());
+            let is_literal = acl.pattern_type == PatternType::Literal;
+            let name = acl.name.as_str();
             let mut prefixes = name.char_indices().map(|(at, last)| &name[..at + last.len_utf8()]);
             let is_overridden = (is_literal && denied.contains(&(PatternType::Literal, name)))
                 || prefixes.any(|prefix| denied.contains(&(PatternType::Prefixed, prefix)));

@@ -142,7 +142,8 @@ impl Broker {
 
     fn handle_request(&mut self, ctx: &mut Ctx, conn: ConnId, frame: Bytes) -> Result<(), FrameError> {
         let (head, body) = frame::parse_request(&frame)?;
-        let (key, version) = (head.api_key, head.api_version);
+        let key = head.api_key;
+        let version = head.api_version;
         if let Some(client) = self.conns.client_mut(conn) {
             client.record_request(&head, ctx.now.mono);
         }

@@ -34,7 +34,8 @@ impl Api for DeleteRecordsRequest {
 /// Returns the topics of a DeleteRecords request with each topic and partition listed once. If a partition is repeated,
 /// its last offset wins. Topics without partitions are dropped.
 fn merged(requested: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
-    let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Deduplicator::default());
+    let mut topics = Vec::<DeleteRecordsTopic>::new();
+    let mut once = Deduplicator::default();
     for DeleteRecordsTopic { name, partitions } in requested {
         for requested in partitions {
             let place = once.place(name.clone(), requested.partition_index);

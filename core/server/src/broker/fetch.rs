@@ -43,8 +43,10 @@ impl Api for FetchRequest {
         let of_quota = if replica.is_some() { i32::MAX } else { broker.replicas.fetch_quota.max_in_window(&reply) };
         let max_bytes = self.max_bytes.min(broker.config.fetch_max_bytes).min(of_quota);
         let min_bytes = size(self.min_bytes).min(size(max_bytes));
-        let (read_committed, max_wait_ms) = (self.isolation_level == 1, u64::try_from(self.max_wait_ms).unwrap_or(0));
-        let (now, client) = (ctx.now.mono, broker.locate_consumer(&self, &reply));
+        let read_committed = self.isolation_level == 1;
+        let max_wait_ms = u64::try_from(self.max_wait_ms).unwrap_or(0);
+        let now = ctx.now.mono;
+        let client = broker.locate_consumer(&self, &reply);
         let unknown_isolation = !(0..=1).contains(&self.isolation_level);
         let requested = if unknown_isolation { self.topics.clone() } else { Vec::new() };
         if let Some(acls_version) = broker.authorizer.acls_version() {

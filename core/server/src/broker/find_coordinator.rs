@@ -166,7 +166,9 @@ fn set(name: &str, value: impl ToString) -> CreatableTopicConfig {
 /// (`SharePartitionKey.validate`).
 fn is_share_key(key: &str) -> bool {
     let mut parts = key.rsplitn(3, ':');
-    let (partition, topic_id, group) = (parts.next(), parts.next(), parts.next());
+    let partition = parts.next();
+    let topic_id = parts.next();
+    let group = parts.next();
     let is_id = |id: &str| Uuid::parse(id).is_some();
     group.is_some_and(|g| !g.is_empty())
         && topic_id.is_some_and(is_id)

@@ -147,7 +147,8 @@ impl Broker {
         }
         let Forwarded { reply, body, .. } = forwarded;
         if reply.api_key == ApiKey::DescribeQuorum {
-            let (error_code, error_message) = (error.code(), Some(error.message().to_owned()));
+            let error_code = error.code();
+            let error_message = Some(error.message().to_owned());
             let response = DescribeQuorumResponse { error_code, error_message, ..Default::default() };
             return self.conns.respond::<DescribeQuorumRequest>(ctx, &reply, &response);
         }

@@ -244,7 +244,8 @@ where
     if !topics.iter().any(|(_, parts)| parts.is_empty() || parts.iter().any(is_rejected)) {
         return topics;
     }
-    let (mut rejected, mut others) = (Vec::new(), Vec::new());
+    let mut rejected = Vec::new();
+    let mut others = Vec::new();
     for (topic, parts) in topics {
         if parts.is_empty() {
             rejected.push((topic.clone(), None));

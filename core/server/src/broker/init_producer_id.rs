@@ -149,8 +149,10 @@ impl Broker {
         }
         self.producer_ids.is_requested = false;
         if response.error_code == 0 && response.producer_id_len > 0 {
-            let (first, count) = (response.producer_id_start, response.producer_id_len);
-            (self.producer_ids.next, self.producer_ids.left) = (first, count);
+            let first = response.producer_id_start;
+            let count = response.producer_id_len;
+            self.producer_ids.next = first;
+            self.producer_ids.left = count;
             self.producer_ids.is_needed = false;
             ctx.out.trace(|| EventKind::ProducerIdsAllocated { first, count });
         } else {

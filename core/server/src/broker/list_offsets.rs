@@ -73,16 +73,15 @@ impl Api for ListOffsetsRequest {
             // only if it has an authorized topic to look up.
             return broker.conns.respond::<Self>(ctx, &reply, &error_response(self.topics));
         }
-        let (mut topics, mut waiting) = (Vec::with_capacity(self.topics.len()), Vec::new());
+        let mut topics = Vec::with_capacity(self.topics.len());
+        let mut waiting = Vec::new();
         let (allowed, denied): (Vec<_>, Vec<_>) =
             self.topics.into_iter().partition(|topic| broker.may(&reply, Resource::Topic(&topic.name)));
         for (name, partitions) in by_partition(allowed) {
             let mut responses = Vec::with_capacity(partitions.len());
             for (requested, twice) in partitions {
-                let (partition_index, error) = (
-                    requested.partition_index,
-                    if twice { ErrorCode::InvalidRequest } else { ErrorCode::RequestTimedOut },
-                );
+                let partition_index = requested.partition_index;
+                let error = if twice { ErrorCode::InvalidRequest } else { ErrorCode::RequestTimedOut };
                 waiting.extend((!twice).then_some((topics.len(), responses.len(), requested)));
                 responses.push(ListOffsetsPartitionResponse {
                     partition_index,
@@ -133,7 +132,9 @@ impl Broker {
             match self.fetch_offset_for_timestamp(ctx, &topic.name, requested, request.asker, version) {
                 Ok(Lookup::Pending) => return true,
                 Ok(Lookup::Done(Some(found))) => {
-                    (result.error_code, result.timestamp, result.offset) = (0, found.timestamp, found.offset);
+                    result.error_code = 0;
+                    result.timestamp = found.timestamp;
+                    result.offset = found.offset;
                     if version >= 4 {
                         result.leader_epoch = found.leader_epoch;
                     }
@@ -192,8 +193,9 @@ impl Broker {
         let at = |offset: i64, leader_epoch: i32| Some(TimestampOffset { timestamp: -1, offset, leader_epoch });
         let with_epoch = |offset: i64| at(offset, log.epochs().epoch_at(offset).unwrap_or(-1));
         let broken = |error: LookupError| ErrorCode::from_code(error.code());
-        let (start, local_start, highest_remote) =
-            (log.log_start_offset(), log.local_log_start_offset(), log.highest_remote_offset());
+        let start = log.log_start_offset();
+        let local_start = log.local_log_start_offset();
+        let highest_remote = log.highest_remote_offset();
         let found = match requested.timestamp {
             LATEST if unsettled => return Err(not_yet),
             LATEST => return Ok(Lookup::Done(at(readable, partition.leader_epoch()))),
@@ -235,7 +237,8 @@ fn error_response(requested: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
 /// Groups a ListOffsets request's partitions by topic name, listing each partition once. Each partition is paired with
 /// `true` if the request repeated it, so that the caller can reject it (`ListOffsetsRequest.duplicatePartitions`).
 fn by_partition(requested: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
-    let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Deduplicator::default());
+    let mut topics = Vec::<(String, Vec<_>)>::new();
+    let mut once = Deduplicator::default();
     for ListOffsetsTopic { name, partitions } in requested {
         for requested in partitions {
             let place = once.place(name.clone(), requested.partition_index);

@@ -130,7 +130,8 @@ impl Broker {
                     }
                 }
                 if let Err(rejection) = &planned.batch {
-                    let (partition, error) = (TopicPartition::new(topic.name.as_str(), planned.index), rejection.error);
+                    let partition = TopicPartition::new(topic.name.as_str(), planned.index);
+                    let error = rejection.error;
                     let why = &rejection.message;
                     ctx.out.trace(|| EventKind::AppendRefused { partition, error, why: why.clone() });
                 }

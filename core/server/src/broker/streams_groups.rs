@@ -100,7 +100,8 @@ impl Broker {
 
     fn check_streams_heartbeat(&self, reply: &Reply, request: &StreamsGroupHeartbeatRequest) -> Result<(), GroupError> {
         self.check_streams_group(reply, &request.group_id)?;
-        let (mut seen, subtopologies) = (BTreeSet::new(), request.topology.iter().flat_map(|it| &it.subtopologies));
+        let mut seen = BTreeSet::new();
+        let subtopologies = request.topology.iter().flat_map(|it| &it.subtopologies);
         let all = subtopologies.flat_map(|it| {
             topics(
                 [&it.source_topics, &it.repartition_sink_topics],
@@ -156,7 +157,8 @@ impl Broker {
         if !denied.is_empty() {
             return Some(format!("Unauthorized to CREATE on topics {}", denied.join(", ")));
         }
-        let (known, mut errors) = (&mut self.groups.creation_errors, Vec::new());
+        let known = &mut self.groups.creation_errors;
+        let mut errors = Vec::new();
         known.retain(|_, (retry_at, _)| *retry_at > ctx.now.mono);
         missing.retain(|topic| {
             errors.extend(known.get(&topic.name).map(|(_, error)| format!("{} ({error})", topic.name)));

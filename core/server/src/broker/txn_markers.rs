@@ -164,7 +164,8 @@ impl Broker {
         let errors = response.read::<WriteTxnMarkersRequest>().map(errors).unwrap_or_default();
         let mut learned = false;
         for LeaderMarkers { markers, .. } in response.items {
-            let (mut known, mut again) = (BTreeSet::new(), BTreeSet::new());
+            let mut known = BTreeSet::new();
+            let mut again = BTreeSet::new();
             let mut is_over = false;
             for partition in &markers.partitions {
                 match errors.get(&(markers.producer.id, partition.clone())) {

@@ -115,7 +115,8 @@ impl Broker {
         if !self.requires_verification(supports) {
             return self.append_records(ctx, plan);
         }
-        let (mut partitions, mut producer) = (Vec::new(), None);
+        let mut partitions = Vec::new();
+        let mut producer = None;
         for planned in plan.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             let (Ok(batch), Some(key)) = (&mut planned.batch, planned.key) else { continue };
             let Ok(header) = BatchHeader::decode(&batch.bytes) else { continue };

@@ -71,8 +71,11 @@ impl Api for WriteTxnMarkersRequest {
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let conn = reply.conn;
-        let (mut parts, mut ends) = (Vec::new(), Vec::new());
-        let (mut topics, mut produced, mut of_groups) = (Vec::new(), Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut ends = Vec::new();
+        let mut topics = Vec::new();
+        let mut produced = Vec::new();
+        let mut of_groups = Vec::new();
         for marker in &self.markers {
             let end = EndMarker {
                 producer_id: marker.producer_id,

@@ -63,7 +63,8 @@ impl Command for CreateAclsRequest {
         if requested.iter().any(AclBinding::has_filter_value) {
             return self.reject(ErrorCode::UnknownServerError).into();
         }
-        let (mut batch, mut created) = (Batch::default(), BTreeSet::new());
+        let mut batch = Batch::default();
+        let mut created = BTreeSet::new();
         let mut results = Vec::new();
         for acl in &requested {
             let error = acl.validate().map_err(|why| (ErrorCode::InvalidRequest, why));

@@ -99,7 +99,8 @@ impl Active {
 
     /// Returns the first time after `at` at which the controller's periodic check for expired broker sessions will run.
     pub(super) fn first_session_check_after(&self, at: Time, config: &NodeConfig) -> Time {
-        let (next, interval_us) = (self.timers.fence.0, fence_interval_ms(config).saturating_mul(1000));
+        let next = self.timers.fence.0;
+        let interval_us = fence_interval_ms(config).saturating_mul(1000);
         let skipped = at.0.checked_sub(next).map_or(0, |late| late / interval_us + 1);
         Time(next.saturating_add(skipped.saturating_mul(interval_us)))
     }

@@ -66,7 +66,8 @@ fn topic_responses(
     let mut of_topic = |topic: &ReassignableTopic| {
         let mut of_partition = |partition: &ReassignablePartition| {
             let (code, error_message) = respond(topic, partition);
-            let (partition_index, error_code) = (partition.partition_index, code.code());
+            let partition_index = partition.partition_index;
+            let error_code = code.code();
             ReassignablePartitionResponse { partition_index, error_code, error_message }
         };
         let partitions = topic.partitions.iter().map(&mut of_partition).collect();
@@ -83,7 +84,8 @@ fn alter(
     batch: &mut Batch,
 ) -> Result<(), ApiError> {
     let unknown = |what: String| (ErrorCode::UnknownTopicOrPartition, Some(what));
-    let (name, index) = (&topic.name, requested.partition_index);
+    let name = &topic.name;
+    let index = requested.partition_index;
     let topic = state.image.topic(name).ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
     let partition =
         topic.partitions.get(&index).ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
@@ -108,7 +110,8 @@ fn alter(
 /// Fails with INVALID_REPLICATION_FACTOR if reassigning `partition` to `replicas` would change its replication factor
 /// (KIP-860; Kafka: `validatePartitionReplicationFactorUnchanged`).
 fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(), ApiError> {
-    let (from, to) = (target_factor(partition), replicas.len());
+    let from = target_factor(partition);
+    let to = replicas.len();
     if from == to {
         return Ok(());
     }

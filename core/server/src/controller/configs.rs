@@ -339,7 +339,8 @@ fn check_topic_values(
     let inherited = |key: &ConfigKey| configs::inherited(state.image, key, state.config);
     let values = values_of(Scope::Topic, all, inherited)?;
     let number = |key: &str| values.get(key).and_then(|value| value.parse::<i64>().ok()).unwrap_or_default();
-    let (min, max) = (number("min.compaction.lag.ms"), number("max.compaction.lag.ms"));
+    let min = number("min.compaction.lag.ms");
+    let max = number("max.compaction.lag.ms");
     if min > max {
         let message =
             format!("conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})");

@@ -105,7 +105,8 @@ impl Controller {
     /// needed, because the committed metadata shows the outcome.
     pub(super) fn drive_registrar(&mut self, ctx: &mut Ctx<'_>) {
         let Some(mut registrar) = self.registrar.take() else { return };
-        let (id, now) = (self.config.node_id, ctx.now.mono);
+        let id = self.config.node_id;
+        let now = ctx.now.mono;
         let is_registered =
             self.committed.controllers().any(|it| it.id == id && it.incarnation_id == self.config.incarnation_id);
         if is_registered || self.shutting_down {
@@ -134,7 +135,8 @@ impl Controller {
     }
 
     fn registration_request(&self) -> ControllerRegistrationRequest {
-        let (name, endpoint) = (self.raft.listener().to_owned(), self.raft.local_endpoint());
+        let name = self.raft.listener().to_owned();
+        let endpoint = self.raft.local_endpoint();
         let security_protocol = listener::protocol(&self.config.properties, &name).unwrap_or_default() as i16;
         let feature = |(name, min_supported_version, max_supported_version): (&str, i16, i16)| Feature {
             name: name.into(),

@@ -107,7 +107,8 @@ fn requested_topics(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Opti
 }
 
 fn not_deleted(name: Option<&str>, topic_id: Uuid, code: ErrorCode, message: Option<&str>) -> DeletableTopicResult {
-    let (name, error_message) = (name.map(String::from), Some(message.unwrap_or(code.message()).to_owned()));
+    let name = name.map(String::from);
+    let error_message = Some(message.unwrap_or(code.message()).to_owned());
     DeletableTopicResult { name, topic_id, error_code: code.code(), error_message }
 }
 
@@ -138,7 +139,8 @@ impl Provided<Uuid> {
         request: &'a DeleteTopicsRequest,
         responses: &mut Vec<DeletableTopicResult>,
     ) -> (Provided<&'a str>, Self) {
-        let (mut names, mut ids) = (Provided::new(), Self::new());
+        let mut names = Provided::new();
+        let mut ids = Self::new();
         let mut reject = |name, id, why| responses.push(not_deleted(name, id, ErrorCode::InvalidRequest, Some(why)));
         for requested in requested_topics(request) {
             match requested {

@@ -36,7 +36,8 @@ impl Command for AssignReplicasToDirsRequest {
             Ok(broker) => broker.clone(),
             Err(error) => return self.reject(error).into(),
         };
-        let (mut batch, mut seen) = (Batch::default(), BTreeSet::new());
+        let mut batch = Batch::default();
+        let mut seen = BTreeSet::new();
         let mut decide = |directory: Uuid, topic_id: Uuid, index: i32| {
             let topic = state.image.topic_by_id(topic_id).ok_or(ErrorCode::UnknownTopicId)?;
             let partition = topic.partitions.get(&index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
@@ -84,7 +85,8 @@ pub(super) fn take_offline(broker: &BrokerRegistration, offline: &[Uuid], state:
             assign(broker.id, topic, index, LOST_DIRECTORY, state, batch);
         }
     }
-    let (broker_id, broker_epoch) = (broker.id.0, broker.epoch);
+    let broker_id = broker.id.0;
+    let broker_epoch = broker.epoch;
     batch.push(BrokerRegistrationChangeRecord { broker_id, broker_epoch, log_dirs, ..Default::default() });
 }
 

@@ -201,7 +201,8 @@ impl<'a> PartitionChange<'a> {
     /// and removing replicas (`setAssignmentChanges`). Unchanged lists are left unset. Existing replicas keep their log
     /// directories.
     fn assign(&self, record: &mut PartitionChangeRecord) {
-        let (before, target) = (self.partition, &self.target);
+        let before = self.partition;
+        let target = &self.target;
         if !target.replicas.is_empty() {
             let directories: Vec<Uuid> = target.replicas.iter().map(|id| self.directory(*id)).collect();
             record.directories = (directories != before.directories).then_some(directories);

@@ -127,6 +127,7 @@ fn principal(bytes: &Bytes) -> Option<String> {
         let bytes = reader.take(len as usize).ok()?;
         std::str::from_utf8(bytes).ok()
     };
-    let (kind, name) = (text()?, text()?);
+    let kind = text()?;
+    let name = text()?;
     Some(format!("{kind}:{name}"))
 }

@@ -54,7 +54,8 @@ pub(super) fn check(all: &BTreeMap<String, String>, state: &State<'_>) -> Result
         ));
     }
     for kind in ["consumer", "share", "streams"] {
-        let (session, heartbeat) = (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
+        let session = format!("{kind}.session.timeout.ms");
+        let heartbeat = format!("{kind}.heartbeat.interval.ms");
         if own(&session).or(own(&heartbeat)).is_some() && number(&session) <= number(&heartbeat) {
             return reject(format!("{session} must be greater than {heartbeat}"));
         }

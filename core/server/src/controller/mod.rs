@@ -427,7 +427,9 @@ impl Controller {
                 self.respond_locally(ctx, &to, body, |controller, request| controller.describe_cluster(&to, request))
             }
             ApiKey::DescribeConfigs => self.respond_locally(ctx, &to, body, |controller, request| {
-                let (image, node, loggers) = (&controller.committed, &*controller.config, &controller.loggers);
+                let image = &controller.committed;
+                let node = &*controller.config;
+                let loggers = &controller.loggers;
                 let pending = DescribeContext { image, node, loggers, principal: &to.principal };
                 describe_configs::describe_for(controller.access(&to), &pending, request)
             }),

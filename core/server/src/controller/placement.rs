@@ -87,7 +87,8 @@ impl Ring {
 impl Racks {
     fn new(state: &mut State<'_>) -> Self {
         let mut by_name: BTreeMap<Option<String>, Rack> = BTreeMap::new();
-        let (mut total, mut unfenced) = (0, 0);
+        let mut total = 0;
+        let mut unfenced = 0;
         // Brokers are iterated in ID order, so the rings are sorted.
         for broker in state.image.brokers().filter(|b| !b.in_controlled_shutdown && !b.is_cordoned()) {
             let rack = by_name.entry(broker.rack.clone()).or_default();
@@ -117,7 +118,8 @@ impl Racks {
             }
             self.epoch = 0;
         }
-        let (epoch, count) = (self.epoch, self.racks.len());
+        let epoch = self.epoch;
+        let count = self.racks.len();
         self.offset %= count;
         let mut replicas = Vec::with_capacity(replication_factor);
         // The leader comes from the next rack that has an unfenced broker.

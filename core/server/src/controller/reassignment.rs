@@ -47,7 +47,8 @@ impl Reassignment {
             return None;
         }
         let staying = |ids: &[NodeId]| ids.iter().filter(|id| !self.removing.contains(id)).copied().collect();
-        let (replicas, isr): (Vec<NodeId>, Vec<NodeId>) = (staying(&self.replicas), staying(isr));
+        let replicas: Vec<NodeId> = staying(&self.replicas);
+        let isr: Vec<NodeId> = staying(isr);
         // A later reassignment may remove a replica that is still being added. Kafka then waits for it forever.
         let added: Vec<NodeId> = staying(&self.adding);
         let awaited = if added.len() < self.removing.len() { &replicas } else { &added };

@@ -41,7 +41,8 @@ pub(super) fn check(values: &BTreeMap<&str, String>, was_tiered: bool, has_remot
         return Err(format!("Invalid value {local} for configuration local.retention.{unit}: {why}"));
     }
     for (unit, total, local) in limits {
-        let (lag, effective) = (number(&format!("remote.copy.lag.{unit}")), if local == -2 { total } else { local });
+        let lag = number(&format!("remote.copy.lag.{unit}"));
+        let effective = if local == -2 { total } else { local };
         if effective >= 0 && lag > effective {
             return Err(format!(
                 "Invalid value {lag} for configuration remote.copy.lag.{unit}: \

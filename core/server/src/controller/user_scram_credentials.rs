@@ -46,7 +46,8 @@ impl Command for AlterUserScramCredentialsRequest {
             changes.insert(name, result);
         }
         let mut batch = Batch::default();
-        let (mut done, mut rejected) = (Vec::new(), Vec::new());
+        let mut done = Vec::new();
+        let mut rejected = Vec::new();
         for (name, change) in changes {
             match change.and_then(|change| write(name, change, &mut batch)) {
                 Ok(()) => done.push(result(name, ErrorCode::None, None)),
@@ -105,7 +106,8 @@ fn write(name: &str, change: Change<'_>, batch: &mut Batch) -> Result<(), ApiErr
             let mechanism =
                 if upsertion.mechanism == SHA_256 { Mechanism::ScramSha256 } else { Mechanism::ScramSha512 };
             let (stored_key, server_key) = keys(mechanism, password);
-            let (salt, iterations) = (upsertion.salt.clone(), upsertion.iterations);
+            let salt = upsertion.salt.clone();
+            let iterations = upsertion.iterations;
             let credential = ScramCredential { salt, stored_key, server_key, iterations };
             batch.push(credential.to_record(name, upsertion.mechanism));
         }

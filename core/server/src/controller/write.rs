@@ -88,8 +88,10 @@ impl Batch {
                 return None;
             }
             let at = max.min(records.len());
-            let (rest, rest_why) = (records.split_off(at), why.split_off(at));
-            let (records, why) = (std::mem::replace(&mut records, rest), std::mem::replace(&mut why, rest_why));
+            let rest = records.split_off(at);
+            let rest_why = why.split_off(at);
+            let records = std::mem::replace(&mut records, rest);
+            let why = std::mem::replace(&mut why, rest_why);
             Some(Self { records, why, silence, upgrades_kraft_version: false })
         })
     }
@@ -163,7 +165,8 @@ impl Batch {
                     });
                 }
                 Change::Feature(feature) => {
-                    let (feature, level) = (feature.clone(), image.feature_level(feature));
+                    let level = image.feature_level(feature);
+                    let feature = feature.clone();
                     out.note_because(cause, || EventKind::FeatureChanged { feature, level });
                 }
                 Change::Config { resource, key } => {

@@ -81,7 +81,8 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     /// transaction, or a transaction's end marker (Kafka: `scheduleTransactionalWriteOperation`,
     /// `scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
-        let (partition, cause) = (self.partition, self.ctx.out.cause());
+        let partition = self.partition;
+        let cause = self.ctx.out.cause();
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
     }
 
@@ -92,7 +93,8 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     }
 
     pub fn set_timer(&mut self, timer: S::Timer, after_ms: u64) {
-        let (at, cause) = (self.now().plus_ms(after_ms), self.ctx.out.cause());
+        let at = self.now().plus_ms(after_ms);
+        let cause = self.ctx.out.cause();
         self.timers.set(self.partition, timer, at, cause);
     }
 

@@ -19,7 +19,8 @@ const RECORDS_MAX: usize = 1000;
 
 impl Shard {
     pub(super) fn expire(&mut self, env: &mut Env) {
-        let (now_ms, retention_ms) = (env.ctx.now.wall_ms, env.config.offsets_retention_minutes.saturating_mul(60_000));
+        let now_ms = env.ctx.now.wall_ms;
+        let retention_ms = env.config.offsets_retention_minutes.saturating_mul(60_000);
         let mut records = Vec::new();
         for group in self.groups.values() {
             let mut all_expired = !self.offsets.has_unstable(&group.id);

@@ -18,7 +18,8 @@ impl Shard {
         let kind = |requested: &str, kind: &str| requested.eq_ignore_ascii_case(kind);
         let classic = self.groups.values().map(super::classic::ClassicGroup::listed);
         classic.chain(self.modern.values().map(super::modern::ModernGroup::listed)).filter(move |group| {
-            let (states, types) = (&request.states_filter, &request.types_filter);
+            let states = &request.states_filter;
+            let types = &request.types_filter;
             (states.is_empty() || states.iter().any(|requested| state(requested, &group.group_state)))
                 && (types.is_empty() || types.iter().any(|requested| kind(requested, &group.group_type)))
         })

@@ -168,7 +168,8 @@ impl GroupCoordinator {
         let mut places: BTreeMap<&String, VecDeque<usize>> = BTreeMap::new();
         groups.iter().enumerate().for_each(|(at, group)| places.entry(group).or_default().push_back(at));
         let mut place = |id: &String| places.get_mut(id).and_then(VecDeque::pop_front);
-        let (mut deleted, mut fetched) = (None, Vec::new());
+        let mut deleted = None;
+        let mut fetched = Vec::new();
         for part in parts {
             match part {
                 Part::Deleted(results) => deleted.get_or_insert_with(Vec::new).extend(results),

@@ -39,7 +39,8 @@ impl Shard {
             None => self.check_offset_commit(env, reply.version, request),
         };
         if let Err(error) = checked {
-            let (group, member) = (&request.group_id, &request.member_id);
+            let group = &request.group_id;
+            let member = &request.member_id;
             env.ctx.out.trace(|| EventKind::OffsetCommitRefused {
                 group: group.clone(),
                 member: member.clone(),
@@ -59,7 +60,9 @@ impl Shard {
                     outcome.error_code = ErrorCode::OffsetMetadataTooLarge.code();
                     continue;
                 }
-                let (group, member, offset) = (&request.group_id, &request.member_id, part.committed_offset);
+                let group = &request.group_id;
+                let member = &request.member_id;
+                let offset = part.committed_offset;
                 env.ctx.out.trace(|| EventKind::OffsetCommitted {
                     group: group.clone(),
                     member: member.clone(),

@@ -44,7 +44,8 @@ impl Shard {
                 return env.respond(reply, OffsetDeleteResponse { error_code, ..Default::default() });
             }
         };
-        let (mut records, known) = (Vec::new(), self.offsets.partitions_of(&request.group_id));
+        let mut records = Vec::new();
+        let known = self.offsets.partitions_of(&request.group_id);
         for (topic, result) in request.topics.iter().zip(&mut response.topics) {
             let subscribed =
                 group.map_or(modern_topics.contains(topic.name.as_str()), |group| group.is_subscribed_to(&topic.name));

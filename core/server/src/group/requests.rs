@@ -103,7 +103,8 @@ impl GroupCoordinator {
         if request.group_id.is_empty() {
             return self.respond(ctx, reply, rejection(ErrorCode::InvalidGroupId));
         }
-        let (again, version) = (reply.clone(), reply.version);
+        let again = reply.clone();
+        let version = reply.version;
         let members = if version < 3 {
             vec![MemberIdentity { member_id: request.member_id, ..Default::default() }]
         } else {
@@ -142,7 +143,8 @@ impl GroupCoordinator {
         response: OffsetCommitResponse,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, rejected) = (reply.clone(), GroupResponse::from(response.clone()));
+        let again = reply.clone();
+        let rejected = GroupResponse::from(response.clone());
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.offset_commit(env, reply, request, response));
         if let Err(error) = served {

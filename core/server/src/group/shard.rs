@@ -162,7 +162,8 @@ impl CoordinatorShard for Shard {
     /// Resumes the groups once the partition has been loaded, giving each member one session timeout to send a
     /// heartbeat (`GroupMetadataManager.onLoaded`). `records` is the number of records loaded, for the trace.
     fn loaded(&mut self, env: &mut Env, records: u64) {
-        let (partition, groups) = (env.partition, (self.groups.len() + self.modern.len()) as u32);
+        let partition = env.partition;
+        let groups = (self.groups.len() + self.modern.len()) as u32;
         env.ctx.out.trace(|| EventKind::CoordinatorLoaded { partition, groups, records });
         let cause = env.ctx.out.cause();
         let max = usize::try_from(env.config.group_max_size).unwrap_or(usize::MAX);

@@ -48,7 +48,8 @@ impl GroupCoordinator {
         guard: Option<u64>,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, rejected) = (reply.clone(), GroupResponse::from(response.clone()));
+        let again = reply.clone();
+        let rejected = GroupResponse::from(response.clone());
         let step = |shard: &mut Shard, env: &mut Env| shard.txn_offset_commit(env, reply, request, response, guard);
         if let Err(error) = self.runtime.serve(ctx, image, partition, step) {
             self.respond(ctx, again, rejected.with_error(error));
@@ -144,7 +145,8 @@ impl ClassicGroup {
     /// (`ClassicGroup.validateOffsetCommit`). Unlike OffsetCommit, the request is allowed during a rebalance. It may
     /// also omit the member id and generation, because older producers do not send them.
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
-        let (generation, instance_id) = (request.generation_id, request.group_instance_id.as_deref());
+        let generation = request.generation_id;
+        let instance_id = request.group_instance_id.as_deref();
         if self.is_in(State::Dead) {
             return Err(ErrorCode::CoordinatorNotAvailable);
         }

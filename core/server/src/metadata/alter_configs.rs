@@ -128,7 +128,8 @@ pub fn is_message_too_long(message: Option<&String>) -> bool {
 fn fail_all_if_message_too_long(results: &mut [ResourceResult]) {
     if results.iter().any(|result| is_message_too_long(result.error_message.as_ref())) {
         for result in results {
-            (result.error_code, result.error_message) = (ErrorCode::UnknownServerError.code(), None);
+            result.error_code = ErrorCode::UnknownServerError.code();
+            result.error_message = None;
         }
     }
 }

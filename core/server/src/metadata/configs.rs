@@ -98,7 +98,8 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
 /// Kafka's default. A duration is converted to the unit of `key`. Unlike the function `inherited`, this does not
 /// normalize the value's text.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
-    let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
+    let broker = ConfigResource::broker(node.node_id);
+    let cluster = ConfigResource::cluster();
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
         let set = image.all_configs(&resource);
         for synonym in key.synonyms.iter().filter(|_| !set.is_empty()) {

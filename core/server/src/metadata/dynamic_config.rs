@@ -140,7 +140,8 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     let overrides = connection_overrides(&layers.value("max.connections.per.ip.overrides").unwrap_or_default())?;
     let why = "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.";
     require(number("max.connections.per.ip") != 0 || overrides > 0, why)?;
-    let (delay, idle) = (number("connection.failed.authentication.delay.ms"), number("connections.max.idle.ms"));
+    let delay = number("connection.failed.authentication.delay.ms");
+    let idle = number("connections.max.idle.ms");
     let why = format!(
         "connection.failed.authentication.delay.ms={delay} should always be less than connections.max.idle.ms={idle} to \
          prevent failed authentication responses from timing out"
@@ -177,7 +178,8 @@ fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
     };
     for kind in ["consumer", "share", "streams"] {
         for what in ["heartbeat.interval.ms", "session.timeout.ms", "assignment.interval.ms"] {
-            let (min, max) = (format!("group.{kind}.min.{what}"), format!("group.{kind}.max.{what}"));
+            let min = format!("group.{kind}.min.{what}");
+            let max = format!("group.{kind}.max.{what}");
             let value = format!("group.{kind}.{what}");
             at_least(max.clone(), min.clone())?;
             // Check the requested value, because the effective value is already clamped to the bounds.

@@ -59,7 +59,8 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
 /// must be lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
-    let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
+    let listeners = text(LISTENERS);
+    let controllers = text("controller.listener.names");
     let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
     let controllers: Vec<String> = items(&controllers).into_iter().map(name).collect();
     let names = items(&listeners).into_iter().map(name).filter(|name| !controllers.contains(name));

@@ -156,7 +156,8 @@ impl MetadataRecord {
         if frame_version != FRAME_VERSION {
             return Err(RecordError::FrameVersion(frame_version));
         }
-        let (api_key, version) = (number()?, number()?);
+        let api_key = number()?;
+        let version = number()?;
         let record = Self::decode_body(api_key, version, &mut reader)?;
         if reader.remaining() != 0 {
             return Err(RecordError::Frame);

@@ -120,7 +120,8 @@ impl Raft {
     /// resignation.
     pub(super) fn announce_end(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Resigned { successors, unacked, .. } = &self.role else { return };
-        let (successors, unacked) = (successors.clone(), unacked.clone());
+        let successors = successors.clone();
+        let unacked = unacked.clone();
         for voter in unacked {
             if !self.is_ready(ctx, voter) {
                 continue;

@@ -50,8 +50,10 @@ impl Raft {
         if self.failure.is_some() {
             return;
         }
-        let (local, ElectionState { epoch, leader, voted }) = (self.config.node_id, self.election);
-        let (last_epoch, end) = (self.log.last_epoch(), self.log.end_offset());
+        let local = self.config.node_id;
+        let ElectionState { epoch, leader, voted } = self.election;
+        let last_epoch = self.log.last_epoch();
+        let end = self.log.end_offset();
         assert!(last_epoch <= epoch, "the log has epoch {last_epoch}, the quorum is in {epoch}");
         let high_watermark = self.high_watermark.unwrap_or_default();
         assert!(high_watermark <= end, "the high watermark {high_watermark} is beyond the log end offset {end}");
@@ -85,7 +87,8 @@ impl Raft {
             _ if !due => {}
             Role::Follower { deadline, is_searching, .. } if !self.is_voter => {
                 // An observer cannot stand for election, so it queries the voters for the current leader.
-                (*deadline, *is_searching) = (Time::MAX, true);
+                *deadline = Time::MAX;
+                *is_searching = true;
             }
             _ if self.shutdown.is_some() => {}
             Role::Unattached { .. } | Role::Follower { .. } | Role::Candidate { .. } => self.become_prospective(ctx),

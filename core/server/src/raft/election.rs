@@ -120,7 +120,8 @@ impl Raft {
             if is_up_to_date {
                 return Ok(());
             }
-            let ((epoch, offset), (own_epoch, own_offset)) = (its_log, own_log);
+            let (epoch, offset) = its_log;
+            let (own_epoch, own_offset) = own_log;
             Err(format!(
                 "the candidate's log (end {offset}, epoch {epoch}) is behind its own (end {own_offset}, epoch {own_epoch})"
             ))

@@ -90,7 +90,8 @@ impl Raft {
     /// Unlike in Kafka, one of two voters also continues until then. If the other lacks the removal, it needs this
     /// replica's vote and cannot get it with a shorter log, so no leader could ever be elected (Ongaro's thesis, 4.2.2).
     pub(super) fn may_campaign(&self) -> bool {
-        let (local, latest) = (self.local_key(), self.voters.latest());
+        let local = self.local_key();
+        let latest = self.voters.latest();
         let is_leaving = || {
             (self.is_leader() || latest.voters.len() == 1)
                 && self.voters.previous().is_some_and(|previous| previous.contains(local))
@@ -120,7 +121,8 @@ impl Raft {
     /// Records the address of `leader`, which a request or response of `epoch` gave. A replica that is behind does not
     /// have the leader in its voter set. A static quorum keeps the configured addresses.
     pub(super) fn learn_leader(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: i32, endpoint: Option<Endpoint>) {
-        let (leader, latest) = (NodeId(leader), self.voters.latest());
+        let leader = NodeId(leader);
+        let latest = self.voters.latest();
         let is_configured = !latest.is_dynamic() && latest.get(leader).is_some();
         let is_other = leader.0 >= 0 && leader != self.config.node_id;
         if let Some(endpoint) = endpoint
@@ -142,7 +144,8 @@ impl Raft {
 
     /// Makes the peers the other voters, the bootstrap servers and the current leader.
     fn update_peers(&mut self, ctx: &mut Ctx<'_>) {
-        let (latest, leader) = (self.voters.latest(), self.election.leader);
+        let latest = self.voters.latest();
+        let leader = self.election.leader;
         let is_gone = |id: &NodeId| id.0 >= 0 && Some(*id) != leader && latest.get(*id).is_none();
         for id in self.peers.keys().copied().filter(is_gone).collect::<Vec<_>>() {
             self.network.close(ctx, id);

@@ -105,9 +105,13 @@ impl MetadataLog {
             let what = format!("the metadata log lacks the offsets {} to {}", segment.next_offset, next - 1);
             return Err(StartError::Damaged { file: dir.into(), what });
         }
-        let (dir, flush, serving) = (dir.into(), None, None);
-        let (writing, written) = (BTreeMap::new(), Vec::new());
-        let (backlog, is_full) = (VecDeque::new(), false);
+        let dir = dir.into();
+        let flush = None;
+        let serving = None;
+        let writing = BTreeMap::new();
+        let written = Vec::new();
+        let backlog = VecDeque::new();
+        let is_full = false;
         Ok((Self { dir, log, backlog, is_full, flush, snapshots, writing, written, serving }, newest))
     }
 
@@ -180,7 +184,8 @@ impl MetadataLog {
             return Err(AppendFailed);
         }
         // A copy, because a slice would keep the whole receive buffer alive.
-        let (records, end) = (Bytes::copy_from_slice(records), self.end_offset());
+        let records = Bytes::copy_from_slice(records);
+        let end = self.end_offset();
         self.backlog.extend(batches(&records).map_while(Result::ok).filter(|batch| batch.header.base_offset >= end));
         Ok(())
     }

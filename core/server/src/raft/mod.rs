@@ -210,8 +210,8 @@ impl Raft {
             Input::Synced { token, result } if self.owns_token(*token) => {
                 self.store.synced(*token, result, ctx.now.mono);
                 if let Err(why) = self.log.synced(*token, result) {
-                    let (partition, error) =
-                        (TopicPartition::new(respond::TOPIC, 0), ErrorCode::KafkaStorageError.code());
+                    let partition = TopicPartition::new(respond::TOPIC, 0);
+                    let error = ErrorCode::KafkaStorageError.code();
                     ctx.out.note(|| EventKind::AppendRefused { partition, error, why: why.clone() });
                     self.fail(ctx, why);
                 }

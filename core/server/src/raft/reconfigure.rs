@@ -62,7 +62,8 @@ impl Raft {
     pub fn check_add_voter(&self, key: ReplicaKey) -> Result<(), VoterChangeError> {
         self.check_change("adding")?;
         if self.voters.latest().get(key.id).is_some() {
-            let (key, voters) = (key_text(key), self.voters_text());
+            let key = key_text(key);
+            let voters = self.voters_text();
             let message = format!("The voter id for {key} is already part of the set of voters {voters}.");
             return Err((ErrorCode::DuplicateVoter, message));
         }
@@ -222,7 +223,8 @@ impl Raft {
         };
         let feature = response.supported_features.iter().find(|feature| feature.name == KRAFT_VERSION);
         let (min, max) = feature.map_or((0, 0), |feature| (feature.min_version, feature.max_version));
-        let (key, voter) = (key_text(voter.key), VoterNode { kraft_versions: (min, max), ..voter });
+        let key = key_text(voter.key);
+        let voter = VoterNode { kraft_versions: (min, max), ..voter };
         let level = self.kraft_version();
         if !voter.supports(level) {
             let message = format!(

@@ -171,7 +171,8 @@ impl Raft {
             self.peers.retain(|id, _| id.0 < 0);
             self.voters_changed(ctx);
         }
-        let (election, role) = (self.election, self.first_role());
+        let election = self.election;
+        let role = self.first_role();
         // Write even if unchanged, since the state that was read may not be durable.
         self.store.write(ctx.disk, ctx.out, election, ctx.now.mono);
         self.transition_to(ctx, election, role);
@@ -184,7 +185,8 @@ impl Raft {
     /// Returns the role in which this replica starts, based on the epoch, leader and vote that it read from the
     /// `quorum-state` file.
     fn first_role(&mut self) -> Role {
-        let (local, election) = (self.config.node_id, self.election);
+        let local = self.config.node_id;
+        let election = self.election;
         let is_peer = |leader: NodeId| self.peers.contains_key(&leader);
         match election {
             _ if !self.is_voter && election.leader.is_some_and(is_peer) => self.follower(),

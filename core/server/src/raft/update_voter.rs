@@ -78,7 +78,8 @@ impl Raft {
             return false;
         }
         self.update_at = self.fetch_deadline();
-        let (cluster_id, voter_id) = (Some(self.config.cluster_id.clone()), self.config.node_id.0);
+        let cluster_id = Some(self.config.cluster_id.clone());
+        let voter_id = self.config.node_id.0;
         if let Some(former) = self.voters.latest().get(self.config.node_id) {
             let request = RemoveRaftVoterRequest { cluster_id, voter_id, voter_directory_id: former.key.directory_id };
             self.send_request(ctx, to, RequestKind::Join, &request);

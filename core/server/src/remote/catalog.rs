@@ -116,7 +116,8 @@ impl Catalog {
     }
 
     fn update(&mut self, update: &RemoteLogSegmentMetadataUpdateRecord) {
-        let (key, id) = (key_of(&update.remote_log_segment_id), update.remote_log_segment_id.id);
+        let key = key_of(&update.remote_log_segment_id);
+        let id = update.remote_log_segment_id.id;
         if update.remote_log_segment_id == store_entry(id) {
             self.store_id.get_or_insert(id);
             return;

@@ -132,7 +132,8 @@ impl<'a> Reader<'a> {
         if offsets == Err(Stop::Failed) {
             return Err(Stop::Failed);
         }
-        let (times, offsets) = (times?, offsets?);
+        let times = times?;
+        let offsets = offsets?;
         let Some(position) = remote_index::position_of_time(&times, &offsets, timestamp) else { return Ok(None) };
         let mut position = position.max(remote_index::position_before(&offsets, from - segment.start_offset));
         let is_candidate = |header: &BatchHeader| header.max_timestamp >= timestamp && header.last_offset() >= from;
@@ -171,7 +172,8 @@ impl<'a> Reader<'a> {
             // A corrupt header must not make the scan pass over the records that are wanted.
             let skipped = self.cache.bytes(segment, position, header.total_len(), self.access)?;
             header.check_crc(&skipped).map_err(|error| corrupt(segment, error))?;
-            (position, next_offset) = (position + header.total_len() as u64, header.next_offset());
+            position = position + header.total_len() as u64;
+            next_offset = header.next_offset();
         }
         Ok(None)
     }
@@ -185,13 +187,15 @@ impl<'a> Reader<'a> {
         agreed_end: i64,
         demand: &Demand,
     ) -> Result<RemoteRecords, Stop> {
-        let (end, mut found) = (demand.offsets.end.min(agreed_end), RemoteRecords::default());
+        let end = demand.offsets.end.min(agreed_end);
+        let mut found = RemoteRecords::default();
         if first.total_len() > demand.max_bytes && !demand.min_one {
             return Ok(found);
         }
         let len = demand.max_bytes.min(READ_MAX_BYTES).max(first.total_len());
         found.bytes = self.cache.bytes(segment, position, len, self.access)?;
-        let (mut complete, mut next_offset) = (0, first.base_offset);
+        let mut complete = 0;
+        let mut next_offset = first.base_offset;
         for batch in batches(&found.bytes) {
             let at = position + complete as u64;
             let batch = match batch {
@@ -204,7 +208,8 @@ impl<'a> Reader<'a> {
             }
             self.check_place(segment, &batch.header, at, next_offset)?;
             batch.check_crc().map_err(|error| corrupt(segment, error))?;
-            (complete, next_offset) = (complete + batch.bytes.len(), batch.header.next_offset());
+            complete = complete + batch.bytes.len();
+            next_offset = batch.header.next_offset();
             found.batches.push(batch);
         }
         found.bytes.truncate(complete);
@@ -214,7 +219,8 @@ impl<'a> Reader<'a> {
     /// Returns the aborted transactions that overlap `offsets`. Their markers may be in any later segment, remote or
     /// local (`RemoteLogManager.collectAbortedTransactions`).
     fn aborted(&mut self, offsets: Range<i64>) -> Result<Vec<AbortedTxn>, Stop> {
-        let (mut found, mut from) = (Vec::new(), offsets.start.max(self.tier.log.log_start_offset()));
+        let mut found = Vec::new();
+        let mut from = offsets.start.max(self.tier.log.log_start_offset());
         while from < self.tier.log.local_log_start_offset() {
             let (segment, agreed_end) = self.find(from)?;
             if segment.has_aborted {
@@ -253,7 +259,8 @@ impl<'a> Reader<'a> {
         position: u64,
         next_offset: i64,
     ) -> Result<(), Stop> {
-        let (end, size) = (position + header.total_len() as u64, u64::from(segment.size));
+        let end = position + header.total_len() as u64;
+        let size = u64::from(segment.size);
         let fits = end <= size
             && header.base_offset >= next_offset
             && header.last_offset() <= segment.end_offset

@@ -105,7 +105,8 @@ impl<'a> Tier<'a> {
     /// Whether other segments have all of the log's records that an unfinished one has. Until then it must stay: a
     /// former leader may still finish it, and replicas would then delete their local segments.
     fn is_superseded(self, segment: &RemoteSegment) -> bool {
-        let (from, to) = (segment.start_offset.max(self.log.log_start_offset()), segment.agreed_end(self.log));
+        let from = segment.start_offset.max(self.log.log_start_offset());
+        let to = segment.agreed_end(self.log);
         to <= from || self.chain(from).any(|(_, end)| end >= to)
     }
 }

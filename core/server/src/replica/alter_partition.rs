@@ -115,7 +115,8 @@ impl ReplicaManager {
             let Some(partition) = self.partitions.get(&key) else { continue };
             let Some(leadership) = partition.leadership() else { continue };
             let Some(pending) = leadership.pending.clone() else { continue };
-            let (leader_epoch, partition_epoch) = (partition.leader_epoch(), partition.registration.partition_epoch);
+            let leader_epoch = partition.leader_epoch();
+            let partition_epoch = partition.registration.partition_epoch;
             let states = leadership.with_epochs(&pending.isr, self.local, self.broker_epoch);
             topics.entry(key.topic_id).or_default().push(PartitionData {
                 partition_index: key.partition,

@@ -90,7 +90,8 @@ impl ReplicaManager {
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
         let previous_isr = partition.registration.isr.clone();
-        let (is_flush_due, is_tiered) = (partition.is_flush_due(), partition.log.config().tiering.is_some());
+        let is_flush_due = partition.is_flush_due();
+        let is_tiered = partition.log.config().tiering.is_some();
         match partition.apply(ctx, self.local, registration) {
             Ok(Transition::None) => return,
             Ok(Transition::BecameLeader) => {
@@ -201,7 +202,9 @@ impl ReplicaManager {
         let at = self.dir_of(key);
         if let Some(mut partition) = self.partitions.remove(&key) {
             let dir = &mut self.dirs[at];
-            (dir.checkpointed.are_stale, dir.high_watermarks_changed, dir.logs_changed) = (true, true, true);
+            dir.checkpointed.are_stale = true;
+            dir.high_watermarks_changed = true;
+            dir.logs_changed = true;
             partition.log.close_files(ctx.disk);
             dir.logs -= 1;
             if partition.log.has_files() && dir.is_online() {

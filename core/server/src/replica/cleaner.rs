@@ -115,7 +115,8 @@ impl LogCleaner {
     /// that, its next scan starts at `now`.
     pub(super) fn flushed(&mut self, key: PartitionKey, now: Time) {
         if self.awaited == Some(key) {
-            (self.awaited, self.walk.next) = (None, now);
+            self.awaited = None;
+            self.walk.next = now;
         }
     }
 }
@@ -261,7 +262,8 @@ impl ReplicaManager {
     }
 
     fn finish_cleaning(&mut self, ctx: &mut Ctx, running: &Running) {
-        let (key, cleaned) = (running.key, running.cleaning.outcome());
+        let key = running.key;
+        let cleaned = running.cleaning.outcome();
         let name = &self.partitions[&key].name;
         ctx.out.note(|| EventKind::LogCleaned {
             partition: name.clone(),
@@ -309,7 +311,8 @@ impl ReplicaManager {
         if let Some(key) = self.cleaner.running.as_ref().map(|running| running.key) {
             self.stop_cleaning(disk, key);
         }
-        (self.cleaner.walk.next, self.cleaner.is_closed) = (Time::MAX, true);
+        self.cleaner.walk.next = Time::MAX;
+        self.cleaner.is_closed = true;
     }
 
     /// Marks partition `key` as changed after its log was truncated, and rewrites the checkpoints of the offsets that

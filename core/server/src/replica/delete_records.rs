@@ -41,7 +41,8 @@ impl ReplicaManager {
         timeout_ms: u64,
         topics: Vec<PlannedDeletion>,
     ) {
-        let (mut response, mut waiting) = (DeleteRecordsResponse::default(), Vec::new());
+        let mut response = DeleteRecordsResponse::default();
+        let mut waiting = Vec::new();
         for (topic_index, topic) in topics.into_iter().enumerate() {
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for (partition_index, requested) in topic.partitions.into_iter().enumerate() {

@@ -243,7 +243,8 @@ impl ReplicaManager {
 
     /// Returns a response without records that names the preferred read replica, if there is one (KIP-392).
     fn redirect(&self, image: &MetadataImage, plan: &FetchPlan, planned: &PlannedPartition) -> Option<PartitionRead> {
-        let (client, partition) = (plan.client.as_ref()?, self.readable(image, plan, planned).ok()?);
+        let client = plan.client.as_ref()?;
+        let partition = self.readable(image, plan, planned).ok()?;
         let preferred_read_replica = client.preferred_read_replica(partition, planned.fetch_offset, image)?.0;
         let data = PartitionData { preferred_read_replica, aborted_transactions: None, ..offsets(partition, plan) };
         Some(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal, remote: None })
@@ -409,7 +410,8 @@ impl ReplicaManager {
                 self.close_session(std::mem::take(&mut response.session_id));
             }
         }
-        let (mut leaders, mut throttled_bytes) = (Vec::new(), RESPONSE_BYTES);
+        let mut leaders = Vec::new();
+        let mut throttled_bytes = RESPONSE_BYTES;
         for (planned, slice) in plan.partitions.into_iter().zip(slices) {
             if let Ok(key) = planned.key {
                 self.stats.fetched(image, key.topic_id, plan.replica.is_some(), slice.bytes, slice.data.error_code);

@@ -293,7 +293,8 @@ impl LogDir {
             opened => opened?,
         };
         if !clean_shutdown || recovery.cut_bytes > 0 {
-            let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
+            let end_offset = log.log_end_offset();
+            let cut_bytes = recovery.cut_bytes;
             ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
         }
         Ok(log)

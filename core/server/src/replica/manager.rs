@@ -328,7 +328,8 @@ impl ReplicaManager {
         self.mark_fetch_changed(key);
         self.wake(key);
         let at = self.dir_of(key);
-        (self.dirs[at].high_watermarks_changed, self.dirs[at].logs_changed) = (true, true);
+        self.dirs[at].high_watermarks_changed = true;
+        self.dirs[at].logs_changed = true;
     }
 
     /// Removes and returns the completed Produce, Fetch and DeleteRecords responses, oldest first, for the broker to
@@ -425,7 +426,8 @@ impl ReplicaManager {
     /// Deletes a replica's old segments. Those that remain in remote storage go only if it `may_offload`.
     pub(super) fn apply_retention(&mut self, ctx: &mut Ctx, key: PartitionKey, may_offload: bool) {
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
-        let (start, high_watermark) = (partition.log.log_start_offset(), partition.high_watermark());
+        let start = partition.log.log_start_offset();
+        let high_watermark = partition.high_watermark();
         let is_tiered = partition.log.config().tiering.is_some();
         let deleted = partition.log.apply_retention(ctx.disk, high_watermark, ctx.now.wall_ms, may_offload);
         let deleted = deleted.and_then(|n| partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| n));

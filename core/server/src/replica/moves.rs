@@ -184,7 +184,8 @@ impl ReplicaManager {
         let layers = Layers::of(image, &self.config);
         let limit = layers.broker.get(THROTTLE).or_else(|| layers.cluster.get(THROTTLE));
         let limit: u64 = limit.and_then(|limit| limit.trim().parse().ok()).unwrap_or(u64::MAX);
-        let (mut budget, mut copied) = (limit.div_ceil(STEPS_PER_SECOND).min(STEP_BYTES), 0);
+        let mut budget = limit.div_ceil(STEPS_PER_SECOND).min(STEP_BYTES);
+        let mut copied = 0;
         for key in self.moves.active.keys().copied().collect::<Vec<_>>() {
             let Some(it) = self.moves.active.get(&key).filter(|it| !matches!(it.phase, Phase::Retiring(_))) else {
                 continue;
@@ -216,7 +217,8 @@ impl ReplicaManager {
         if !it.copy.stays_synced(&partition.log, ctx.disk)
             && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
         {
-            let (to, name) = (it.to, partition.name.clone());
+            let to = it.to;
+            let name = partition.name.clone();
             self.unreported.insert(key);
             self.unlist(ctx.disk, to, &name).map_err(CopyError::Target)?;
         }
@@ -265,8 +267,10 @@ impl ReplicaManager {
     /// Durably lists the synced copy of replica `key` in its directory's checkpoints, under the partition's name as Kafka
     /// does. That tells the next start that the copy is a whole log, and from where to recover it.
     fn list_copy(&mut self, disk: &mut dyn Disk, key: PartitionKey) -> DiskResult<()> {
-        let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
-        let (to, [high_watermark, flushed, start, cleaned]) = (it.to, offsets_of(partition));
+        let partition = &self.partitions[&key];
+        let it = &self.moves.active[&key];
+        let to = it.to;
+        let [high_watermark, flushed, start, cleaned] = offsets_of(partition);
         assert!(matches!(it.phase, Phase::Announced) && it.syncs.is_empty(), "only a synced copy is listed");
         let synced = flushed.min(it.copy.synced_to());
         self.dirs[to].make_room(disk, &partition.name, key.topic_id)?;
@@ -286,8 +290,12 @@ impl ReplicaManager {
 
     /// Makes the replica continue in its complete copy.
     fn switch(&mut self, ctx: &mut Ctx, key: PartitionKey) -> Result<(), CopyError> {
-        let (partition, it) = (&self.partitions[&key], &self.moves.active[&key]);
-        let (name, offsets, from, to) = (partition.name.clone(), offsets_of(partition), it.from, it.to);
+        let partition = &self.partitions[&key];
+        let it = &self.moves.active[&key];
+        let name = partition.name.clone();
+        let offsets = offsets_of(partition);
+        let from = it.from;
+        let to = it.to;
         // The destination's checkpoints must be current before the log has its final name.
         self.list_copy(ctx.disk, key).map_err(CopyError::Target)?;
         self.dirs[to].checkpointed.discard(&name);
@@ -330,7 +338,8 @@ impl ReplicaManager {
     /// Ends the move of replica `key`, and deletes the log that the replica does not use.
     pub(super) fn cancel_move(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         let Some(it) = self.end_move(ctx, key) else { return };
-        let (name, is_retiring) = (self.partitions[&key].name.clone(), matches!(it.phase, Phase::Retiring(_)));
+        let name = self.partitions[&key].name.clone();
+        let is_retiring = matches!(it.phase, Phase::Retiring(_));
         let at = if is_retiring { it.from } else { it.to };
         if !self.dirs[at].is_online() {
             return;

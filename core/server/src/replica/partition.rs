@@ -218,7 +218,9 @@ impl Partition {
             if bug!(TruncateToHighWatermark) {
                 self.log.truncate_to(ctx.disk, self.high_watermark)?;
             }
-            let (partition, leader, leader_epoch) = (&self.name, new.leader, new.leader_epoch);
+            let partition = &self.name;
+            let leader = new.leader;
+            let leader_epoch = new.leader_epoch;
             ctx.out.note(|| EventKind::BecameFollower { partition: partition.clone(), leader, leader_epoch });
             return Ok(Transition::BecameFollower);
         }
@@ -231,7 +233,8 @@ impl Partition {
         };
         let now = ctx.now.mono;
         self.role = Role::Leader(Leadership::begin(before, local, &new.replicas, new.isr.clone(), start_offset, now));
-        let (partition, leader_epoch) = (&self.name, new.leader_epoch);
+        let partition = &self.name;
+        let leader_epoch = new.leader_epoch;
         ctx.out.note(|| EventKind::BecameLeader { partition: partition.clone(), leader_epoch, start_offset });
         Ok(Transition::BecameLeader)
     }
@@ -239,7 +242,8 @@ impl Partition {
     /// Advances a leader's high watermark to the offset that its in-sync replicas have reached. Returns whether it
     /// moved.
     pub fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
-        let (leader_end, min_isr) = (self.log.log_end_offset(), self.effective_min_isr());
+        let leader_end = self.log.log_end_offset();
+        let min_isr = self.effective_min_isr();
         let Role::Leader(leadership) = &self.role else { return false };
         if bug!(UploadBlocksProduce) && self.is_failing(Operation::Copy) {
             return false;
@@ -336,7 +340,8 @@ impl Partition {
         log_start: i64,
     ) -> Result<(), DiskError> {
         self.log.restart_from_remote(ctx.disk, state, log_start)?;
-        let (log_start_offset, local_log_start_offset) = (self.log.log_start_offset(), self.log.log_end_offset());
+        let log_start_offset = self.log.log_start_offset();
+        let local_log_start_offset = self.log.log_end_offset();
         self.has_lost_committed |= local_log_start_offset < self.high_watermark;
         self.high_watermark = local_log_start_offset;
         ctx.out.note(|| TieredChange::Rebuilt { log_start_offset, local_log_start_offset }.of(&self.name));
@@ -357,7 +362,9 @@ impl Partition {
         if self.offline.is_some() {
             return;
         }
-        let (name, start, end) = (&self.name, self.log.log_start_offset(), self.log.log_end_offset());
+        let name = &self.name;
+        let start = self.log.log_start_offset();
+        let end = self.log.log_end_offset();
         let high_watermark = self.high_watermark;
         assert!((start..=end).contains(&high_watermark), "{name}: {high_watermark} is not within {start}..={end}");
         assert!(self.log.recovery_point() <= end, "{name}: the recovery point is beyond the log end offset");

@@ -95,7 +95,8 @@ impl ReplicaManager {
         if let Some(other) = logs.iter().find(|(_, log)| !continues(&best.1, log)) {
             best.1.close_files(ctx.disk);
             let [older, newer] = [other, &best].map(|(at, log)| {
-                let (start, end) = (log.log_start_offset(), log.log_end_offset());
+                let start = log.log_start_offset();
+                let end = log.log_end_offset();
                 format!("{} (log start offset {start}, log end offset {end})", self.dirs[*at].real_path(name))
             });
             let why = format!(
@@ -187,7 +188,8 @@ impl ReplicaManager {
     /// Returns a request with the directories that differ from the controller's. Each change of a partition in the
     /// metadata compares them again, so a lost or late request is corrected.
     pub(crate) fn next_assignments(&mut self, image: &MetadataImage) -> Option<AssignReplicasToDirsRequest> {
-        let (mut directories, mut count) = (BTreeMap::<Uuid, Vec<TopicData>>::new(), 0);
+        let mut directories = BTreeMap::<Uuid, Vec<TopicData>>::new();
+        let mut count = 0;
         while count < MAX_ASSIGNMENTS
             && let Some(key) = self.unreported.pop_first()
         {
@@ -202,7 +204,8 @@ impl ReplicaManager {
             count += 1;
         }
         let directories = directories.into_iter().map(|(id, topics)| DirectoryData { id, topics }).collect();
-        let (broker_id, broker_epoch) = (self.local.0, self.broker_epoch);
+        let broker_id = self.local.0;
+        let broker_epoch = self.broker_epoch;
         (count > 0).then_some(AssignReplicasToDirsRequest { broker_id, broker_epoch, directories })
     }
 

@@ -112,7 +112,8 @@ impl ReplicaManager {
     pub fn produce(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: ProducePlan) -> ProduceOutcome {
         let ProducePlan { mut reply, acks, timeout_ms, version, topics, .. } = plan;
         let mut response = ProduceResponse::default();
-        let (mut waiting, mut failed) = (Vec::new(), false);
+        let mut waiting = Vec::new();
+        let mut failed = false;
         for (topic_index, topic) in topics.into_iter().enumerate() {
             let mut result =
                 TopicProduceResponse { name: topic.name, topic_id: topic.topic_id, partition_responses: Vec::new() };
@@ -126,7 +127,8 @@ impl ReplicaManager {
                     Ok((key, stored)) => {
                         let partition = &self.partitions[&key];
                         if must_wait(ctx, partition, acks, stored.required_offset) {
-                            let (name, required_offset) = (partition.name.clone(), stored.required_offset);
+                            let name = partition.name.clone();
+                            let required_offset = stored.required_offset;
                             waiting.push(WaitingPartition { key, name, required_offset, topic_index, partition_index });
                         }
                         PartitionProduceResponse {
@@ -207,7 +209,8 @@ impl ReplicaManager {
     ) -> Result<Stored, Rejection> {
         self.leading(image, key)?;
         let partition = self.partitions.get_mut(&key).expect("it was just found");
-        let (name, leader_epoch) = (&partition.name, partition.registration.leader_epoch);
+        let name = &partition.name;
+        let leader_epoch = partition.registration.leader_epoch;
         let rules = RecordRules::new(&partition.settings.log, ctx.now.wall_ms);
         let verifies =
             |valid: &ValidBatch| valid.header().is_transactional() && image.verifies_transactions(&self.config);
@@ -215,7 +218,9 @@ impl ReplicaManager {
             .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Rejection::from)))
             .and_then(|valid| if verifies(&valid) { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
         let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|rejection| {
-            let (partition, error, why) = (name.clone(), rejection.error, rejection.message.clone());
+            let partition = name.clone();
+            let error = rejection.error;
+            let why = rejection.message.clone();
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });
         })?;
         // A small batch may still fit on a full disk, but it could be acknowledged and then lost in the handover.
@@ -226,7 +231,8 @@ impl ReplicaManager {
         };
         match appended {
             Ok(appended) => {
-                let (base_offset, last_offset) = (appended.base_offset, appended.last_offset);
+                let base_offset = appended.base_offset;
+                let last_offset = appended.last_offset;
                 ctx.out.trace(|| EventKind::Appended {
                     partition: name.clone(),
                     base_offset,
@@ -400,7 +406,8 @@ impl ReplicaManager {
     fn trace_response(&self, ctx: &mut Ctx, image: &MetadataImage, response: &ProduceResponse) {
         for topic in &response.responses {
             for part in &topic.partition_responses {
-                let (base_offset, error) = (part.base_offset, part.error_code);
+                let base_offset = part.base_offset;
+                let error = part.error_code;
                 ctx.out.trace(|| {
                     let by_id = || image.topic_by_id(topic.topic_id).map(|t| t.name.clone()).unwrap_or_default();
                     let name = if topic.name.is_empty() { by_id() } else { topic.name.clone() };
@@ -459,7 +466,8 @@ fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) 
 /// Reports why an append to `partition` failed, and returns the rejection for the producer.
 fn report_rejection(ctx: &mut Ctx, partition: &TopicPartition, error: &AppendError) -> Rejection {
     let rejection = Rejection::from(error.clone());
-    let (code, why) = (rejection.error, &rejection.message);
+    let code = rejection.error;
+    let why = &rejection.message;
     let event = || EventKind::AppendRefused { partition: partition.clone(), error: code, why: why.clone() };
     // Producer errors are only traced; disk errors are logged for the operator.
     match error {

@@ -81,7 +81,8 @@ impl ReplicationQuota {
     pub(super) fn configure(&mut self, side: &str, image: &MetadataImage, config: &NodeConfig, topic: Option<&str>) {
         if topic.is_none() {
             // Kafka reads the limit only from dynamic configs (`BrokerConfigHandler`).
-            let (layers, key) = (Layers::of(image, config), format!("{side}.replication.throttled.rate"));
+            let layers = Layers::of(image, config);
+            let key = format!("{side}.replication.throttled.rate");
             let limit = layers.broker.get(&key).or_else(|| layers.cluster.get(&key));
             self.limit = limit.and_then(|limit| limit.trim().parse().ok());
             self.topics.clear();
@@ -116,7 +117,10 @@ impl ReplicationQuota {
     pub(crate) fn record(&mut self, bytes: usize, now: Time) {
         let bytes = bytes as u64;
         match self.samples.back_mut().filter(|sample| now.ms_since(sample.start) < self.window.sample_ms) {
-            Some(sample) => (sample.bytes, sample.last) = (sample.bytes + bytes, now),
+            Some(sample) => {
+                sample.bytes = sample.bytes + bytes;
+                sample.last = now;
+            }
             None => {
                 self.expire(now);
                 self.samples.push_back(Sample { start: now, last: now, bytes });

@@ -57,7 +57,8 @@ impl ReplicaManager {
 
     /// Advances the copies and deletions, and starts those that are due.
     pub(crate) fn run_remote_tasks(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        let (now, cause) = (ctx.now.mono, ctx.out.cause());
+        let now = ctx.now.mono;
+        let cause = ctx.out.cause();
         let Some(remote) = &mut self.remote else { return };
         remote.fetch_quota.measure(now);
         remote.store.has_news = false;
@@ -128,7 +129,8 @@ impl ReplicaManager {
     fn update_tier(&mut self, ctx: &mut Ctx, key: PartitionKey, applies_retention: bool) -> DiskResult<()> {
         let partition = self.partitions.get_mut(&key).filter(|partition| partition.offline.is_none());
         let (Some(remote), Some(partition)) = (&self.remote, partition) else { return Ok(()) };
-        let (before, mut must_flush) = (partition.log.log_start_offset(), false);
+        let before = partition.log.log_start_offset();
+        let mut must_flush = false;
         if partition.log.config().tiering.is_none() {
             partition.log.leave_remote_tier(ctx.disk)?;
         } else if let Some(tier) = remote.catalog.tier(key, &partition.log) {
@@ -216,7 +218,8 @@ impl ReplicaManager {
         } else {
             partition.remote_succeeded(Operation::Check);
         }
-        let (segments, log) = (result.deleted, &partition.log);
+        let segments = result.deleted;
+        let log = &partition.log;
         let local_log_start_offset = log.local_log_start_offset();
         if segments > 0 && log.log_start_offset() < local_log_start_offset {
             assert!(local_log_start_offset <= log.highest_remote_offset() + 1, "only copied records leave the disk");
@@ -262,7 +265,8 @@ impl ReplicaManager {
     ) -> Result<Option<Option<TimestampOffset>>, ErrorCode> {
         let partition = self.partitions.get(&key).ok_or(ErrorCode::NotLeaderOrFollower)?;
         if partition.log.log_start_offset() < partition.log.local_log_start_offset() {
-            let (remote, mut access) = (self.remote.as_ref().ok_or(ErrorCode::KafkaStorageError)?, Access::default());
+            let remote = self.remote.as_ref().ok_or(ErrorCode::KafkaStorageError)?;
+            let mut access = Access::default();
             let found = remote.read(partition, &mut access, |reader| reader.offset_for_timestamp(timestamp));
             self.settle_read(ctx, key, &access, found.as_ref().err());
             if found != Ok(None) {
@@ -300,12 +304,14 @@ impl ReplicaManager {
             return;
         };
         remote.fetch_quota.record(bytes, ctx.now.mono);
-        let (delay_ms, bytes) = (remote.cache.take_delay_ms(access), bytes as u64);
+        let delay_ms = remote.cache.take_delay_ms(access);
+        let bytes = bytes as u64;
         remote.cache.served(ctx, access);
         ctx.out.trace(|| TieredChange::Read { offset, bytes, delay_ms }.of(&partition.name));
         partition.remote_succeeded(Operation::Read);
         let status = partition.tiered_mut();
-        (status.remote_reads, status.remote_read_bytes) = (status.remote_reads + 1, status.remote_read_bytes + bytes);
+        status.remote_reads = status.remote_reads + 1;
+        status.remote_read_bytes = status.remote_read_bytes + bytes;
         if delay_ms > 0 {
             status.last_read_ms = delay_ms;
         }

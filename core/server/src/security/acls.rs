@@ -26,7 +26,8 @@ fn are_known(codes: [i8; 4]) -> bool {
 
 /// Whether `body` is an ACL request that Kafka can parse. Any other closes the connection, even with an authorizer.
 pub(crate) fn is_valid_acl_request(reply: &Reply, body: &Bytes) -> bool {
-    let (version, error) = (reply.version, ErrorCode::SecurityDisabled);
+    let version = reply.version;
+    let error = ErrorCode::SecurityDisabled;
     match reply.api_key {
         ApiKey::DescribeAcls => decode_body(version, body).is_ok_and(|request| describe(&request, error).is_some()),
         ApiKey::CreateAcls => decode_body(version, body).is_ok_and(|request| create(&request, error).is_some()),

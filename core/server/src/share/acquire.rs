@@ -66,7 +66,9 @@ impl SharePartition {
             self.archive(span.first, span.last + 1);
         }
         self.split_at(last.last + 1);
-        let (mut acquired, mut count, mut previous_batch) = (Vec::<AcquiredRecords>::new(), 0, None);
+        let mut acquired = Vec::<AcquiredRecords>::new();
+        let mut count = 0;
+        let mut previous_batch = None;
         let is_available = |range: &Range| {
             range.state == DeliveryState::Available
                 || (bug!(ShareRecordAcquiredTwice) && !range.state.is_terminal() && range.pending.is_none())
@@ -79,8 +81,8 @@ impl SharePartition {
             .collect::<Vec<_>>()
         {
             let range = &self.ranges[&first];
-            let (throttle, continues_batch) =
-                (throttle(range, settings.delivery_limit), previous_batch == Some(range.batch));
+            let throttle = throttle(range, settings.delivery_limit);
+            let continues_batch = previous_batch == Some(range.batch);
             if (count >= budget && (demand.is_record_limit || !continues_batch)) || (throttle.is_some() && count > 0) {
                 break;
             }
@@ -92,7 +94,8 @@ impl SharePartition {
             bug!(ShareRedeliveryNotCounted => delivery_count = 1);
             range.delivery_count = delivery_count;
             range.lock = Some(Lock { holder: Arc::clone(holder), ends: ctx.now.mono.plus_ms(settings.lock_ms) });
-            (count, previous_batch) = (count + range.last - first + 1, Some(range.batch));
+            count = count + range.last - first + 1;
+            previous_batch = Some(range.batch);
             match acquired
                 .last_mut()
                 .filter(|a| continues_batch && a.last_offset + 1 == first && a.delivery_count == range.delivery_count)

@@ -88,7 +88,8 @@ impl Shard {
         operation: &StateOperation,
     ) -> Result<(Option<StateRecord>, ShareSnapshotValue), ShareError> {
         self.check(env.image, key, operation).map_err(|error| error.with_default_message())?;
-        let (entry, now_ms) = (self.states.get(key), env.ctx.now.wall_ms);
+        let entry = self.states.get(key);
+        let now_ms = env.ctx.now.wall_ms;
         let nothing = ShareSnapshotValue::default();
         Ok(match (operation, entry) {
             // A retry can arrive after members have made progress, which it must not undo.

@@ -52,7 +52,8 @@ pub(crate) fn check_topic<'a>(image: &'a MetadataImage, node: &NodeConfig, group
     const PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
     let topic = topic_of(image, group).ok_or("the group no longer has a dead-letter topic")?;
     let layers = Layers::of(image, node);
-    let (exists, prefix) = (image.topic(topic).is_some(), layers.value(PREFIX).unwrap_or_default());
+    let exists = image.topic(topic).is_some();
+    let prefix = layers.value(PREFIX).unwrap_or_default();
     if exists && !is_true(image.config(&ConfigResource::topic(topic), GROUP_ENABLE)) {
         Err(format!("topic {topic} does not have {GROUP_ENABLE}=true"))
     } else if !exists && !is_true(layers.value(AUTO_CREATE).as_deref()) {
@@ -103,7 +104,8 @@ impl Source<'_> {
         let max_bytes = max_bytes.and_then(|bytes| bytes.parse().ok()).unwrap_or(usize::MAX);
         let copies = copies_records(image, self.group);
         let read_to = self.remote.last().map_or(0, |batch| batch.header.next_offset());
-        let (mut batch, mut originals) = (BatchBuilder::new(), Originals::default());
+        let mut batch = BatchBuilder::new();
+        let mut originals = Originals::default();
         for (range, offset) in ranges.iter().flat_map(|range| (range.first..=range.last).map(move |it| (range, it))) {
             if originals.bytes > READ_MAX_BYTES && offset >= originals.end {
                 break;

@@ -37,7 +37,8 @@ pub(crate) trait StateApi: Request {
 
 /// Groups items by topic, in the order of each topic's first item.
 pub(crate) fn grouped<T>(items: impl IntoIterator<Item = (PartitionKey, T)>) -> Vec<(lab_common::id::Uuid, Vec<T>)> {
-    let (mut topics, mut places) = (Vec::new(), std::collections::BTreeMap::new());
+    let mut topics = Vec::new();
+    let mut places = std::collections::BTreeMap::new();
     for (key, item) in items {
         let at = *places.entry(key.topic_id).or_insert(topics.len());
         if at == topics.len() {

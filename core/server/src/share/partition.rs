@@ -135,7 +135,8 @@ impl SharePartition {
             bug!(ShareDeliveryCountNotRestored => delivery_count = 0);
             partition.ranges.entry(batch.first_offset).and_modify(|range| range.delivery_count = delivery_count);
             if state == DeliveryState::Archiving {
-                let (first, last) = (batch.first_offset, batch.last_offset);
+                let first = batch.first_offset;
+                let last = batch.last_offset;
                 partition.archiving.push(Archiving { first, last, delivery_count, is_rejected: None, cause: None });
             }
         }
@@ -287,7 +288,8 @@ impl SharePartition {
         let archived = matches!(state, DeliveryState::Archiving | DeliveryState::Archived);
         ctx.out.trace(|| GroupEvent::Settled { records: self.records(first), outcome, archived }.into());
         let range = self.ranges.get_mut(&first).expect("the range is in flight");
-        (range.state, range.lock) = (state, None);
+        range.state = state;
+        range.lock = None;
         (state == DeliveryState::Archiving).then(|| Archiving {
             first,
             last: range.last,

@@ -51,7 +51,9 @@ pub(crate) enum StateRecord {
 impl CoordinatorRecord for StateRecord {
     fn encode_key(&self) -> Bytes {
         let (Self::Snapshot(of, _) | Self::Update(of, _)) = self else { unreachable!("unknown records are only read") };
-        let (group_id, topic_id, partition) = (of.group.clone(), of.partition.topic_id, of.partition.partition);
+        let group_id = of.group.clone();
+        let topic_id = of.partition.topic_id;
+        let partition = of.partition.partition;
         match self {
             Self::Snapshot(..) => key(&ShareSnapshotKey { group_id, topic_id, partition }),
             _ => key(&ShareUpdateKey { group_id, topic_id, partition }),
@@ -69,7 +71,8 @@ impl CoordinatorRecord for StateRecord {
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(key);
         // Both key types have the same fields.
-        let (kind, key) = (reader.i16()?, ShareSnapshotKey::decode(0, &mut reader)?.into());
+        let kind = reader.i16()?;
+        let key = ShareSnapshotKey::decode(0, &mut reader)?.into();
         Ok(match kind {
             0 => Self::Snapshot(key, read_value(value)?),
             1 => read_value(value)?.map_or(Self::Unknown, |update| Self::Update(key, update)),
@@ -100,9 +103,11 @@ pub(super) fn combine<'a>(batches: impl IntoIterator<Item = &'a StateBatch>, sta
             .extend([(batch.first_offset.max(start_offset), rank, 1), (batch.last_offset.saturating_add(1), rank, -1)]);
     }
     edges.sort_unstable();
-    let (mut open, mut combined) = (BTreeMap::<(i16, i8), i32>::new(), Vec::<StateBatch>::new());
+    let mut open = BTreeMap::<(i16, i8), i32>::new();
+    let mut combined = Vec::<StateBatch>::new();
     for pair in edges.windows(2) {
-        let ((first_offset, rank, step), (end, ..)) = (pair[0], pair[1]);
+        let (first_offset, rank, step) = pair[0];
+        let (end, ..) = pair[1];
         *open.entry(rank).or_default() += step;
         if open[&rank] == 0 {
             open.remove(&rank);

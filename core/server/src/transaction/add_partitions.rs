@@ -39,7 +39,8 @@ impl Shard {
                 }
                 next.state = TransactionState::Ongoing;
                 next.partitions.extend(add.partitions);
-                (next.version, next.last_update_ms) = (add.transaction_version, now_ms);
+                next.version = add.transaction_version;
+                next.last_update_ms = now_ms;
                 let transition = Transition {
                     transactional_id: add.transactional_id,
                     next,

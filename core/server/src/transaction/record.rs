@@ -37,7 +37,9 @@ impl CoordinatorRecord for TransactionRecord {
         let transaction = self.transaction.as_ref()?;
         let mut value = to_value(transaction);
         if self.value_version == 0 {
-            (value.previous_producer_id, value.next_producer_id, value.client_transaction_version) = (-1, -1, 0);
+            value.previous_producer_id = -1;
+            value.next_producer_id = -1;
+            value.client_transaction_version = 0;
         }
         let mut writer = Writer::new();
         writer.i16(self.value_version);

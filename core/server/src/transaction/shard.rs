@@ -74,7 +74,8 @@ impl Shard {
     /// takes effect once the record is replicated, and blocks other changes until then.
     pub(super) fn begin_transition(&mut self, env: &mut Env, mut transition: Transition) {
         let Some(entry) = self.entries.get_mut(&transition.transactional_id) else { return };
-        let (from, to) = (entry.transaction.state, transition.next.state);
+        let from = entry.transaction.state;
+        let to = transition.next.state;
         assert!(
             to.may_follow(from),
             "{}: invalid transaction state transition from {from} to {to}",
@@ -97,7 +98,8 @@ impl Shard {
         // After a prepare, respond with the producer ID and epoch that will apply once the transaction completes.
         let producer = if is_prepared { next.completed(0).producer } else { next.producer };
         env.ctx.out.trace(|| {
-            let (transactional_id, state) = (transactional_id.clone(), next.state.to_string());
+            let transactional_id = transactional_id.clone();
+            let state = next.state.to_string();
             TransactionEvent::Logged { transactional_id, state, producer_epoch: next.producer.epoch }.into()
         });
         entry.transaction = next;

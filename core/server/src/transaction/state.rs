@@ -115,7 +115,9 @@ impl Transaction {
         if self.state != TransactionState::Ongoing {
             next.start_ms = now_ms;
         }
-        (next.next_producer_id, next.version, next.last_update_ms) = (next_producer_id, version, now_ms);
+        next.next_producer_id = next_producer_id;
+        next.version = version;
+        next.last_update_ms = now_ms;
         next
     }
 

@@ -125,7 +125,8 @@ impl Log {
         };
         self.make_files(disk)?;
         // Write all batches that fit in the segment at once. That is almost always all of them.
-        let (mut rest, mut bytes) = (&found[..], &fetched[..appended.bytes]);
+        let mut rest = &found[..];
+        let mut bytes = &fetched[..appended.bytes];
         while let Some(first) = rest.first() {
             self.maybe_roll(disk, &first.header, now_ms)?;
             let room = u64::from(self.config.segment_bytes).saturating_sub(self.active().size) as usize;
@@ -150,7 +151,8 @@ impl Log {
                     .iter()
                     .for_each(|batch| self.update_producer_state(disk, &batch.header, &batch.records_bytes()));
             }
-            (rest, bytes) = (&rest[run..], &bytes[run_bytes..]);
+            rest = &rest[run..];
+            bytes = &bytes[run_bytes..];
         }
         Ok(Some(appended))
     }
@@ -208,7 +210,8 @@ impl Log {
             return Err(AppendError::LargerThanSegment { size, limit: self.config.segment_bytes });
         }
         let base_offset = self.log_end_offset();
-        (header.base_offset, header.partition_leader_epoch) = (base_offset, leader_epoch);
+        header.base_offset = base_offset;
+        header.partition_leader_epoch = leader_epoch;
         self.producers.check(&header, records, origin)?;
         self.make_files(disk)?;
         self.maybe_roll(disk, &header, now_ms)?;

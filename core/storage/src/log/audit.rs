@@ -93,7 +93,9 @@ impl Log {
     /// Checks that the log start offset lies within the log, and that the recovery point and producer state do not go
     /// beyond the log end offset.
     fn audit_range(&self) -> Result<(), Mismatch> {
-        let (first, start, end) = (self.segments[0].base_offset, self.log_start_offset, self.log_end_offset());
+        let first = self.segments[0].base_offset;
+        let start = self.log_start_offset;
+        let end = self.log_end_offset();
         let first = if self.tier.is_some() { 0 } else { first };
         require!((first..=end).contains(&start), "the log start offset {start} is outside {first}..={end}");
         require!(self.recovery_point <= end, "the recovery point {} is beyond {end}", self.recovery_point);
@@ -106,12 +108,14 @@ impl Log {
 
     fn audit_epochs(&self, batches: &[BatchHeader]) -> Result<(), Mismatch> {
         // Entries before the log start offset are harmless, and remain if the disk was full when it moved.
-        let (entries, end) = (self.epochs.entries(), self.log_end_offset());
+        let entries = self.epochs.entries();
+        let end = self.log_end_offset();
         require!(entries.iter().all(|(_, at)| *at <= end), "the epochs {entries:?} go beyond {end}");
         // A crash can undo a move of the log start offset, but not the removal of the epochs before it, as in Kafka.
         let known_from = entries.first().map_or(0, |(_, at)| *at);
         for batch in batches.iter().filter(|batch| batch.last_offset() >= known_from) {
-            let (at, epoch) = (batch.last_offset(), batch.partition_leader_epoch);
+            let at = batch.last_offset();
+            let epoch = batch.partition_leader_epoch;
             require!(self.epochs.epoch_at(at) == Some(epoch), "offset {at} has epoch {epoch}, unlike {entries:?}");
         }
         Ok(())
@@ -132,7 +136,8 @@ impl Log {
             else {
                 continue;
             };
-            let (found, expected) = (found.map(|found| found.offset), first.base_offset..first.next_offset());
+            let found = found.map(|found| found.offset);
+            let expected = first.base_offset..first.next_offset();
             require!(
                 found.is_some_and(|at| expected.contains(&at)),
                 "time {timestamp} is at {expected:?}, not {found:?}"
@@ -152,7 +157,8 @@ impl Log {
     ) -> Result<(), Mismatch> {
         let mut entries: BTreeMap<_, _> = segment.aborted.entries().iter().map(|it| (it.last_offset, it)).collect();
         for (position, batch) in batches.iter().filter(|(_, batch)| batch.is_transactional()) {
-            let (at, id) = (batch.base_offset, batch.producer_id);
+            let at = batch.base_offset;
+            let id = batch.producer_id;
             if !batch.is_control() {
                 if at >= self.log_start_offset && batch.record_count > 0 {
                     open.entry(id).or_insert(at);
@@ -176,7 +182,8 @@ impl Log {
 /// Reads all batch headers of a segment, keyed by file position. Fails if a batch lies outside the segment's offset
 /// range.
 fn scan(segment: &Segment, disk: &dyn Disk) -> Result<Batches, Mismatch> {
-    let (mut batches, range) = (Batches::new(), segment.base_offset..segment.next_offset);
+    let mut batches = Batches::new();
+    let range = segment.base_offset..segment.next_offset;
     let mut scan = Scan::new(segment.file, 0, segment.size, LARGE_WINDOW);
     while let Some((position, batch)) = scan.header(disk).map_err(|error| error.into_disk_error("a segment"))? {
         let is_inside = range.contains(&batch.base_offset) && range.contains(&batch.last_offset());
@@ -205,7 +212,8 @@ fn audit_offset_index(segment: &Segment, disk: &dyn Disk, batches: &Batches) -> 
 
 fn audit_time_index(segment: &Segment, disk: &dyn Disk, batches: &Batches) -> Result<(), Mismatch> {
     // Each new maximum, by the last offset of the batch that set it.
-    let (mut maxima, mut max) = (BTreeMap::new(), -1);
+    let mut maxima = BTreeMap::new();
+    let mut max = -1;
     for batch in batches.values() {
         if batch.max_timestamp > max {
             max = batch.max_timestamp;

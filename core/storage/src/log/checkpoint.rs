@@ -37,7 +37,8 @@ pub fn write_offsets<'a>(
     offsets: impl IntoIterator<Item = (&'a TopicPartition, i64)>,
     durable: bool,
 ) -> DiskResult<()> {
-    let (mut count, mut lines) = (0, String::new());
+    let mut count = 0;
+    let mut lines = String::new();
     for (partition, offset) in offsets {
         writeln!(lines, "{} {} {offset}", partition.topic, partition.partition).expect("writing to a string");
         count += 1;

@@ -147,7 +147,9 @@ impl LogCopy {
             segment.times.relocate(path(files::TIME_INDEX), times);
             segment.aborted.relocate(path(files::ABORTED));
             if segment.next_offset >= synced_to {
-                (segment.name_synced, segment.indexes_synced, segment.aborted.synced) = (false, false, false);
+                segment.name_synced = false;
+                segment.indexes_synced = false;
+                segment.aborted.synced = false;
             }
         }
         log.doomed.drain(..).for_each(|doomed| doomed.close(disk));
@@ -184,7 +186,8 @@ impl LogCopy {
             self.unflushed.mark(disk, &self.dir, last.base_offset, last.lengths[0])?;
         }
         let base_offset = segment.base_offset;
-        let (sources, copies) = (sources(segment, disk), [FileId::NONE; 3]);
+        let sources = sources(segment, disk);
+        let copies = [FileId::NONE; 3];
         self.segments.push(CopiedSegment { base_offset, next_offset: base_offset, sources, copies, lengths: [0; 3] });
         let added = self.segments.last_mut().expect("it was just added");
         for (copy, kind) in added.copies.iter_mut().zip(KINDS) {
@@ -242,15 +245,18 @@ impl LogCopy {
 impl CopiedSegment {
     /// Copies the next whole batches that fit in `max_bytes`, or else one batch. Returns their size.
     fn copy_batches(&mut self, disk: &mut dyn Disk, max_bytes: u64) -> Result<u64, CopyError> {
-        let (source, position) = (self.sources[0].0, self.lengths[0]);
+        let source = self.sources[0].0;
+        let position = self.lengths[0];
         let damaged = || Source(DiskError::Damaged(format!("segment {} is damaged at {position}", self.base_offset)));
         let first = BatchHeader::parse(&disk.read_at(source, position, HEADER_LEN).map_err(Source)?);
         let read_len = first.map_err(|_| damaged())?.total_len().max(max_bytes as usize);
         let bytes = disk.read_at(source, position, read_len).map_err(Source)?;
-        let (mut len, mut next_offset) = (0, self.next_offset);
+        let mut len = 0;
+        let mut next_offset = self.next_offset;
         while let Some(header) = BatchHeader::parse(&bytes[len..]).ok().filter(|it| it.total_len() <= bytes.len() - len)
         {
-            (len, next_offset) = (len + header.total_len(), header.next_offset());
+            len = len + header.total_len();
+            next_offset = header.next_offset();
         }
         if len == 0 {
             return Err(damaged());
@@ -263,7 +269,8 @@ impl CopiedSegment {
 
     /// Copies the new entries of the file at `index` in `KINDS`.
     fn copy_index(&mut self, disk: &mut dyn Disk, index: usize) -> Result<(), CopyError> {
-        let (source, position) = (self.sources[index].0, self.lengths[index]);
+        let source = self.sources[index].0;
+        let position = self.lengths[index];
         let missing = disk.len(source).map_err(Source)?.saturating_sub(position);
         if missing > 0 {
             let bytes = disk.read_at(source, position, missing as usize).map_err(Source)?;

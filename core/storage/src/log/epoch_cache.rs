@@ -31,7 +31,8 @@ pub struct EpochCache {
 impl EpochCache {
     /// Continues the cache in the log directory `dir`, which has an unsynced copy of its file.
     pub(super) fn relocate(&mut self, dir: &str) {
-        (self.path, self.dirty) = (Self::new(dir).path, true);
+        self.path = Self::new(dir).path;
+        self.dirty = true;
     }
 
     pub(super) fn new(dir: &str) -> Self {
@@ -139,7 +140,8 @@ impl EpochCache {
             Err(error) if error.is_transient() => {
                 self.in_memory = true;
                 let result = change(self);
-                (self.in_memory, self.deferred) = (false, true);
+                self.in_memory = false;
+                self.deferred = true;
                 result
             }
             result => result,
@@ -208,7 +210,8 @@ impl EpochCache {
     pub(super) fn store(&mut self, disk: &mut dyn Disk, entries: Vec<(i32, i64)>) -> DiskResult<()> {
         if !self.in_memory {
             disk.replace(&self.path, format(&entries).as_bytes(), self.is_durable)?;
-            (self.dirty, self.deferred) = (true, false);
+            self.dirty = true;
+            self.deferred = false;
         }
         self.entries = entries;
         Ok(())

@@ -61,7 +61,8 @@ impl<E: Entry> Index<E> {
 
     /// Continues the index in `file` at `path`, which is an exact copy of its file.
     pub(super) fn relocate(&mut self, path: String, file: FileId) {
-        (self.path, self.file) = (path, file);
+        self.path = path;
+        self.file = file;
     }
 
     pub(super) fn push(&mut self, disk: &mut dyn Disk, entry: E) {
@@ -105,7 +106,8 @@ impl<E: Entry> Index<E> {
         if self.last.is_none_or(|last| before(&last)) {
             return Ok(self.len());
         }
-        let (mut low, mut high) = (0, self.len());
+        let mut low = 0;
+        let mut high = self.len();
         while low < high {
             let middle = low + (high - low) / 2;
             if before(&self.get(disk, middle)?) {

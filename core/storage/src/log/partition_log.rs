@@ -253,7 +253,8 @@ impl Log {
     /// `flushed`.
     pub fn flush(&self) -> Flush {
         let mut targets = self.tier_sync_targets();
-        let (truncations, last_epoch) = (self.truncations, self.last_epoch());
+        let truncations = self.truncations;
+        let last_epoch = self.last_epoch();
         let tier_synced_to = self.tier.map(|_| self.active().base_offset);
         if !self.has_files {
             return Flush { up_to: 0, targets, truncations, last_epoch, tier_synced_to };

@@ -80,7 +80,9 @@ impl ProducerEntry {
     /// From transaction version 2, the marker must also raise the producer epoch. The exceptions are when no
     /// transaction is open (as with a retried marker), and when the epoch is already `i16::MAX`.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
-        let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
+        let producer_id = header.producer_id;
+        let current = self.producer_epoch;
+        let found = header.producer_epoch;
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
         let comes_again = found == current && (self.current_txn_first_offset.is_none() || found == i16::MAX);
         if found < current || (has_own_epoch && found == current && !comes_again) {
@@ -142,7 +144,8 @@ impl ProducerStates {
         if !header.has_producer_id() {
             return Ok(());
         }
-        let (producer_id, found) = (header.producer_id, header.producer_epoch);
+        let producer_id = header.producer_id;
+        let found = header.producer_epoch;
         let Some(entry) = self.entries.get(&producer_id) else {
             let current = NO_PRODUCER_EPOCH;
             let too_old = found < current;
@@ -164,7 +167,8 @@ impl ProducerStates {
                 known.first_sequence() == header.base_sequence && known.last_sequence == header.last_sequence()
             };
             if let Some(known) = entry.batches.iter().find(same) {
-                let (base_offset, last_offset) = (known.first_offset(), known.last_offset);
+                let base_offset = known.first_offset();
+                let last_offset = known.last_offset;
                 return Err(AppendError::Duplicate { base_offset, last_offset, timestamp: known.timestamp });
             }
         } else if found < current {
@@ -191,7 +195,8 @@ impl ProducerStates {
     /// epoch for each transaction must also start at 0 if it is new to this partition. `last` is the producer's
     /// previous sequence number here, or `NO_SEQUENCE`.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
-        let (producer_id, found) = (header.producer_id, header.base_sequence);
+        let producer_id = header.producer_id;
+        let found = header.base_sequence;
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
             Some(known) if found > known.lowest_sequence => {
                 Err(AppendError::OutOfOrderSequence { producer_id, expected: known.lowest_sequence, found })

@@ -74,7 +74,8 @@ impl Log {
         upper_bound_offset: i64,
         min_one: bool,
     ) -> Result<Fetched, ReadError> {
-        let (log_start_offset, log_end_offset) = (self.local_log_start_offset(), self.log_end_offset());
+        let log_start_offset = self.local_log_start_offset();
+        let log_end_offset = self.log_end_offset();
         if offset < log_start_offset || offset > log_end_offset {
             return Err(ReadError::OffsetOutOfRange { offset, log_start_offset, log_end_offset });
         }

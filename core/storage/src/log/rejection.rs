@@ -60,7 +60,8 @@ impl Rejection {
 
 impl From<AppendError> for Rejection {
     fn from(error: AppendError) -> Self {
-        let (code, message) = (error.code(), error.to_string());
+        let code = error.code();
+        let message = error.to_string();
         let records = if let AppendError::BadRecords(bad) = error { bad.records } else { Vec::new() };
         Self { error: code, message, records, by_log: false, whole: false }.by_log()
     }

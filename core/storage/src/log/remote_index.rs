@@ -47,7 +47,8 @@ fn get<E: Entry>(index: &[u8], at: usize) -> Option<E> {
 
 /// Returns the number of leading entries for which `before` is true.
 fn count<E: Entry>(index: &[u8], before: impl Fn(E) -> bool) -> usize {
-    let (mut low, mut high) = (0, index.len() / E::LEN);
+    let mut low = 0;
+    let mut high = index.len() / E::LEN;
     while low < high {
         let middle = low + (high - low) / 2;
         if get(index, middle).is_some_and(&before) {

@@ -294,7 +294,9 @@ impl Segment {
         self.offsets.truncate(disk, 0)?;
         self.times.truncate(disk, 0)?;
         self.tail.clear();
-        (self.max_timestamp, self.offset_of_max_timestamp, self.first_timestamp) = (-1, -1, None);
+        self.max_timestamp = -1;
+        self.offset_of_max_timestamp = -1;
+        self.first_timestamp = None;
         self.bytes_since_index = 0;
         self.next_offset = self.base_offset;
         let mut scan = Scan::new(self.file, 0, self.size, LARGE_WINDOW);
@@ -409,10 +411,12 @@ impl Segment {
         self.times.truncate(disk, keep)?;
         disk.truncate(self.file, position)?;
         self.size = position;
-        (self.max_timestamp, self.offset_of_max_timestamp) = (-1, -1);
+        self.max_timestamp = -1;
+        self.offset_of_max_timestamp = -1;
         self.load(disk).map_err(|error| error.into_disk_error("a segment"))?;
         if position == 0 {
-            (self.first_timestamp, self.created_ms) = (None, disk.modified_ms(self.file));
+            self.first_timestamp = None;
+            self.created_ms = disk.modified_ms(self.file);
         }
         Ok(())
     }

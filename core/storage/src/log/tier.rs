@@ -105,7 +105,8 @@ impl Log {
         }
         self.increment_log_start_offset(disk, self.local_log_start_offset())?;
         disk.remove(&files::tier_marker(&self.dir))?;
-        (self.tier, self.epochs.is_durable) = (None, false);
+        self.tier = None;
+        self.epochs.is_durable = false;
         Ok(())
     }
 
@@ -114,13 +115,15 @@ impl Log {
     pub fn segment_to_copy(&self, disk: &dyn Disk, last_stable_offset: i64, now_ms: i64) -> Option<ClosedSegment> {
         let tiering = self.config.tiering.filter(|tiering| !tiering.is_copy_disabled)?;
         let at = self.segment_at(self.log_start_offset.max(self.highest_remote_offset() + 1));
-        let (segment, next) = (&self.segments[at], self.segments.get(at + 1)?.base_offset);
+        let segment = &self.segments[at];
+        let next = self.segments.get(at + 1)?.base_offset;
         if next > last_stable_offset && !bug!(CopyPastStableOffset) {
             return None;
         }
         let max_timestamp = segment.largest_timestamp(disk).unwrap_or(now_ms);
         let newer_bytes: u64 = self.segments[at + 1..].iter().map(|segment| segment.size).sum();
-        let (age_ms, lag_ms) = (now_ms.saturating_sub(max_timestamp), tiering.copy_lag_ms);
+        let age_ms = now_ms.saturating_sub(max_timestamp);
+        let lag_ms = tiering.copy_lag_ms;
         let is_due = (lag_ms >= 0 && !(0..lag_ms).contains(&age_ms))
             || u64::try_from(tiering.copy_lag_bytes).is_ok_and(|lag| newer_bytes >= lag);
         let epochs = self.epochs.between(segment.base_offset, next);
@@ -136,7 +139,8 @@ impl Log {
 
     /// Returns the contents of `closed`, or `None` if the log no longer has that segment.
     pub fn segment_data(&self, disk: &mut dyn Disk, closed: &ClosedSegment) -> DiskResult<Option<SegmentData>> {
-        let (at, next) = (self.segment_at(closed.start_offset), closed.end_offset + 1);
+        let at = self.segment_at(closed.start_offset);
+        let next = closed.end_offset + 1;
         let segment = &self.segments[at];
         let is_same = (segment.base_offset, segment.size) == (closed.start_offset, closed.size.into())
             && self.segments.get(at + 1).is_some_and(|following| following.base_offset == next)
@@ -170,7 +174,8 @@ impl Log {
         self.segments = vec![Segment::create(disk, &self.dir, next_offset)?];
         self.producers = producers;
         self.tier = Some(Tier { highest_offset: next_offset - 1, synced_to: -1 });
-        (self.log_start_offset, self.recovery_point) = (log_start, next_offset);
+        self.log_start_offset = log_start;
+        self.recovery_point = next_offset;
         Ok(())
     }
 

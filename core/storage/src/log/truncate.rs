@@ -78,7 +78,8 @@ impl Log {
         if !bug!(RestartKeepsProducers) {
             self.producers.clear();
         }
-        (self.log_start_offset, self.recovery_point) = (offset, offset);
+        self.log_start_offset = offset;
+        self.recovery_point = offset;
         self.cleaned_to = self.cleaned_to.map(|cleaned_to| cleaned_to.min(offset));
         Ok(())
     }
@@ -185,7 +186,8 @@ impl ProducerStates {
             while let Some((position, header)) = scan.header(disk).map_err(|error| error.into_disk_error(dir))? {
                 let mut records = Bytes::new();
                 if Self::wants_body(&header) {
-                    let (from, len) = (position + HEADER_LEN as u64, header.total_len() - HEADER_LEN);
+                    let from = position + HEADER_LEN as u64;
+                    let len = header.total_len() - HEADER_LEN;
                     records = disk.read_at(segment.file, from, len)?;
                 }
                 let completed = self.update(&header, &records);

@@ -349,7 +349,8 @@ impl<'a> RecordValidator<'a> {
         }
         if !rules.log_append_time && timestamp != NO_TIMESTAMP {
             let age_ms = rules.now_ms.wrapping_sub(timestamp);
-            let (before, after) = (rules.timestamp_before_max_ms, rules.timestamp_after_max_ms);
+            let before = rules.timestamp_before_max_ms;
+            let after = rules.timestamp_after_max_ms;
             return (age_ms > before || age_ms.wrapping_neg() > after).then(|| {
                 let earliest = rules.now_ms.wrapping_sub(before);
                 let latest = rules.now_ms.wrapping_add(after);

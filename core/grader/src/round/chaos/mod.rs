@@ -83,7 +83,8 @@ enum Fault {
 
 impl Fault {
     fn is_triggered_by(self, state: &State, request: &Request, outputs: &[String]) -> bool {
-        let (is_produce, is_commit) = (request.acks().is_some(), matches!(request.call, Call::Commit { .. }));
+        let is_produce = request.acks().is_some();
+        let is_commit = matches!(request.call, Call::Commit { .. });
         match self {
             Self::LostResponse | Self::LeaderCrash => is_produce,
             Self::Error | Self::Delay => is_produce || is_commit,
@@ -162,7 +163,8 @@ async fn follow(lab: Lab, chaos: Chaos) {
         lab.sleep(FEED_INTERVAL_MS).await;
         let feeds = lab.state().needs_input(fed_at);
         let fed = if feeds { feed(&lab, &chaos).await } else { Ok(()) };
-        let (result, now) = (fed.and(read(&lab, &chaos).await), lab.now());
+        let result = fed.and(read(&lab, &chaos).await);
+        let now = lab.now();
         fed_at = if feeds { now } else { fed_at };
         lab.state().traffic().read = Some(result.clone().map(|()| now));
         if result.is_err() {
@@ -196,9 +198,12 @@ async fn read(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
 /// does not count towards the duration.
 async fn inject(lab: &Lab, chaos: &Chaos) -> Result<usize, String> {
     let mut end = lab.now() + chaos.duration_ms;
-    let (mut pending, mut fired, mut recoveries) = (Vec::new(), 0, Vec::new());
+    let mut pending = Vec::new();
+    let mut fired = 0;
+    let mut recoveries = Vec::new();
     while lab.now() < end && !lab.state().has_ended() {
-        let (outputs, armed) = (chaos.outputs.clone(), pending.clone());
+        let outputs = chaos.outputs.clone();
+        let armed = pending.clone();
         let find = move |state: &State, request: &Request| {
             armed.iter().position(|it: &Fault| it.is_triggered_by(state, request, &outputs))
         };
@@ -212,12 +217,14 @@ async fn inject(lab: &Lab, chaos: &Chaos) -> Result<usize, String> {
             pending = chaos.faults(&mut lab.state().rng);
             continue;
         };
-        let (fault, began) = (pending.remove(index), lab.now());
+        let fault = pending.remove(index);
+        let began = lab.now();
         end = if fired == 0 { began + chaos.duration_ms } else { end };
         let label = perform(lab, fault, &request, &chaos.outputs).await?;
         lab.state().release();
         let Some(label) = label else { continue };
-        let (over, pause_ms) = (lab.now(), lab.state().rng.u64(300..1200));
+        let over = lab.now();
+        let pause_ms = lab.state().rng.u64(300..1200);
         let has_recovered = |state: &mut State| state.succeeded_at(request.head.api_key) >= over.max(began + 1);
         let is_restarting = matches!(fault, Fault::CrashBeforeOutput | Fault::CrashBeforeCommit);
         let limit = if is_restarting { STALL_MS } else { end.saturating_sub(over).clamp(1, 10_000) };
@@ -258,7 +265,8 @@ async fn perform(
 ) -> Result<Option<&'static str>, String> {
     let log = |label: &str, what: String| {
         let mut state = lab.state();
-        let (text, records) = (format!("A request ({}) {what}.", request.api()), state.records_in(request.writes()));
+        let text = format!("A request ({}) {what}.", request.api());
+        let records = state.records_in(request.writes());
         state.fault(Lane::Kafka, label, text, records)
     };
     Ok(Some(match fault {

@@ -129,7 +129,8 @@ impl Traffic {
     }
 
     pub fn fetch(&mut self, partition: &Partition, offsets: Range<i64>, now: u64) {
-        (self.fetched_at, self.has_fetched) = (now, true);
+        self.fetched_at = now;
+        self.has_fetched = true;
         let fetched = &mut self.partitions.entry(partition.clone()).or_default().fetched;
         match fetched.last_mut().filter(|last| (last.start..=last.end).contains(&offsets.start)) {
             Some(last) => last.end = last.end.max(offsets.end),
@@ -179,7 +180,8 @@ impl State {
 
     pub(super) fn judge_lag(&mut self, ends: &[Place]) {
         if let Some(at) = self.lagging(ends).filter(|_| !self.has_ended() && !self.has_stalled) {
-            let (waited, name) = (seconds(STALL_MS), at.name());
+            let waited = seconds(STALL_MS);
+            let name = at.name();
             let summary = format!(
                 "The program fetched nothing for {waited}, although {name} had records from offset {} on.",
                 at.offset
@@ -239,14 +241,17 @@ impl State {
 
     /// Finds acknowledged records that the logs lack, and copies that a retry left.
     fn judge_acknowledged(&mut self, traffic: &Traffic) {
-        let (mut checker, mut acks, mut retried) = (Checker::default(), Vec::new(), BTreeMap::new());
+        let mut checker = Checker::default();
+        let mut acks = Vec::new();
+        let mut retried = BTreeMap::new();
         let store = |record, offset| Operation::Store {
             record,
             at: Position { offset, ..Position::UNKNOWN },
             transaction: None,
         };
         // Equal content proves a retry only if the program sends that content once.
-        let (mut surplus, mut sends) = (Vec::new(), BTreeMap::<u64, usize>::new());
+        let mut surplus = Vec::new();
+        let mut sends = BTreeMap::<u64, usize>::new();
         let all = traffic.partitions.values().flat_map(|known| &known.acknowledged);
         all.filter(|ack| traffic.unanswered.contains_key(&ack.digest))
             .for_each(|ack| *sends.entry(ack.digest).or_default() += 1);
@@ -300,10 +305,13 @@ impl State {
         if copy.is_some() && self.challenge.output.duplicates == crate::challenge::Duplicates::Allowed {
             return self.notes.push(format!("A retry duplicated {}, which is allowed.", count(number, "record")));
         }
-        let (record, records) = (self.add_place(at), count(number, "record"));
+        let record = self.add_place(at);
+        let records = count(number, "record");
         let is_fault = |it: &usize| self.events[*it].kind == EventKind::Fault;
-        let (before, after) = (0..event.unwrap_or(0), event.unwrap_or(0)..self.events.len());
-        let (name, last_fault) = (&self.records[record].name, before.clone().rfind(is_fault));
+        let before = 0..event.unwrap_or(0);
+        let after = event.unwrap_or(0)..self.events.len();
+        let name = &self.records[record].name;
+        let last_fault = before.clone().rfind(is_fault);
         let (summary, steps) = match copy {
             Some(copy) => (
                 format!(

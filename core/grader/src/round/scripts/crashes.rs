@@ -66,7 +66,8 @@ pub(super) async fn before_commit(lab: &Lab) -> Result<(), String> {
     let fault = {
         let mut state = lab.state();
         let text = format!("{} sent an offset commit, which never arrived.", state.instance(request.run));
-        let (lane, records) = (state.lane(request.run), state.arrivals.iter().map(|it| it.record).collect());
+        let lane = state.lane(request.run);
+        let records = state.arrivals.iter().map(|it| it.record).collect();
         state.fault(lane, "Commit dropped", text, records)
     };
     crash(lab, request.run, fault).await
@@ -96,7 +97,9 @@ pub(super) async fn before_publish(lab: &Lab) -> Result<(), String> {
     let records = lab.state().published_by(&request);
     let fault = {
         let mut state = lab.state();
-        let (instance, what, lane) = (state.instance(request.run), state.names(&records), state.lane(request.run));
+        let instance = state.instance(request.run);
+        let what = state.names(&records);
+        let lane = state.lane(request.run);
         let text =
             format!("{instance} sent the {} request for {what}, which was held and never arrived.", request.api());
         state.fault(lane, &format!("{} held", request.api()), text, records.clone())
@@ -109,7 +112,8 @@ pub(super) async fn after_publish(lab: &Lab) -> Result<(), String> {
     loop {
         lab.state().hold(State::publishes);
         let Some(request) = lab.trigger(NO_OUTPUT, |state| state.held()).await else { return Ok(()) };
-        let (run, records) = (request.run, lab.state().published_by(&request));
+        let run = request.run;
+        let records = lab.state().published_by(&request);
         lab.state().hold(move |_, request| request.run == run);
         lab.state().forward(request.conn, true);
         if request.acks() == Some(0) || lab.wait_for(5000, |state| state.kept(request.conn)).await == Some(true) {

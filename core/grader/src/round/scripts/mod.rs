@@ -184,8 +184,10 @@ impl State {
     /// Checks the round's time limit, if it has one. Only the time in POSTs counts, so a busy machine cannot exceed it.
     fn is_too_slow(&mut self) -> bool {
         let Some(limit) = self.round.within_ms.filter(|limit| self.endpoint.busy_ms > *limit) else { return false };
-        let (left, all) = (self.missing().count(), self.records.len());
-        let (time, posts) = (seconds(limit), count(self.endpoint.most_pending, "POST"));
+        let left = self.missing().count();
+        let all = self.records.len();
+        let time = seconds(limit);
+        let posts = count(self.endpoint.most_pending, "POST");
         let summary = format!(
             "After {time}, {left} of {all} records were still waiting. The program made at most {posts} at a time."
         );

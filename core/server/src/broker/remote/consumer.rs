@@ -90,7 +90,8 @@ impl Consumer {
                     && let Some(leader) = partition.leader()
                 {
                     cursor.send_at = Time::MAX;
-                    let (topic_id, leader_epoch) = (self.topic_id, partition.leader_epoch);
+                    let topic_id = self.topic_id;
+                    let leader_epoch = partition.leader_epoch;
                     self.channel.enqueue(leader, Query { topic_id, index, leader_epoch, cursor: *cursor });
                 }
             }
@@ -181,8 +182,8 @@ impl Cursor {
                 );
                 ctx.out.note(|| Operation::Setup.failed(&name(), &error));
             }
-            (self.position, self.last_epoch) =
-                (Some(batch.header.next_offset()), Some(batch.header.partition_leader_epoch));
+            self.position = Some(batch.header.next_offset());
+            self.last_epoch = Some(batch.header.partition_leader_epoch);
         }
         data.error_code == 0
     }

@@ -74,7 +74,8 @@ impl Component for RemoteComponent {
 
     fn leadership_changed(&self, broker: &mut Broker, ctx: &mut Ctx) {
         if let (Some(remote), Some(manager)) = (&mut broker.remote, &mut broker.replicas.remote) {
-            (manager.next_scan, remote.has_news) = (ctx.now.mono, true);
+            manager.next_scan = ctx.now.mono;
+            remote.has_news = true;
         }
     }
 
@@ -90,7 +91,8 @@ impl Component for RemoteComponent {
         }
         let (Some(remote), Some(manager)) = (&mut broker.remote, &mut broker.replicas.remote) else { return };
         if remote.consumer.receive(ctx, &mut manager.catalog) {
-            (manager.next_scan, remote.has_news) = (ctx.now.mono, true);
+            manager.next_scan = ctx.now.mono;
+            remote.has_news = true;
             broker.replicas.resume_remote_fetches(ctx, &broker.image);
         }
         broker.replicas.run_remote_tasks(ctx, &broker.image);
@@ -111,8 +113,8 @@ impl Component for RemoteComponent {
     }
 
     fn deadline(&self, broker: &Broker) -> Option<Time> {
-        let (remote, manager) =
-            (broker.remote.as_ref().filter(|_| !broker.is_closing())?, broker.replicas.remote.as_ref()?);
+        let remote = broker.remote.as_ref().filter(|_| !broker.is_closing())?;
+        let manager = broker.replicas.remote.as_ref()?;
         let create_at = broker.lacks_remote_metadata_topic().then_some(remote.create_at);
         let others = [remote.consumer.deadline(), remote.producer.channel.deadline(), create_at].into_iter().flatten();
         Some(
@@ -139,8 +141,8 @@ impl Broker {
     fn create_remote_metadata_topic(&mut self, ctx: &mut Ctx) {
         let Some(remote) = self.remote.as_mut().filter(|remote| remote.create_at <= ctx.now.mono) else { return };
         let topic = metadata_topic(&self.config);
-        (remote.create_at, remote.create_attempts) =
-            (ctx.now.mono.plus_ms(CREATE_RETRY_MS), remote.create_attempts.saturating_add(1));
+        remote.create_at = ctx.now.mono.plus_ms(CREATE_RETRY_MS);
+        remote.create_attempts = remote.create_attempts.saturating_add(1);
         if remote.create_attempts == CREATE_ATTEMPTS_QUIET {
             let error = format!(
                 "the topic cannot be created with {} replicas, so nothing is copied. Start more brokers, or lower \

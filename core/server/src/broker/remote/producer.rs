@@ -34,7 +34,8 @@ impl Producer {
 
     /// Sends the records that are due, and tells their tasks the outcome. A task repeats a record that has failed.
     pub fn transmit(&mut self, ctx: &mut Ctx, image: &MetadataImage, manager: &mut RemoteLogManager) {
-        let (now, now_ms) = (ctx.now.mono, ctx.now.wall_ms);
+        let now = ctx.now.mono;
+        let now_ms = ctx.now.wall_ms;
         for record in manager.take_records(ctx) {
             match image.partition(METADATA_TOPIC, record.partition).and_then(|partition| partition.leader()) {
                 Some(leader) => self.channel.enqueue(leader, record),

@@ -95,7 +95,8 @@ impl Broker {
     ) {
         let (group, member) = &request.session;
         let settings = ShareSettings::of(&self.image, &self.config, group);
-        let (mut empty, mut has_valid) = (Vec::new(), false);
+        let mut empty = Vec::new();
+        let mut has_valid = false;
         for (key, batches) in batches {
             let checked = match self.check_share_partition(&request.reply, key) {
                 Err(ErrorCode::UnknownTopicId) => Err(ErrorCode::UnknownTopicId),

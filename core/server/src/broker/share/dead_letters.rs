@@ -209,11 +209,14 @@ impl Broker {
         let slot = self.shares.partitions.get_mut(group).and_then(|slots| slots.get_mut(&key));
         let Some(slot) = slot.filter(|slot| slot.load == load) else { return };
         let (Some(share), Some(job)) = (&mut slot.loaded, &mut slot.dead_letters) else { return };
-        let (group, partition) = (group.to_owned(), share.name().clone());
+        let group = group.to_owned();
+        let partition = share.name().clone();
         let why = match outcome {
             Outcome::Written { count, to, mut offset } => {
                 for Archiving { first, last, cause, .. } in job.take(count) {
-                    let (group, partition, to) = (group.clone(), partition.clone(), to.clone());
+                    let group = group.clone();
+                    let partition = partition.clone();
+                    let to = to.clone();
                     ctx.out.because(cause);
                     ctx.out.trace(|| GroupEvent::DeadLettered { group, partition, first, last, to, offset }.into());
                     offset += last - first + 1;
@@ -243,7 +246,9 @@ impl Broker {
             }
         };
         for Archiving { first, last, cause, .. } in job.take(i64::MAX) {
-            let (group, partition, why) = (group.clone(), partition.clone(), why.clone());
+            let group = group.clone();
+            let partition = partition.clone();
+            let why = why.clone();
             ctx.out.because(cause);
             ctx.out.note(|| GroupEvent::DeadLetterFailed { group, partition, first, last, why }.into());
             share.finish_archiving(first, last);
@@ -259,7 +264,8 @@ impl Job {
         self.ranges.retain_mut(|range| {
             let size = count.min(range.last - range.first + 1);
             taken.extend((size > 0).then(|| Archiving { last: range.first + size - 1, ..*range }));
-            (range.first, count) = (range.first + size, count - size);
+            range.first = range.first + size;
+            count = count - size;
             range.first <= range.last
         });
         taken
@@ -287,7 +293,8 @@ impl Letters {
 /// Builds a request with one batch for each partition. Returns it with the batches in it, and those that must wait.
 fn produce_request(queued: Vec<Letters>) -> (ProduceRequest, Vec<Letters>, Vec<Letters>) {
     let mut request = ProduceRequest { acks: -1, timeout_ms: PRODUCE_TIMEOUT_MS, ..Default::default() };
-    let (mut sent, mut rest) = (Vec::<Letters>::new(), Vec::new());
+    let mut sent = Vec::<Letters>::new();
+    let mut rest = Vec::new();
     for letters in queued {
         if sent.iter().any(|other| other.to == letters.to) {
             rest.push(letters);

@@ -212,7 +212,8 @@ impl Broker {
         let (Some(share), Some(plan)) = (self.shares.loaded_mut(&request.session.0, key), plan) else {
             return Ok(None);
         };
-        let (log, end) = (&partition.log, readable_end(partition, settings));
+        let log = &partition.log;
+        let end = readable_end(partition, settings);
         share.archive_below(log.log_start_offset());
         for _ in 0..READS_MAX {
             let Some(offset) = share.fetch_offset(settings.max_locks).filter(|offset| *offset < end) else { break };

@@ -156,14 +156,13 @@ impl Broker {
             for ((p, part), (key, result)) in topic.partitions.iter_mut().enumerate().zip(&mut results) {
                 // Kafka reports a partition whose summary failed as one without a start offset.
                 let Ok(state) = result else { continue };
-                (part.start_offset, part.leader_epoch) = (state.start_offset, state.leader_epoch);
+                part.start_offset = state.start_offset;
+                part.leader_epoch = state.leader_epoch;
                 if state.start_offset != -1 && state.delivery_complete_count != -1 {
                     let leader =
                         self.image.partition_by_id(key.topic_id, key.partition).map_or(-1, |known| known.leader);
-                    let (name, completed) = (
-                        TopicPartition::new(topic.topic_name.as_str(), key.partition),
-                        state.start_offset.saturating_add(state.delivery_complete_count.into()),
-                    );
+                    let name = TopicPartition::new(topic.topic_name.as_str(), key.partition);
+                    let completed = state.start_offset.saturating_add(state.delivery_complete_count.into());
                     channel.enqueue(NodeId(leader), EndOffsetQuery { conn, place: [index, t, p], name, completed });
                     description.missing += 1;
                 }

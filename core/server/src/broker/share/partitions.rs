@@ -73,7 +73,8 @@ impl Broker {
     ) {
         let slot = self.shares.partitions.get_mut(group).and_then(|slots| slots.get_mut(&key));
         let Some(slot) = slot.filter(|slot| slot.job == job) else { return };
-        let (result, leader_epoch) = (result.map_err(for_client), slot.leader_epoch);
+        let result = result.map_err(for_client);
+        let leader_epoch = slot.leader_epoch;
         let Some(partition) = &mut slot.loaded else {
             match result.and_then(|stored| self.restore(ctx, group, key, leader_epoch, stored)) {
                 Ok(loaded) => drop(

@@ -138,7 +138,8 @@ impl Broker {
         for (key, result) in acknowledgements {
             let data = fetched.entry(key).or_insert_with(|| no_records(key));
             if let Some(Err(error)) = result {
-                (data.acknowledge_error_code, data.acknowledge_error_message) = (error.code.code(), error.message);
+                data.acknowledge_error_code = error.code.code();
+                data.acknowledge_error_message = error.message;
             }
         }
         let mut leaders = Vec::new();

@@ -108,7 +108,8 @@ impl Persister {
     /// Starts a job, and returns its ID.
     pub fn submit(&mut self, ctx: &Ctx, purpose: Purpose, group: String, operations: Operations) -> u64 {
         self.last_job += 1;
-        let (job, now) = (self.last_job, ctx.now.mono);
+        let job = self.last_job;
+        let now = ctx.now.mono;
         self.due.extend((0..operations.len()).map(|index| (now, Ticket { job, index })));
         if operations.is_empty() {
             self.finished.push(job);
@@ -157,7 +158,8 @@ impl Persister {
     fn transmit(&mut self, ctx: &mut Ctx, image: &crate::metadata::image::MetadataImage) {
         let jobs = &self.jobs;
         self.channel.drive_with(ctx, image, |network, ctx, node, queued| {
-            let (first, api) = (&jobs[&queued[0].job], api_of(jobs, queued[0]));
+            let first = &jobs[&queued[0].job];
+            let api = api_of(jobs, queued[0]);
             let mut keys = BTreeSet::new();
             let (tickets, rest): (Vec<Ticket>, _) = queued.into_iter().partition(|&ticket| {
                 let job = &jobs[&ticket.job];

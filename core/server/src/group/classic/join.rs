@@ -109,7 +109,9 @@ impl ClassicGroup {
     }
 
     fn add_and_rebalance(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, member_id: String) {
-        let (group, client, instance_id) = (&self.id, &caller.reply.client_id, &request.group_instance_id);
+        let group = &self.id;
+        let client = &caller.reply.client_id;
+        let instance_id = &request.group_instance_id;
         env.ctx.out.trace(|| EventKind::MemberJoined {
             group: group.clone(),
             member: member_id.clone(),

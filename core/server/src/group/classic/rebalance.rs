@@ -61,7 +61,9 @@ impl ClassicGroup {
         env.cancel_timer(&self.timer(GroupTimerKind::Sync));
         let is_first = self.is_in(State::Empty);
         self.transition(State::PreparingRebalance, env.ctx.now.wall_ms);
-        let (group, generation, members) = (&self.id, self.generation, self.members.len());
+        let group = &self.id;
+        let generation = self.generation;
+        let members = self.members.len();
         env.ctx.out.trace(|| EventKind::RebalanceStarted {
             group: group.clone(),
             generation,
@@ -179,7 +181,8 @@ impl ClassicGroup {
             self.transition(State::CompletingRebalance, wall_ms);
         }
         self.pending_sync.clear();
-        let (group, generation) = (&self.id, self.generation);
+        let group = &self.id;
+        let generation = self.generation;
         env.ctx.out.trace(|| EventKind::GenerationBegan {
             group: group.clone(),
             generation,
@@ -224,7 +227,8 @@ impl ClassicGroup {
             member.assignment = assignments.get(&member.id).cloned().unwrap_or_default();
         }
         self.transition(State::Stable, env.ctx.now.wall_ms);
-        let (group, generation) = (&self.id, self.generation);
+        let group = &self.id;
+        let generation = self.generation;
         env.ctx.out.trace(|| EventKind::GroupStable { group: group.clone(), generation });
         self.propagate(env, ErrorCode::None);
     }

@@ -72,7 +72,8 @@ impl ClassicGroup {
         let of = |id: &String| (id.clone(), given.get(id).cloned().unwrap_or_default());
         let assignments: BTreeMap<String, Bytes> = self.members.keys().map(of).collect();
         let (key, value) = self.to_record(&assignments);
-        let (group, generation) = (self.id.clone(), self.generation);
+        let group = self.id.clone();
+        let generation = self.generation;
         env.ctx.out.trace(|| EventKind::AssignmentGiven {
             group: group.clone(),
             generation,

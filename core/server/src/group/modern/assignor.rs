@@ -69,7 +69,8 @@ fn range(members: &[Subscriber], topics: &Topics, targets: &mut [Partitions]) {
 /// Spreads the partitions evenly over members with the same subscription, moving as few as possible
 /// (`UniformHomogeneousAssignmentBuilder`).
 fn uniform(members: &[Subscriber], mut free: Partitions, targets: &mut [Partitions]) {
-    let (minimum, mut extras) = (free.len() / members.len(), free.len() % members.len());
+    let minimum = free.len() / members.len();
+    let mut extras = free.len() % members.len();
     let mut quotas = Vec::with_capacity(members.len());
     for (at, member) in members.iter().enumerate() {
         let kept = member.previous.iter().filter(|key| free.contains(key)).take(minimum + usize::from(extras > 0));
@@ -139,7 +140,8 @@ fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targe
     for (&at, missing) in among.iter().zip(&mut missing) {
         for key in members[at].previous {
             if let Some(places) = places.get_mut(key).filter(|places| **places > 0 && *missing > 0) {
-                (*places, *missing) = (*places - 1, *missing - 1);
+                *places = *places - 1;
+                *missing = *missing - 1;
                 targets[at].insert(*key);
             }
         }

@@ -33,7 +33,8 @@ impl Shard {
             _ => Draft::of(self.modern_group(id, GroupType::Consumer)?),
         };
         let response = if is_leaving {
-            let (member_id, member_epoch) = (request.member_id.clone(), request.member_epoch);
+            let member_id = request.member_id.clone();
+            let member_epoch = request.member_epoch;
             draft.leave(env, &member_id, request.instance_id.as_deref(), member_epoch)?;
             ConsumerGroupHeartbeatResponse { member_id: Some(member_id), member_epoch, ..Default::default() }
         } else {

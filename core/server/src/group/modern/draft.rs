@@ -111,7 +111,9 @@ impl<'g> Draft<'g> {
         let group = &*self.group;
         let changed = group.members.keys().zip(targets).filter(|(id, target)| group.targets.get(*id) != Some(target));
         let changes: Vec<Change> = changed.map(|(id, target)| Change::Target(id.clone(), Some(target))).collect();
-        let (epoch, assignor, members) = (group.epoch, group.assignor(env.config), group.members.len() as u32);
+        let epoch = group.epoch;
+        let assignor = group.assignor(env.config);
+        let members = group.members.len() as u32;
         changes.into_iter().for_each(|change| self.write(change));
         self.write(Change::TargetEpoch(Some((epoch, env.ctx.now.wall_ms))));
         self.note(GroupEvent::TargetComputed { group: self.group.id.clone(), epoch, assignor, members });
@@ -123,7 +125,9 @@ impl<'g> Draft<'g> {
         if member.current == next {
             return false;
         }
-        let (group, client, epoch) = (self.group.id.clone(), member.subscription.client_id.clone(), next.epoch);
+        let group = self.group.id.clone();
+        let client = member.subscription.client_id.clone();
+        let epoch = next.epoch;
         let waiting =
             self.group.target(member_id).iter().filter(|key| next.state == MemberState::Unreleased && !next.owns(key));
         let event = match self.group.member_tasks(member_id, &next) {
@@ -228,7 +232,8 @@ impl ModernGroup {
     /// Whether the last target assignment is too recent for the next one to be computed (KIP-1263).
     pub(super) fn is_in_assignment_interval(&self, env: &Env) -> bool {
         let key = format!("{}.assignment.interval.ms", self.group_type().name());
-        let (interval_ms, now_ms) = (self.config(env, &key).unwrap_or(0), env.ctx.now.wall_ms);
+        let interval_ms = self.config(env, &key).unwrap_or(0);
+        let now_ms = env.ctx.now.wall_ms;
         self.assigned_at_ms != 0 && interval_ms != 0 && now_ms < self.assigned_at_ms.saturating_add(interval_ms)
     }
 

@@ -57,7 +57,8 @@ impl Draft<'_> {
     /// Gives the member `id` the subscription and assignment of the previous member with `instance_id`, if any.
     pub(super) fn replace_static_member(&mut self, id: &str, instance_id: &str) {
         let Some((old_id, old)) = self.group.static_member(instance_id) else { return };
-        let (old_id, Member { subscription, current }) = (old_id.to_owned(), old.clone());
+        let old_id = old_id.to_owned();
+        let Member { subscription, current } = old.clone();
         let target = self.group.target(&old_id).clone();
         self.remove_member(&old_id);
         self.write(Change::Member(id.to_owned(), Some(subscription)));

@@ -443,7 +443,8 @@ impl ModernGroup {
             }
             Change::ShareTopics(topics) => self.kind = Kind::Share(topics.clone().unwrap_or_default()),
             Change::StreamsEpoch(epoch, metadata_hash, inputs) => {
-                (self.epoch, self.metadata_hash) = (*epoch, *metadata_hash);
+                self.epoch = *epoch;
+                self.metadata_hash = *metadata_hash;
                 if let Kind::Streams(state) = &mut self.kind {
                     state.inputs.clone_from(inputs);
                 }

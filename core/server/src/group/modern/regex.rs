@@ -40,7 +40,8 @@ impl Draft<'_> {
     /// Matches the group's regular expressions against the topics that `sender` may describe, if that is due.
     /// Returns whether it was. Kafka does this in the background, so members see the result in their next heartbeat.
     pub(super) fn resolve_regexes(&mut self, env: &Env, sender: &Reply) -> bool {
-        let (group, now_ms) = (&*self.group, env.ctx.now.wall_ms);
+        let group = &*self.group;
+        let now_ms = env.ctx.now.wall_ms;
         let is_recent = |at_ms: i64| now_ms <= at_ms.saturating_add(REFRESH_INTERVAL_MS);
         if group.regexes().values().any(|regex| is_recent(regex.resolved_at_ms)) {
             return false;
@@ -53,7 +54,8 @@ impl Draft<'_> {
         }
         let authorizer = Authorizer::new(env.config);
         let may = |name: &str| authorizer.access(env.image, sender).quietly().may(Resource::Topic(name));
-        let (mut changes, mut have_topics_changed) = (Vec::new(), false);
+        let mut changes = Vec::new();
+        let mut have_topics_changed = false;
         for regex in used {
             // A pattern that Kafka stored may use syntax that this engine lacks. It keeps its topics.
             let Ok(pattern) = Pattern::new(regex) else { continue };

@@ -103,7 +103,8 @@ impl GroupCoordinator {
         then: StateThen,
         results: &[(PartitionKey, StateResult)],
     ) {
-        let (partition, response) = (self.partition_for(image, group_id), then.clone().respond(group_id));
+        let partition = self.partition_for(image, group_id);
+        let response = then.clone().respond(group_id);
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.state_call_done(env, group_id, then, results));
         if let Some(effect) = served.err().and_then(|error| response.with_error(error).into_effect(ctx)) {
@@ -130,7 +131,8 @@ impl GroupCoordinator {
         if group_id.is_empty() {
             return Err(ErrorCode::InvalidGroupId.into());
         }
-        let (partition, mut result) = (self.partition_for(image, group_id), Ok(()));
+        let partition = self.partition_for(image, group_id);
+        let mut result = Ok(());
         self.runtime.serve(ctx, image, partition, |shard, env| result = step(shard, env))?;
         result
     }

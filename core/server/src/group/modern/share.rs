@@ -111,7 +111,8 @@ impl Draft<'_> {
         let has_bumped = self.update_epoch(env, why);
         self.update_target(env);
 
-        let (member, epoch) = (&self.group.members[id], self.group.assignment_epoch);
+        let member = &self.group.members[id];
+        let epoch = self.group.assignment_epoch;
         let mut has_changed = false;
         if has_bumped || member.current.epoch != epoch {
             let topics = self.group.topic_ids_of(&member.subscription, env.image);
@@ -136,7 +137,8 @@ impl Draft<'_> {
 
     /// Marks the subscribed partitions that have no state yet as initializing, and returns the call that creates it.
     fn initialize_subscribed(&mut self, env: &Env) -> Option<StateCall> {
-        let (group, state) = (&*self.group, self.group.share_state());
+        let group = &*self.group;
+        let state = self.group.share_state();
         if group.is_verified(env) && state.initializing.is_empty() {
             return None;
         }

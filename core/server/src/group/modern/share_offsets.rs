@@ -154,7 +154,9 @@ impl Shard {
             results.iter().find_map(|(key, result)| result.as_ref().err().filter(|_| key.topic_id == topic))
         };
         let first_error = results.iter().find_map(|(_, result)| Some(result.as_ref().err()?.code));
-        let (mut draft, mut state, mut error) = (Draft::of(group), group.share_state().clone(), None);
+        let mut draft = Draft::of(group);
+        let mut state = group.share_state().clone();
+        let mut error = None;
         match &mut then {
             StateThen::Initialized(_) => {
                 for (key, result) in results {
@@ -169,7 +171,8 @@ impl Shard {
                 for topic in response.responses.iter_mut().filter(|topic| topic.error_code == 0) {
                     match error_in(topic.topic_id) {
                         Some(error) => {
-                            (topic.error_code, topic.error_message) = (error.code.code(), error.message.clone())
+                            topic.error_code = error.code.code();
+                            topic.error_message = error.message.clone();
                         }
                         None => drop(state.deleting.remove(&topic.topic_id)),
                     }
@@ -197,7 +200,8 @@ impl Shard {
     pub(in crate::group) fn share_topics_deleted(&self, env: &mut Env, deleted: &[(String, Uuid)]) {
         let is_deleted = |id: &Uuid| deleted.iter().any(|(_, gone)| gone == id);
         for group in self.modern.values().filter(|group| group.share_state().names.keys().any(is_deleted)) {
-            let (mut draft, mut state) = (Draft::of(group), group.share_state().clone());
+            let mut draft = Draft::of(group);
+            let mut state = group.share_state().clone();
             state.initializing.retain(|key| !is_deleted(&key.topic_id));
             state.initialized.retain(|key| !is_deleted(&key.topic_id));
             state.deleting.retain(|id| !is_deleted(id));

@@ -42,7 +42,8 @@ impl ReplicaManager {
         let mut read =
             PartitionRead { data, bytes: 0, urgent: false, is_level: false, position: Ordering::Equal, remote: None };
         if plan.replica.is_some() {
-            (read.data.error_code, read.data.last_stable_offset) = (ErrorCode::OffsetMovedToTieredStorage.code(), -1);
+            read.data.error_code = ErrorCode::OffsetMovedToTieredStorage.code();
+            read.data.last_stable_offset = -1;
             return Ok(PartitionRead { urgent: true, ..read });
         }
         let remote = self.remote.as_ref().ok_or(ErrorCode::KafkaStorageError)?;
@@ -65,7 +66,8 @@ impl ReplicaManager {
                     |&AbortedTxn { producer_id, first_offset, .. }| AbortedTransaction { producer_id, first_offset };
                 read.data.aborted_transactions = (plan.read_committed && !found.bytes.is_empty())
                     .then(|| found.aborted.iter().map(to_wire).collect());
-                (read.bytes, read.data.records) = (found.bytes.len(), Records::Bytes(found.bytes));
+                read.bytes = found.bytes.len();
+                read.data.records = Records::Bytes(found.bytes);
             }
             Err(error) => {
                 read.urgent = true;
@@ -92,7 +94,8 @@ impl ReplicaManager {
         mut fetch: ParkedFetch,
         mut slices: Vec<PartitionRead>,
     ) {
-        let (mut awaited, mut is_pending) = (Vec::new(), false);
+        let mut awaited = Vec::new();
+        let mut is_pending = false;
         for (planned, slice) in fetch.plan.partitions.iter().zip(&slices) {
             if let (Ok(key), Some(read)) = (planned.key, &slice.remote) {
                 awaited.extend(self.settle_read(ctx, key, &read.access, read.stop.as_ref()));

@@ -219,7 +219,8 @@ impl Fetcher {
         let ended = std::mem::take(&mut self.session);
         if !self.throttled.is_empty() {
             // A full fetch that names the old session closes it, so that sessions do not pile up on the leader.
-            (self.session.id, self.throttled_until) = (ended.id, retry_at);
+            self.session.id = ended.id;
+            self.throttled_until = retry_at;
         }
     }
 

@@ -41,7 +41,8 @@ impl ReplicaManager {
                     // The wait for the store has timed out.
                     OffsetResetStep::ReadsState { .. } => return self.end_rebuild(ctx, leader, key, true),
                 };
-                let (name, leader_epoch) = (&partition.name, partition.leader_epoch());
+                let name = &partition.name;
+                let leader_epoch = partition.leader_epoch();
                 let requested = ListOffsetsPartition {
                     partition_index: name.partition,
                     current_leader_epoch: leader_epoch,

@@ -76,7 +76,8 @@ impl ReplicaManager {
             }
         }
         if response.session_id == 0 {
-            (session.id, session.epoch) = (0, 0);
+            session.id = 0;
+            session.epoch = 0;
         } else {
             session.id = response.session_id;
             session.epoch = session.epoch.checked_add(1).unwrap_or(1);

@@ -113,7 +113,8 @@ impl Sessions {
         let by_follower = asker.replica.is_some();
         let FetchRequest { session_id, session_epoch, topics, forgotten_topics_data: forgotten, .. } = request;
         // If a partition is listed twice, the last entry wins (`FetchRequest.fetchData`).
-        let (mut requested, mut places) = (Vec::<PlannedPartition>::new(), BTreeMap::new());
+        let mut requested = Vec::<PlannedPartition>::new();
+        let mut places = BTreeMap::new();
         for topic in topics {
             let name: Arc<str> = topic.topic.into();
             for partition in topic.partitions {
@@ -164,7 +165,8 @@ impl Sessions {
     /// for `current`. An idle partition would otherwise join a delayed fetch without any check when it gets records.
     pub(crate) fn reauthorize(&mut self, id: i32, current: AuthorizedFor) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
-        let (follower, until) = (session.follower(), session.last_used);
+        let follower = session.follower();
+        let until = session.last_used;
         session.reauthorize(current).into_iter().for_each(|key| self.record_wake(key, id, follower, until));
     }
 
@@ -200,7 +202,8 @@ impl Sessions {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
         let woken = ids.into_iter().filter_map(|id| {
             let session = self.sessions.get_mut(&id)?;
-            let (follower, until) = (session.follower(), session.last_used);
+            let follower = session.follower();
+            let until = session.last_used;
             let planned = session.wake(key)?.clone();
             self.record_wake(key, id, follower, until);
             Some((id, planned))

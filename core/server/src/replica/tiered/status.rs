@@ -93,7 +93,8 @@ impl Partition {
     }
 
     pub(super) fn list_remote_segments(&mut self, segments: &[RemoteSegment]) {
-        let (status, finished) = (self.tiered_mut(), segments.iter().filter(|segment| segment.is_readable()));
+        let status = self.tiered_mut();
+        let finished = segments.iter().filter(|segment| segment.is_readable());
         (status.remote_segments, status.remote_bytes) =
             finished.fold((0, 0), |(n, sum), it| (n + 1, sum + u64::from(it.size)));
         let view = |&RemoteSegment { start_offset, end_offset, size, state, .. }| RemoteSegmentView {
@@ -110,15 +111,15 @@ impl Partition {
         let (retention_ms, retention_bytes) = log.config().tiering.map(|_| log.config().local_retention())?;
         let mut view = self.tiered.clone().unwrap_or_default();
         view.error = self.remote_problems.errors.last().map(|(failing, error)| format!("{}: {error}", failing.name()));
-        (view.local_log_start_offset, view.highest_remote_offset) =
-            (log.local_log_start_offset(), log.highest_remote_offset());
-        (view.local_retention_ms, view.local_retention_bytes) =
-            (retention_ms.try_into().ok(), retention_bytes.try_into().ok());
-        let (from, active) =
-            (log.log_start_offset().max(view.highest_remote_offset + 1), log.segment_base_offsets().last());
+        view.local_log_start_offset = log.local_log_start_offset();
+        view.highest_remote_offset = log.highest_remote_offset();
+        view.local_retention_ms = retention_ms.try_into().ok();
+        view.local_retention_bytes = retention_bytes.try_into().ok();
+        let from = log.log_start_offset().max(view.highest_remote_offset + 1);
+        let active = log.segment_base_offsets().last();
         for segment in log.segment_summaries().filter(|it| it.next_offset > from && Some(it.base_offset) != active) {
-            (view.backlog_segments, view.backlog_bytes) =
-                (view.backlog_segments + 1, view.backlog_bytes + segment.bytes);
+            view.backlog_segments = view.backlog_segments + 1;
+            view.backlog_bytes = view.backlog_bytes + segment.bytes;
         }
         Some(view)
     }

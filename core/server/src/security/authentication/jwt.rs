@@ -120,7 +120,8 @@ impl Key {
             ("EC", Some(curve @ ("P-256" | "P-384"))) => (curve, [number("x")?, number("y")?]),
             _ => return None,
         };
-        let (id, algorithm) = (text("kid").map(Into::into), text("alg").map(Into::into));
+        let id = text("kid").map(Into::into);
+        let algorithm = text("alg").map(Into::into);
         text("use").is_none_or(|purpose| purpose == "sig").then(|| Self { id, algorithm, kind: kind.into(), numbers })
     }
 

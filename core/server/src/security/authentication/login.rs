@@ -103,7 +103,8 @@ impl Login {
         nonces: &mut Nonces,
         frame: &Bytes,
     ) -> Result<Progress, Failure> {
-        let (len, max) = (frame.len(), self.listener.max_receive_bytes);
+        let len = frame.len();
+        let max = self.listener.max_receive_bytes;
         if len > max {
             let why = format!("a frame of {len} bytes exceeds sasl.server.max.receive.size={max}");
             return Err(Failure::immediate(why));
@@ -148,14 +149,16 @@ impl Login {
         let enabled: Vec<String> = self.listener.mechanisms.iter().map(|one| one.mechanism.name().into()).collect();
         let Some(settings) = self.listener.mechanisms.iter().find(|one| one.mechanism.name() == request.mechanism)
         else {
-            let (name, list) = (quoted(&request.mechanism), enabled.join(","));
+            let name = quoted(&request.mechanism);
+            let list = enabled.join(",");
             let why = format!("the SASL mechanism {name} is not in sasl.enabled.mechanisms={list}");
             let response = handshake_response(head, ErrorCode::UnsupportedSaslMechanism, enabled);
             return Err(Failure::delayed(why, Some(response)));
         };
         let response = handshake_response(head, ErrorCode::None, enabled);
         if let Some(previous) = self.previous.as_ref().filter(|previous| previous.mechanism != settings.mechanism) {
-            let (from, to) = (previous.mechanism.name(), settings.mechanism.name());
+            let from = previous.mechanism.name();
+            let to = settings.mechanism.name();
             let why = format!("the SASL mechanism cannot change from {from} to {to} during re-authentication");
             // Kafka also accepts the handshake, and then closes the connection without an error code.
             return Err(Failure::delayed(why, Some(response)));
@@ -174,7 +177,8 @@ impl Login {
         token: &[u8],
     ) -> Result<Progress, Failure> {
         let Awaiting::Token { exchange, .. } = &mut self.awaiting else { unreachable!("the caller checked the state") };
-        let (mechanism, max_session_ms) = (exchange.settings.mechanism, exchange.settings.max_session_ms);
+        let mechanism = exchange.settings.mechanism;
+        let max_session_ms = exchange.settings.max_session_ms;
         let step = exchange.evaluate(now, image, nonces, token);
         let (auth_bytes, user, expires_ms) = match step.map_err(|rejection| self.reject(head, mechanism, rejection))? {
             Step::Challenge(auth_bytes) => return Ok(Progress::Continue(token_response(head, auth_bytes, 0))),
@@ -189,7 +193,8 @@ impl Login {
         if let Some(previous) = self.previous.as_ref().filter(|previous| previous.user != user)
             && !bug!(ReauthenticationChangesUser)
         {
-            let (from, to) = (quoted(&previous.user), quoted(&user));
+            let from = quoted(&previous.user);
+            let to = quoted(&user);
             let message = format!("Cannot change principals during re-authentication from User.{from}: User.{to}");
             return Err(self.reject(head, mechanism, Rejection::explained(&message)));
         }
@@ -212,8 +217,8 @@ impl Login {
         mechanism: Mechanism,
         Rejection { why, message }: Rejection,
     ) -> Failure {
-        let (name, phase) =
-            (mechanism.name(), if self.previous.is_some() { "re-authentication" } else { "authentication" });
+        let name = mechanism.name();
+        let phase = if self.previous.is_some() { "re-authentication" } else { "authentication" };
         let message = message.unwrap_or_else(|| {
             format!("Authentication failed during {phase} due to invalid credentials with SASL mechanism {name}")
         });
@@ -229,7 +234,8 @@ fn is_supported(head: &RequestHead) -> bool {
 
 fn decode<R: Request>(head: &RequestHead, body: &Bytes) -> Result<R, Failure> {
     let request = is_supported(head).then(|| decode_body(head.api_version, body).ok()).flatten();
-    let (api, version) = (R::KEY.name(), head.api_version);
+    let api = R::KEY.name();
+    let version = head.api_version;
     request.ok_or_else(|| Failure::immediate(format!("{api} version {version} is malformed or not supported")))
 }
 

@@ -227,9 +227,11 @@ impl Authenticator {
         login: &Login,
         session: Session,
     ) {
-        let (principal, again) = (format!("User:{}", session.user), login.is_reauthentication());
+        let principal = format!("User:{}", session.user);
+        let again = login.is_reauthentication();
         ctx.out.trace(|| {
-            let (client, principal) = (quoted(&login.client_id), printable(&principal).into());
+            let client = quoted(&login.client_id);
+            let principal = printable(&principal).into();
             SecurityEvent::Authenticated { client, principal, mechanism: session.mechanism.name().into(), again }.into()
         });
         if !again {

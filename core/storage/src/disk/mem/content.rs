@@ -61,7 +61,8 @@ impl Content {
     /// Works backwards from the end, and stops at the first chunk that differs or is already shared.
     pub(super) fn share(&mut self, other: &Self) {
         for at in (0..self.chunks.len().min(other.chunks.len())).rev() {
-            let (own, others) = (&self.chunks[at], &other.chunks[at]);
+            let own = &self.chunks[at];
+            let others = &other.chunks[at];
             if own.as_ptr() == others.as_ptr() || own != others {
                 return;
             }

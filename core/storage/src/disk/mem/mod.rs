@@ -312,7 +312,8 @@ impl MemDisk {
     /// Called after a change that affects every file, such as a crash or a power loss.
     fn recount(&mut self) {
         for file in self.files.values_mut() {
-            (file.present, file.durable) = (0, 0);
+            file.present = 0;
+            file.durable = 0;
         }
         for file in self.names.values().chain(self.handles.values()) {
             self.files.get_mut(file).expect("names and handles point at files").present += 1;
@@ -460,7 +461,8 @@ impl Disk for MemDisk {
         if moved.is_empty() {
             return Err(DiskError::NotFound(from.into()));
         }
-        let (is_directory, first) = (!volume.names.contains_key(from), volume.synced_changes + volume.journal.len());
+        let is_directory = !volume.names.contains_key(from);
+        let first = volume.synced_changes + volume.journal.len();
         for path in moved {
             // Link the new name first, so that a crash never leaves the file with neither name.
             volume.link(format!("{to}{}", &path[from.len()..]), volume.names[&path]);

@@ -74,7 +74,8 @@ impl SegmentCopy {
                 }
                 return Ok(Some(judged));
             }
-            (self.at, self.position) = (self.at + 1, 0);
+            self.at = self.at + 1;
+            self.position = 0;
         }
         Ok(None)
     }

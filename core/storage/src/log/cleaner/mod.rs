@@ -145,7 +145,8 @@ impl Cleaning {
         }
         loop {
             if let Some(copying) = &mut self.copying {
-                let (map, now_ms) = (Arc::clone(&self.map), self.now_ms);
+                let map = Arc::clone(&self.map);
+                let now_ms = self.now_ms;
                 let round = (self.cleanable.first_uncleanable_offset, now_ms);
                 let Some(batches) = copying.next(disk, &mut self.transactions, round)? else {
                     return Ok(Step::Sync(copying.finish(disk)?));
@@ -253,7 +254,8 @@ fn read_keys(
 ) -> DiskResult<Option<Work>> {
     let batches = read(source, position, disk)?;
     let judge = |batch: Batch| {
-        let (header, last_offset) = (batch.header, batch.header.last_offset());
+        let header = batch.header;
+        let last_offset = batch.header.last_offset();
         if header.is_control() {
             transactions.handle_control_batch(&header, &batch.records_bytes());
             return (last_offset, None);
@@ -268,7 +270,8 @@ fn read_keys(
 /// Reads about one megabyte of batches from segment `source`, starting at the byte `position`, and advances `position`
 /// past them. Returns at least one batch unless the segment is exhausted.
 fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<Batch>> {
-    let (mut batches, mut bytes) = (Vec::new(), 0);
+    let mut batches = Vec::new();
+    let mut bytes = 0;
     let mut scan = Scan::new(source.file, *position, source.size, LARGE_WINDOW);
     while bytes < STEP_BYTES {
         let Some((_, batch)) = scan.batch(disk).map_err(|error| error.into_disk_error("a segment being compacted"))?

@@ -133,7 +133,8 @@ impl Filter {
             return empty();
         }
         let body = header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
-        let (mut kept, mut has_tombstone) = (Vec::new(), false);
+        let mut kept = Vec::new();
+        let mut has_tombstone = false;
         each_record_of(batch, &body, |offset, timestamp, bytes, record| {
             if header.is_control() || self.should_retain_record(offset, horizon, record) {
                 has_tombstone |= record.value.is_none();

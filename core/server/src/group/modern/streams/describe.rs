@@ -67,7 +67,8 @@ impl ModernGroup {
     }
 
     fn described_member(&self, id: &str) -> Member {
-        let (subscription, current) = (self.members[id].subscription.clone(), &self.members[id].current);
+        let subscription = self.members[id].subscription.clone();
+        let current = &self.members[id].current;
         let assignment = |[active_tasks, standby_tasks, warmup_tasks]: [Vec<TaskIds>; 3]| Assignment {
             active_tasks,
             standby_tasks,

@@ -67,7 +67,8 @@ impl Shard {
         transient: &mut StreamsTransient,
     ) -> Result<(Vec<GroupRecord>, GroupResponse), GroupError> {
         let mut draft = Draft::of(self.modern_group(&request.group_id, GroupType::Streams)?);
-        let (member_id, member_epoch) = (request.member_id.clone(), request.member_epoch);
+        let member_id = request.member_id.clone();
+        let member_epoch = request.member_epoch;
         // A thread that failed may already have been removed, so its request counts even if it is unknown. If the
         // group is empty, the next members receive it (`GroupMetadataManager.streamsGroupLeave`).
         if request.shutdown_application {
@@ -85,7 +86,8 @@ impl Shard {
         request: &Request,
         transient: &mut StreamsTransient,
     ) -> Result<(Vec<GroupRecord>, GroupResponse), GroupError> {
-        let (id, is_joining) = (request.group_id.as_str(), request.member_epoch == 0);
+        let id = request.group_id.as_str();
+        let is_joining = request.member_epoch == 0;
         let new = |records| Draft::creating(ModernGroup::new(id, GroupType::Streams), records);
         let mut draft = match self.groups.get(id) {
             Some(classic) if is_joining && classic.is_in(State::Empty) => new(vec![group_tombstone(id)]),
@@ -110,7 +112,8 @@ impl Draft<'_> {
         request: &Request,
         transient: &mut StreamsTransient,
     ) -> Result<Response, GroupError> {
-        let (id, instance_id) = (request.member_id.as_str(), request.instance_id.as_deref());
+        let id = request.member_id.as_str();
+        let instance_id = request.instance_id.as_deref();
         let was_empty = self.group.is_empty();
         if request.member_epoch == 0 && instance_id.and_then(|it| self.group.static_member(it)).is_none() {
             let max = env.config.static_value("group.streams.max.size").and_then(|max| max.trim().parse().ok());
@@ -150,7 +153,8 @@ impl Draft<'_> {
 
     /// Stores the member's metadata. Returns why the group epoch must be bumped, if it must.
     fn update_streams_member(&mut self, caller: &Caller, request: &Request) -> Option<&'static str> {
-        let (id, old) = (request.member_id.as_str(), self.subscription(&request.member_id));
+        let id = request.member_id.as_str();
+        let old = self.subscription(&request.member_id);
         let tags = request.client_tags.as_ref().map(|tags| tags.iter().map(|it| (it.key.clone(), it.value.clone())));
         let streams = StreamsMember {
             topology_epoch: request.topology.as_ref().map_or(old.streams.topology_epoch, |topology| topology.epoch),
@@ -258,7 +262,8 @@ impl Draft<'_> {
         } else if group.is_in_assignment_interval(env) {
             return Some("assignment interval");
         }
-        let (configured, state) = (transient.configured.as_ref()?, group.streams_state()?);
+        let configured = transient.configured.as_ref()?;
+        let state = group.streams_state()?;
         let threads: Vec<Thread> = (group.members.iter())
             .map(|(id, member)| Thread {
                 process: &member.subscription.streams.process_id,
@@ -312,9 +317,11 @@ impl ModernGroup {
 
     /// Returns the conditions of which the member `id` must know. `delay` is the setting that delays the assignment.
     fn statuses(&self, version: i16, id: &str, delay: Option<&str>, transient: &StreamsTransient) -> Vec<Status> {
-        let (mut all, member) = (Vec::new(), &self.members[id].subscription.streams);
+        let mut all = Vec::new();
+        let member = &self.members[id].subscription.streams;
         if let Some(topology) = self.topology().filter(|topology| member.topology_epoch < topology.epoch) {
-            let (own, known) = (member.topology_epoch, topology.epoch);
+            let own = member.topology_epoch;
+            let known = topology.epoch;
             let detail = format!("The member's topology epoch {own} is behind the group's topology epoch {known}.");
             all.push(status(StatusCode::StaleTopology, detail));
         }

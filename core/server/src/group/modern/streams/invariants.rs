@@ -42,7 +42,8 @@ pub(super) fn assert_targets(threads: &[Thread], subtopologies: &[TaskCount], st
 impl ModernGroup {
     /// Asserts that the member `id` may move to the assignment `next`.
     pub(super) fn assert_step(&self, id: &str, next: &CurrentAssignment) {
-        let (current, target) = (&self.members[id].current, self.target(id));
+        let current = &self.members[id].current;
+        let target = self.target(id);
         assert_eq!(next.state == MemberState::Unrevoked, !next.revoking.is_empty(), "the state of {id}: {next:?}");
         for unit in next.revoking.keys() {
             assert!(current.assigned.contains_key(unit), "{id} must revoke {unit:?}, which it does not have");
@@ -79,7 +80,8 @@ impl ModernGroup {
 
     /// Asserts what a heartbeat leaves behind. `known` is the topology that the group had before it.
     pub(super) fn assert_heartbeat(&self, known: Option<&Topology>, configured: &Configured, is_delayed: bool) {
-        let (id, topology) = (&self.id, self.topology().map(|topology| &**topology));
+        let id = &self.id;
+        let topology = self.topology().map(|topology| &**topology);
         assert!(known.is_none_or(|known| topology.is_some_and(|it| std::ptr::eq(it, known))), "{id} changed topology");
         assert_eq!(self.metadata_hash, configured.metadata_hash, "the epoch of {id} follows its topics");
         assert_eq!(self.is_not_ready(), !configured.is_ready(), "{id} is ready when its topics are");

@@ -25,8 +25,10 @@ impl Draft<'_> {
 
 impl ModernGroup {
     fn next_tasks(&self, member_id: &str, owned: Option<&Units>, old_process: &str) -> Option<CurrentAssignment> {
-        let (member, target) = (&*self.members[member_id], self.target(member_id));
-        let (current, previous_epoch) = (&member.current, member.current.epoch);
+        let member = &*self.members[member_id];
+        let target = self.target(member_id);
+        let current = &member.current;
+        let previous_epoch = member.current.epoch;
         let still_owns = |revoking: &Owned| owned.is_none_or(|owned| revoking.keys().any(|unit| owned.contains(unit)));
         let epoch = match current.state {
             MemberState::Stable if current.epoch == self.assignment_epoch => return None,

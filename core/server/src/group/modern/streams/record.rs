@@ -149,8 +149,8 @@ fn stored_current(current: &CurrentAssignment) -> stored::StreamsGroupCurrentMem
         }
         lists
     };
-    let ([active_tasks, standby_tasks, warmup_tasks], [active, standby, warmup]) =
-        (lists(&current.assigned), lists(&current.revoking));
+    let [active_tasks, standby_tasks, warmup_tasks] = lists(&current.assigned);
+    let [active, standby, warmup] = lists(&current.revoking);
     stored::StreamsGroupCurrentMemberAssignmentValue {
         member_epoch: current.epoch,
         previous_member_epoch: current.previous_epoch,

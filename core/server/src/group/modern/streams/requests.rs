@@ -44,7 +44,8 @@ impl GroupCoordinator {
 }
 
 fn check_heartbeat(request: &StreamsGroupHeartbeatRequest) -> Result<(), GroupError> {
-    let (epoch, topology) = (request.member_epoch, request.topology.as_ref());
+    let epoch = request.member_epoch;
+    let topology = request.topology.as_ref();
     let has_regex = topology.iter().flat_map(|it| &it.subtopologies).any(|it| !it.source_topic_regex.is_empty());
     check(!has_regex, "Regular expressions for source topics are not supported yet.")?;
     check_not_blank(Some(&request.member_id), "MemberId")?;

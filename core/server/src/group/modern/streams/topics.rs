@@ -120,7 +120,8 @@ impl<'a> Counts<'a> {
     /// Gives each subtopology as many tasks as its largest input has partitions.
     fn task_counts(&self) -> Result<Vec<TaskCount>, Fault> {
         let tasks = |subtopology: &Subtopology| {
-            let (id, changelogs) = (&subtopology.subtopology_id, &subtopology.state_changelog_topics);
+            let id = &subtopology.subtopology_id;
+            let changelogs = &subtopology.state_changelog_topics;
             let count = inputs(subtopology).map(|name| self.count(name)).max();
             let count =
                 count.ok_or_else(|| invalid_topology(format!("No source topics found for subtopology {id}")))?;

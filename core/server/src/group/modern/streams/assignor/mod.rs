@@ -117,7 +117,8 @@ impl Assignment {
         let process_of: Vec<usize> = threads.iter().map(|it| ids.partition_point(|id| *id < it.process)).collect();
         let mut processes: Vec<Process> = ids.iter().map(|_| Process::default()).collect();
         process_of.iter().enumerate().for_each(|(thread, &process)| processes[process].threads.push(thread));
-        let (active, stateful) = (tasks.len() as i64, tasks.iter().filter(|task| task.is_stateful).count() as i64);
+        let active = tasks.len() as i64;
+        let stateful = tasks.iter().filter(|task| task.is_stateful).count() as i64;
         let quota = |tasks| Quota { tasks, threads: threads.len() as i64 };
         Self {
             targets: vec![Units::new(); threads.len()],
@@ -180,7 +181,8 @@ impl Assignment {
 
     /// Gives `task` to the lightest thread of the lightest process that does not have it. Returns whether there is one.
     fn add_to_lightest(&mut self, processes: &mut Heap, task: &Task, role: Role) -> bool {
-        let (mut taken, mut is_added) = (Vec::new(), false);
+        let mut taken = Vec::new();
+        let mut is_added = false;
         while !is_added && let Some(at) = processes.pop() {
             taken.push(at);
             if !self.has(at, task) {
