@@ -317,7 +317,8 @@ impl ObjectCache {
 
     /// Stores the result of a read. Returns its entry, and the reason if the read failed.
     pub fn complete(&mut self, now: Time, token: Token, result: RemoteResult) -> Option<(Missing, Option<String>)> {
-        let (_, since, missing) = self.loading.remove(self.loading.iter().position(|(other, ..)| *other == token)?);
+        let at = self.loading.iter().position(|(other, ..)| *other == token)?;
+        let (_, since, missing) = self.loading.remove(at);
         self.is_degraded = result.is_err() || now.ms_since(since) >= self.slow_ms;
         let bytes = match missing.check(result) {
             Ok(bytes) => bytes,
@@ -346,8 +347,14 @@ impl ObjectCache {
 
     /// Returns the time that the store took to supply the entries of a successful attempt.
     pub fn take_delay_ms(&mut self, access: &Access) -> u64 {
-        let waits = access.used.iter().filter_map(|id| self.entries.get_mut(id)?.waited.take());
-        waits.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).map_or(0, |(since, until)| until.ms_since(since))
+        let mut waits = Vec::new();
+        for id in &access.used {
+            let Some(entry) = self.entries.get_mut(id) else { continue };
+            if let Some(wait) = entry.waited.take() {
+                waits.push(wait);
+            }
+        }
+        waits.into_iter().reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).map_or(0, |(since, until)| until.ms_since(since))
     }
 
     /// Evicts the entries of an attempt that found corrupt data, so that the next one reads them from the store.
@@ -382,6 +389,8 @@ impl ObjectCache {
     }
 
     fn remove(&mut self, id: EntryId) {
-        self.bytes -= self.entries.remove(&id).map_or(0, |entry| entry.bytes.len() + ENTRY_BYTES);
+        if let Some(entry) = self.entries.remove(&id) {
+            self.bytes -= entry.bytes.len() + ENTRY_BYTES;
+        }
     }
 }

@@ -105,7 +105,8 @@ impl StoreIdentity {
 
     /// Starts a requested check, and continues one that waits for the catalog.
     pub fn advance(&mut self, ctx: &mut Ctx, catalog: &Catalog, history: &History) {
-        if self.running.is_none() && std::mem::take(&mut self.is_wanted) {
+        if self.running.is_none() && self.is_wanted {
+            self.is_wanted = false;
             self.running = Some((ctx.now.mono, Step::Loading));
         }
         let Some((started, step @ (Step::Loading | Step::Recording { .. }))) = &mut self.running else { return };
@@ -117,7 +118,10 @@ impl StoreIdentity {
             // The ID may be among the missing records, and a new record would compete with them when they return.
             match (history.unlisted)() {
                 Some(why) => self.finish(Err(why)),
-                None => *step = sample(ctx, catalog, history.topic_id).unwrap_or_else(|| write(ctx, self.proposal)),
+                None => match sample(ctx, catalog, history.topic_id) {
+                    Some(sampling) => *step = sampling,
+                    None => *step = write(ctx, self.proposal),
+                },
             }
         }
     }

@@ -162,7 +162,9 @@ impl<'a> Reader<'a> {
         let mut indexed = remote_index::offset_after(offset_index, position).filter(is_indexed);
         while position != u64::from(segment.size) {
             let header = self.header(segment, position)?;
-            if indexed.take().is_some_and(|offset| offset != header.last_offset() - segment.start_offset) {
+            // The index entry describes only the batch at which the scan starts.
+            let expected = indexed.take();
+            if expected.is_some_and(|offset| offset != header.last_offset() - segment.start_offset) {
                 return Err(corrupt(segment, format!("the batch at position {position} differs from the index")));
             }
             self.check_place(segment, &header, position, next_offset)?;
@@ -172,7 +174,7 @@ impl<'a> Reader<'a> {
             // A corrupt header must not make the scan pass over the records that are wanted.
             let skipped = self.cache.bytes(segment, position, header.total_len(), self.access)?;
             header.check_crc(&skipped).map_err(|error| corrupt(segment, error))?;
-            position = position + header.total_len() as u64;
+            position += header.total_len() as u64;
             next_offset = header.next_offset();
         }
         Ok(None)
@@ -208,7 +210,7 @@ impl<'a> Reader<'a> {
             }
             self.check_place(segment, &batch.header, at, next_offset)?;
             batch.check_crc().map_err(|error| corrupt(segment, error))?;
-            complete = complete + batch.bytes.len();
+            complete += batch.bytes.len();
             next_offset = batch.header.next_offset();
             found.batches.push(batch);
         }
@@ -230,7 +232,9 @@ impl<'a> Reader<'a> {
                 };
                 for aborted in AbortedTxn::decode_all(&index).filter(|it| (from..agreed_end).contains(&it.last_offset))
                 {
-                    found.extend((aborted.first_offset < offsets.end).then_some(aborted));
+                    if aborted.first_offset < offsets.end {
+                        found.push(aborted);
+                    }
                     if aborted.last_stable_offset >= offsets.end {
                         return Ok(found);
                     }

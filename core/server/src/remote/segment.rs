@@ -33,19 +33,29 @@ pub struct RemoteSegment {
 }
 
 /// One of the objects of a remote segment (`RemoteStorageManager.IndexType`).
+///
+/// The numbers are part of a stored format: they are the positions of the checksums in a segment's metadata record.
+/// `Log` has the highest, because the cache numbers the log's blocks from there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Object {
-    OffsetIndex,
-    TimeIndex,
-    TransactionIndex,
-    ProducerSnapshot,
-    LeaderEpochs,
-    Log,
+    OffsetIndex = 0,
+    TimeIndex = 1,
+    TransactionIndex = 2,
+    ProducerSnapshot = 3,
+    LeaderEpochs = 4,
+    Log = 5,
 }
 
 impl Object {
     pub fn extension(self) -> &'static str {
-        ["index", "timeindex", "txnindex", "snapshot", "leader_epoch_checkpoint", "log"][self as usize]
+        match self {
+            Self::OffsetIndex => "index",
+            Self::TimeIndex => "timeindex",
+            Self::TransactionIndex => "txnindex",
+            Self::ProducerSnapshot => "snapshot",
+            Self::LeaderEpochs => "leader_epoch_checkpoint",
+            Self::Log => "log",
+        }
     }
 }
 

@@ -25,7 +25,6 @@ use super::{
     Operation, RemoteSegment,
     catalog::{self, Catalog},
     identity::{StoreIdentity, is_unchecked},
-    segment::Object,
 };
 use crate::replica::{PartitionKey, partition::Partition, partitions::Partitions, throttle::ReplicationQuota};
 
@@ -210,7 +209,8 @@ impl Tasks {
         assert!(!self.is_running(task.segment.partition, task.operation()), "a partition has one task of each kind");
         assert!(!self.is_working_on(task.segment.id), "a segment has one task");
         // The store may be confirmed already, and a deletion that is retried has its first record.
-        if task.advance(ctx, shared, partition).is_none() {
+        let outcome = task.advance(ctx, shared, partition);
+        if outcome.is_none() {
             self.running.push(task);
         }
     }
@@ -225,7 +225,10 @@ impl Tasks {
                 if task.deletes.map_or(bug!(LastPutDecides), |_| bug!(LastDeleteDecides)) {
                     *error = None;
                 }
-                *error = error.take().or(result.as_ref().err().map(ToString::to_string));
+                // One failed object fails the whole task, so a later success must not clear the error.
+                if error.is_none() {
+                    *error = result.as_ref().err().map(ToString::to_string);
+                }
             }
         }
     }
@@ -237,7 +240,11 @@ impl Tasks {
             let key = task.segment.partition;
             let Some(has_succeeded) = task.advance(ctx, shared, partitions.get_mut(&key)) else { return true };
             if has_succeeded {
-                if task.deletes.is_some() { &mut self.to_delete } else { &mut self.to_copy }.push_back(key);
+                if task.deletes.is_some() {
+                    self.to_delete.push_back(key);
+                } else {
+                    self.to_copy.push_back(key);
+                }
             }
             false
         });
@@ -306,9 +313,11 @@ impl Task {
                 self.stored(ctx, shared, listed, error, partition)
             }
             Step::Recording { state, until, .. } => {
+                // A later state also ends the wait, because a newer leader may have begun or finished deleting the segment.
                 let is_recorded = match state {
                     Some(CopyStarted) => listed.is_some(),
-                    Some(state) => listed.is_none_or(|listed| listed as u8 >= *state as u8),
+                    Some(CopyFinished) => matches!(listed, Some(CopyFinished | DeleteStarted) | None),
+                    Some(DeleteStarted) => matches!(listed, Some(DeleteStarted) | None),
                     None => listed.is_none(),
                 };
                 if is_recorded {
@@ -439,18 +448,24 @@ impl Task {
         let indexes =
             [data.offset_index, data.time_index, data.transaction_index, data.producer_snapshot, data.leader_epochs];
         self.segment.checksums = Some(indexes.each_ref().map(|bytes| checksum(bytes)));
-        let put = |object: Object| {
+        let mut pending = Vec::new();
+        for object in self.segment.objects() {
             let part =
                 indexes.get(object as usize).map_or_else(|| data.log.clone(), |bytes| Part::Bytes(bytes.clone()));
-            ctx.out.remote(RemoteRequest::Put { key: self.segment.key(object.extension()), parts: vec![part] })
-        };
-        Step::Storing { pending: self.segment.objects().map(put).collect(), error: None }
+            let token =
+                ctx.out.remote(RemoteRequest::Put { key: self.segment.key(object.extension()), parts: vec![part] });
+            pending.push(token);
+        }
+        Step::Storing { pending, error: None }
     }
 
     fn delete_objects(&self, ctx: &mut Ctx) -> Vec<Token> {
-        let delete =
-            |object: Object| ctx.out.remote(RemoteRequest::Delete { key: self.segment.key(object.extension()) });
-        self.segment.objects().map(delete).collect()
+        let mut pending = Vec::new();
+        for object in self.segment.objects() {
+            let token = ctx.out.remote(RemoteRequest::Delete { key: self.segment.key(object.extension()) });
+            pending.push(token);
+        }
+        pending
     }
 
     fn fail(&self, ctx: &mut Ctx, partition: Option<&mut Partition>, error: &str) {

@@ -56,7 +56,8 @@ impl ReplicaManager {
         }
         for at in self.online_dirs() {
             if self.dirs[at].checkpointed.are_stale && may_have_created {
-                self.dirs[at].checkpointed.are_stale = self.rewrite_checkpoints(ctx.disk, at).is_err();
+                let rewritten = self.rewrite_checkpoints(ctx.disk, at);
+                self.dirs[at].checkpointed.are_stale = rewritten.is_err();
             }
         }
     }
@@ -126,15 +127,26 @@ impl ReplicaManager {
         (key, name): (PartitionKey, &TopicPartition),
         registration: &PartitionRegistration,
     ) -> bool {
-        while !self.damaged.contains(&key) || self.replace_damaged(ctx, (key, name), registration) {
+        loop {
+            if self.damaged.contains(&key) {
+                let is_replaced = self.replace_damaged(ctx, (key, name), registration);
+                if !is_replaced {
+                    break;
+                }
+            }
             match self.host(ctx, image, (key, name), registration.directory(self.local)) {
                 Ok(true) => return true,
                 Err((at, DiskError::Damaged(why))) => self.mark_damaged(ctx, at, (key, name), why),
-                Err((at, error)) if !self.fail_directory(ctx, at, &error) => {
-                    self.mark_broken(ctx, key, name, &error);
+                Err((at, error)) => {
+                    let is_dir_offline = self.fail_directory(ctx, at, &error);
+                    if is_dir_offline {
+                        self.missing.insert(key, name.clone());
+                    } else {
+                        self.mark_broken(ctx, key, name, &error);
+                    }
                     break;
                 }
-                Ok(false) | Err(_) => {
+                Ok(false) => {
                     self.missing.insert(key, name.clone());
                     break;
                 }
@@ -168,7 +180,8 @@ impl ReplicaManager {
             None if self.awaits_source(key) => return Ok(false),
             None => {
                 let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
-                if self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))? {
+                let has_renamed = self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))?;
+                if has_renamed {
                     let path = self.dirs[at].real_path(name);
                     ctx.out.note(|| event(at, Some(name), DirectoryChange::UnknownSetAside { path }));
                 }
@@ -227,7 +240,9 @@ impl ReplicaManager {
             let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
             strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
             // A failure costs only disk space.
-            dir.futures.extract_if(.., |key, _| is_stray(key)).for_each(|(_, path)| _ = ctx.disk.remove(&path));
+            for (_, path) in dir.futures.extract_if(.., |key, _| is_stray(key)) {
+                let _ = ctx.disk.remove(&path);
+            }
         }
     }
 }

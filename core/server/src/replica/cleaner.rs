@@ -87,13 +87,16 @@ impl LogCleaner {
     /// Picks up a dynamic change of `log.cleaner.backoff.ms`, and ends the cleaner's current wait so that the new value
     /// applies at once. Kafka gets the same effect by restarting its cleaner threads (`LogCleaner.reconfigure`).
     fn update_backoff(&mut self, image: &MetadataImage, config: &NodeConfig, now: Time) {
-        if self.backoff_read_at.replace(image.offset()) == Some(image.offset()) {
+        if self.backoff_read_at == Some(image.offset()) {
             return;
         }
+        self.backoff_read_at = Some(image.offset());
         let backoff_ms = Layers::of(image, config).number("log.cleaner.backoff.ms");
         let backoff_ms = backoff_ms.and_then(|ms| u64::try_from(ms).ok()).unwrap_or(config.log_cleaner_backoff_ms);
         let is_stopped = self.is_closed || !config.log_cleaner_enable;
-        if std::mem::replace(&mut self.backoff_ms, backoff_ms) != backoff_ms && !is_stopped {
+        let has_changed = self.backoff_ms != backoff_ms;
+        self.backoff_ms = backoff_ms;
+        if has_changed && !is_stopped {
             self.walk.next = now;
         }
     }
@@ -213,7 +216,10 @@ impl ReplicaManager {
                     return self.cleaning_failed(ctx, running, &error);
                 }
                 let known = SyncTarget::Path(self.dirs[at].file(checkpoint::RECOVERY_POINT));
-                running.syncs = targets.into_iter().chain([known]).map(|target| ctx.out.sync(target)).collect();
+                running.syncs.clear();
+                for target in targets.into_iter().chain([known]) {
+                    running.syncs.insert(ctx.out.sync(target));
+                }
                 self.cleaner.running = Some(running);
             }
             Ok(Step::Done) => self.finish_cleaning(ctx, &running),
@@ -244,7 +250,8 @@ impl ReplicaManager {
     /// Handles the completion of a disk sync, identified by `token`, of a file that the log cleaner wrote. The
     /// compaction continues once all its pending syncs have succeeded, and is aborted if one fails.
     pub(super) fn cleaner_synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
-        let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.remove(&token)) else { return };
+        let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.contains(&token)) else { return };
+        running.syncs.remove(&token);
         bug!(SwapAfterFailedSync => result = Ok(()));
         if let Err(error) = result {
             return self.cleaning_failed(ctx, running, &error);
@@ -284,7 +291,10 @@ impl ReplicaManager {
     /// only if that cleanup succeeds and `error` is transient, such as a full disk, or a damaged segment.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
-        let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
+        let undone = match partition {
+            Some(partition) => running.cleaning.abort(&partition.log, ctx.disk),
+            None => Ok(()),
+        };
         if let (DiskError::Damaged(what), Ok(()), Some(partition)) = (error, &undone, partition) {
             // `LogCleanerManager.markPartitionUncleanable`
             let at = self.dir_of(running.key);
@@ -320,9 +330,10 @@ impl ReplicaManager {
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         let Some(partition) = self.partitions.get_mut(&key) else { return };
+        let has_lost_committed = std::mem::take(&mut partition.has_lost_committed);
         // After an unclean election, the old high watermark and log start offset must not apply to the new records.
         // Kafka leaves them in the files until the next periodic checkpoint.
-        if std::mem::take(&mut partition.has_lost_committed) && !ctx.disk.replays_old_recording() {
+        if has_lost_committed && !ctx.disk.replays_old_recording() {
             let _ = self.rewrite_checkpoints(ctx.disk, self.dir_of(key));
             return;
         }

@@ -50,7 +50,10 @@ impl ReplicaManager {
                     DeleteRecordsPartitionResult { partition_index: requested.partition_index, ..Default::default() };
                 let key =
                     topic.topic_id.map(|topic_id| PartitionKey { topic_id, partition: requested.partition_index });
-                let moved = key.and_then(|key| Ok((key, self.move_log_start(ctx, image, key, requested.offset)?)));
+                let moved = match key {
+                    Ok(key) => self.move_log_start(ctx, image, key, requested.offset).map(|required| (key, required)),
+                    Err(error) => Err(error),
+                };
                 match moved.and_then(|(key, required)| Ok((key, required, self.low_watermark(image, key)?))) {
                     Ok((key, required_offset, low)) => {
                         set_result(&mut part, Ok(low));

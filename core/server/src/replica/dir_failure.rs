@@ -36,8 +36,12 @@ impl ReplicaManager {
         for (at, found) in found.iter_mut().enumerate() {
             match self.dirs[at].attach(ctx).and_then(|()| self.dirs[at].scan(ctx, at)) {
                 Ok(logs) => *found = logs,
-                Err(error) if self.fail_directory(ctx, at, &error) => {}
-                Err(error) => return Err(error),
+                Err(error) => {
+                    let is_dir_offline = self.fail_directory(ctx, at, &error);
+                    if !is_dir_offline {
+                        return Err(error);
+                    }
+                }
             }
         }
         self.adopt_moved_logs(&found);

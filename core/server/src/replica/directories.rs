@@ -72,7 +72,8 @@ fn without_suffix(dir: &str, suffix: &str) -> Option<TopicPartition> {
 /// the next startup can recognize and finish an interrupted deletion.
 pub(super) fn delete(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) {
     let renamed = mount_of(dir).to_owned() + &with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX);
-    let path = if disk.rename(dir, &renamed).is_ok() { &renamed } else { dir };
+    let is_renamed = disk.rename(dir, &renamed).is_ok();
+    let path = if is_renamed { &renamed } else { dir };
     // A failure costs only disk space.
     let _ = disk.remove(path);
 }

@@ -43,17 +43,26 @@ impl ReplicaManager {
     /// after another `error`.
     pub(super) fn write_failed(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError, bytes: usize) {
         let at = self.dir_of(key);
-        // While the disk counts as full, appends to every directory are rejected with this error.
-        if *error == DiskError::Full && (self.full_disk.is_some() || !self.fail_directory(ctx, at, error)) {
-            self.mark_full(ctx, self.dirs[at].file(PROBE_FILE), bytes);
+        if *error != DiskError::Full {
+            return;
         }
+        // While the disk counts as full, appends to every directory are rejected with this error.
+        if self.full_disk.is_none() {
+            let is_dir_offline = self.fail_directory(ctx, at, error);
+            if is_dir_offline {
+                return;
+            }
+        }
+        self.mark_full(ctx, self.dirs[at].file(PROBE_FILE), bytes);
     }
 
     /// Marks the disk as full, until at least `bytes` can be written to the path `probe`.
     fn mark_full(&mut self, ctx: &mut Ctx, probe: String, bytes: usize) {
         let now = ctx.now.mono;
-        let full = self.full_disk.get_or_insert_with(|| {
+        if self.full_disk.is_none() {
             ctx.out.note(|| EventKind::OutOfSpace { full: true });
+        }
+        let full = self.full_disk.get_or_insert_with(|| {
             let next_probe = now.plus_ms(PROBE_INTERVAL_MS);
             FullDisk { since: now, probe, needed_bytes: PROBE_MIN_BYTES, next_probe, drained: false }
         });
@@ -76,7 +85,11 @@ impl ReplicaManager {
             return;
         }
         full.next_probe = now.plus_ms(PROBE_INTERVAL_MS);
-        if !metadata_is_full && ctx.disk.replace(&full.probe, &vec![0; full.needed_bytes], false).is_ok() {
+        if metadata_is_full {
+            return;
+        }
+        let probed = ctx.disk.replace(&full.probe, &vec![0; full.needed_bytes], false);
+        if probed.is_ok() {
             // The next probe replaces a file that could not be removed.
             let _ = ctx.disk.remove(&full.probe);
             self.full_disk = None;

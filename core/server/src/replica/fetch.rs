@@ -223,7 +223,8 @@ impl ReplicaManager {
         let mut left = plan.max_bytes;
         // The first batch is returned even if it exceeds the limit, or it could never be read (KIP-74).
         let mut min_one = true;
-        let mut read_one = |planned: &PlannedPartition| {
+        let mut slices = Vec::with_capacity(plan.partitions.len());
+        for planned in &plan.partitions {
             let redirect = self.redirect(image, plan, planned);
             let read = redirect.map_or_else(|| self.read_partition(disk, image, plan, planned, left, min_one), Ok);
             let slice = read.unwrap_or_else(|error| PartitionRead {
@@ -236,9 +237,9 @@ impl ReplicaManager {
             });
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
-            slice
-        };
-        plan.partitions.iter().map(&mut read_one).collect()
+            slices.push(slice);
+        }
+        slices
     }
 
     /// Returns a response without records that names the preferred read replica, if there is one (KIP-392).
@@ -407,7 +408,8 @@ impl ReplicaManager {
         if response.throttle_time_ms > 0 {
             slices.clear();
             if !plan.session.incremental {
-                self.close_session(std::mem::take(&mut response.session_id));
+                self.close_session(response.session_id);
+                response.session_id = 0;
             }
         }
         let mut leaders = Vec::new();

@@ -247,8 +247,14 @@ impl LogDir {
         let mut own = BTreeMap::new();
         for (key, names) in found {
             match names.as_slice() {
-                [name] if self.checkpointed.lists(name) => drop(own.insert(self.file(name), (key, name.clone()))),
-                _ => names.iter().for_each(|name| _ = self.deferred.dirs.insert(self.file(name), key)),
+                [name] if self.checkpointed.lists(name) => {
+                    own.insert(self.file(name), (key, name.clone()));
+                }
+                _ => {
+                    for name in &names {
+                        self.deferred.dirs.insert(self.file(name), key);
+                    }
+                }
             }
         }
         let mut failed = Vec::new();
@@ -393,7 +399,9 @@ impl Checkpoints {
     /// Adds `offsets` in the order of [`Self::take`].
     pub(super) fn put(&mut self, name: &TopicPartition, offsets: [Option<i64>; 4]) {
         for (file, offset) in self.files().into_iter().zip(offsets) {
-            file.extend(offset.map(|offset| (name.clone(), offset)));
+            if let Some(offset) = offset {
+                file.insert(name.clone(), offset);
+            }
         }
     }
 

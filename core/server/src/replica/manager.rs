@@ -40,7 +40,7 @@ use super::{
     purgatory::{Expired, Purgatory},
     session::Sessions,
     settings::Settings,
-    throttle::ReplicationQuota,
+    throttle::{ReplicationQuota, Side},
     walk::{STEP, Walk},
 };
 use crate::metadata::image::MetadataImage;
@@ -195,8 +195,8 @@ impl ReplicaManager {
     /// `topic` is `None`, reloads the settings of all replicas.
     pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
         self.moves.next_step = self.moves.next_step.min(ctx.now.mono.plus_ms(CHECK_INTERVAL_MS));
-        self.leader_quota.configure("leader", image, &self.config, topic);
-        self.follower_quota.configure("follower", image, &self.config, topic);
+        self.leader_quota.configure(Side::Leader, image, &self.config, topic);
+        self.follower_quota.configure(Side::Follower, image, &self.config, topic);
         let keys: Vec<PartitionKey> = match topic {
             Some(name) => image.topic_id(name).into_iter().flat_map(|id| self.of_topic(id)).map(|p| p.key).collect(),
             None => self.partitions.keys().copied().collect(),
@@ -245,9 +245,9 @@ impl ReplicaManager {
 
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         let lag_max_ms = self.config.replica_lag_time_max_ms;
-        if let Some(partition) = self.partitions.get_mut(&key)
-            && partition.advance_as_leader(ctx, lag_max_ms, &active_epoch(image))
-        {
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
+        let has_moved = partition.advance_as_leader(ctx, lag_max_ms, &active_epoch(image));
+        if has_moved {
             self.touch(ctx, key);
         }
     }
@@ -262,8 +262,11 @@ impl ReplicaManager {
             self.mark_damaged(ctx, at, (key, &name), self.dirs[at].explain_damage(&name, what));
             return self.stop_serving(ctx, key, error);
         }
-        if self.partitions.contains_key(&key) && self.fail_directory(ctx, self.dir_of(key), error) {
-            return;
+        if self.partitions.contains_key(&key) {
+            let is_dir_offline = self.fail_directory(ctx, self.dir_of(key), error);
+            if is_dir_offline {
+                return;
+            }
         }
         if let Some(partition) = self.partitions.get(&key) {
             ctx.out.note(|| disk_error_event(&partition.name, error));
@@ -363,11 +366,15 @@ impl ReplicaManager {
             self.next_high_watermark_checkpoint =
                 now.plus_ms(self.config.replica_high_watermark_checkpoint_interval_ms.max(1));
             // On failure the old checkpoint remains safe, and the write is retried at the next interval.
-            self.online_dirs().into_iter().for_each(|at| _ = self.checkpoint_high_watermarks(ctx.disk, at, false));
+            for at in self.online_dirs() {
+                let _ = self.checkpoint_high_watermarks(ctx.disk, at, false);
+            }
         }
         if now >= self.next_log_checkpoint {
             self.next_log_checkpoint = now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS);
-            self.online_dirs().into_iter().for_each(|at| _ = self.checkpoint_logs(ctx.disk, at, false));
+            for at in self.online_dirs() {
+                let _ = self.checkpoint_logs(ctx.disk, at, false);
+            }
             self.flush_complete_segments(ctx);
         }
         if now >= self.retention.next {
@@ -429,8 +436,10 @@ impl ReplicaManager {
         let start = partition.log.log_start_offset();
         let high_watermark = partition.high_watermark();
         let is_tiered = partition.log.config().tiering.is_some();
-        let deleted = partition.log.apply_retention(ctx.disk, high_watermark, ctx.now.wall_ms, may_offload);
-        let deleted = deleted.and_then(|n| partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| n));
+        let deleted = match partition.log.apply_retention(ctx.disk, high_watermark, ctx.now.wall_ms, may_offload) {
+            Ok(result) => partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| result),
+            Err(error) => Err(error),
+        };
         // A disk error may follow the deletion of some segments.
         if deleted.as_ref().is_ok_and(|result| result.deleted > 0) || partition.log.log_start_offset() > start {
             partition.log_start_moved();

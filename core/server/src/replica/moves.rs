@@ -117,7 +117,10 @@ impl ReplicaManager {
             return Ok(());
         }
         // As in Kafka, no future log is created while a directory is offline, which may hold one already.
-        let has_started = self.dirs.iter().all(|dir| dir.is_online()) && self.start_move(ctx, key, to, None);
+        if !self.dirs.iter().all(|dir| dir.is_online()) {
+            return Err(ErrorCode::KafkaStorageError);
+        }
+        let has_started = self.start_move(ctx, key, to, None);
         if has_started { Ok(()) } else { Err(ErrorCode::KafkaStorageError) }
     }
 
@@ -214,13 +217,16 @@ impl ReplicaManager {
         };
         assert!(self.dirs[it.from].holds(partition), "{} has left the source before the switch", partition.name);
         assert!(!self.cleaner.is_cleaning(key), "{} is being compacted during its move", partition.name);
-        if !it.copy.stays_synced(&partition.log, ctx.disk)
-            && matches!(std::mem::replace(&mut it.phase, Phase::Copying), Phase::Announced)
-        {
-            let to = it.to;
-            let name = partition.name.clone();
-            self.unreported.insert(key);
-            self.unlist(ctx.disk, to, &name).map_err(CopyError::Target)?;
+        if !it.copy.stays_synced(&partition.log, ctx.disk) {
+            let was_announced = matches!(it.phase, Phase::Announced);
+            it.phase = Phase::Copying;
+            // The next start takes a listed copy for a whole log, so it must be unlisted before it is rewritten.
+            if was_announced {
+                let to = it.to;
+                let name = partition.name.clone();
+                self.unreported.insert(key);
+                self.unlist(ctx.disk, to, &name).map_err(CopyError::Target)?;
+            }
         }
         let it = self.moves.active.get_mut(&key).expect("it was just found");
         let size = it.copy.size();
@@ -232,7 +238,9 @@ impl ReplicaManager {
         match it.phase {
             Phase::Copying if is_complete => {
                 let targets = it.copy.sync(&self.partitions[&key].log, ctx.disk)?;
-                it.syncs.extend(targets.into_iter().map(|target| ctx.out.sync(target)));
+                for target in targets {
+                    it.syncs.insert(ctx.out.sync(target));
+                }
                 it.phase = Phase::Syncing;
             }
             Phase::Announced if is_complete && assigned == Some(self.dirs[it.to].id) => self.switch(ctx, key)?,
@@ -303,7 +311,8 @@ impl ReplicaManager {
         let partition = self.partitions.get_mut(&key).expect("it was just found");
         let it = self.moves.active.get_mut(&key).expect("it was just found");
         let dir = self.dirs[to].file(&name);
-        it.phase = Phase::Retiring(it.copy.take_over(&mut partition.log, ctx.disk, &dir)?);
+        let old_files = it.copy.take_over(&mut partition.log, ctx.disk, &dir)?;
+        it.phase = Phase::Retiring(old_files);
         partition.dir.clone_from(&dir);
         let is_flush_due = partition.is_flush_due();
         self.dirs[from].checkpointed.put(&name, offsets);
@@ -357,7 +366,9 @@ impl ReplicaManager {
     pub(super) fn abandon_moves_in(&mut self, ctx: &mut Ctx, at: usize) {
         let is_affected = |it: &Move| it.to == at || (it.from == at && !matches!(it.phase, Phase::Retiring(_)));
         let keys: Vec<_> = self.moves.active.iter().filter(|(_, it)| is_affected(it)).map(|(key, _)| *key).collect();
-        keys.into_iter().for_each(|key| _ = self.end_move(ctx, key));
+        for key in keys {
+            self.end_move(ctx, key);
+        }
     }
 
     /// Closes the files of all moves at shutdown. Each copy is emptied, because it is not synced.
@@ -367,7 +378,11 @@ impl ReplicaManager {
                 Phase::Retiring(files) => files.into_iter().for_each(|file| disk.close(file)),
                 _ => {
                     let name = self.partitions[&key].name.clone();
-                    let _ = self.unlist(disk, it.to, &name).and_then(|()| it.copy.clear(disk));
+                    let unlisted = self.unlist(disk, it.to, &name);
+                    // The next start takes a listed copy for a whole log, so it is emptied only once it is unlisted.
+                    if unlisted.is_ok() {
+                        let _ = it.copy.clear(disk);
+                    }
                     it.copy.close_files(disk);
                 }
             }

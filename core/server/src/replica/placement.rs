@@ -80,7 +80,8 @@ impl ReplicaManager {
         let mut logs = Vec::new();
         for at in self.online_dirs() {
             match self.dirs[at].claim(ctx, &self.config, key, name) {
-                Ok(log) => logs.extend(log.map(|log| (at, log))),
+                Ok(Some(log)) => logs.push((at, log)),
+                Ok(None) => {}
                 Err(error) => {
                     logs.iter_mut().for_each(|(_, log)| log.close_files(ctx.disk));
                     return Err((at, error));
@@ -88,9 +89,8 @@ impl ReplicaManager {
             }
         }
         let rank = |(at, log): &(usize, Log)| (log.last_epoch(), log.log_end_offset(), self.dirs[*at].id == assigned);
-        let Some(mut best) = (0..logs.len()).max_by_key(|i| rank(&logs[*i])).map(|i| logs.swap_remove(i)) else {
-            return Ok(None);
-        };
+        let Some(newest) = (0..logs.len()).max_by_key(|i| rank(&logs[*i])) else { return Ok(None) };
+        let mut best = logs.swap_remove(newest);
         logs.iter_mut().for_each(|(_, log)| log.close_files(ctx.disk));
         if let Some(other) = logs.iter().find(|(_, log)| !continues(&best.1, log)) {
             best.1.close_files(ctx.disk);

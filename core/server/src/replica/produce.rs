@@ -118,10 +118,13 @@ impl ReplicaManager {
             let mut result =
                 TopicProduceResponse { name: topic.name, topic_id: topic.topic_id, partition_responses: Vec::new() };
             for (partition_index, planned) in topic.partitions.into_iter().enumerate() {
-                let stored = planned.batch.and_then(|batch| {
-                    let key = planned.key.expect("a batch is only checked for a partition that is known");
-                    Ok((key, self.append_counted(ctx, image, key, acks, batch)?))
-                });
+                let stored = match planned.batch {
+                    Ok(batch) => {
+                        let key = planned.key.expect("a batch is only checked for a partition that is known");
+                        self.append_counted(ctx, image, key, acks, batch).map(|stored| (key, stored))
+                    }
+                    Err(rejection) => Err(rejection),
+                };
                 let stored = planned.answer_instead.map_or(stored, Err);
                 let part = match stored {
                     Ok((key, stored)) => {
@@ -217,12 +220,13 @@ impl ReplicaManager {
         let checked = check_in_sync(partition, acks)
             .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Rejection::from)))
             .and_then(|valid| if verifies(&valid) { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
-        let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|rejection| {
+        if let Err(rejection) = &checked {
             let partition = name.clone();
             let error = rejection.error;
             let why = rejection.message.clone();
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });
-        })?;
+        }
+        let batch = checked?.with_timestamp_type(&rules);
         // A small batch may still fit on a full disk, but it could be acknowledged and then lost in the handover.
         let appended = if self.full_disk.is_some() && partition.registration.isr.len() > 1 {
             Err(DiskError::Full.into())

@@ -264,9 +264,13 @@ impl Purgatory {
         if deadline > now {
             return None;
         }
-        let produce = self.take_produce(id).map(Expired::Produce);
-        let fetch = || self.take_fetch(id).map(Expired::Fetch);
-        produce.or_else(fetch).or_else(|| self.take_deletion(id).map(Expired::Deletion))
+        if let Some(parked) = self.take_produce(id) {
+            return Some(Expired::Produce(parked));
+        }
+        if let Some(parked) = self.take_fetch(id) {
+            return Some(Expired::Fetch(parked));
+        }
+        self.take_deletion(id).map(Expired::Deletion)
     }
 
     pub fn deadline(&self) -> Option<Time> {

@@ -60,9 +60,10 @@ impl Stats {
 
 impl ReplicaManager {
     pub(crate) fn stats(&self) -> BrokerStats {
-        let mut previous = None;
-        let firsts = self.partitions().filter(|it| previous.replace(it.topic_id()) != Some(it.topic_id()));
-        let topics = firsts.map(|partition| TopicStats {
+        // The partitions are in the order of their topic IDs, so this leaves the first of each topic.
+        let mut firsts: Vec<_> = self.partitions().collect();
+        firsts.dedup_by_key(|partition| partition.topic_id());
+        let topics = firsts.into_iter().map(|partition| TopicStats {
             name: partition.name.topic.clone(),
             min_insync_replicas: partition.settings.effective_min_isr(i32::MAX as usize),
             traffic: self.stats.topics.get(&partition.topic_id()).copied().unwrap_or_default(),

@@ -16,6 +16,13 @@ use crate::metadata::{
     image::{ConfigResource, MetadataImage, ResourceType},
 };
 
+/// The side of replication that a quota limits.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Side {
+    Leader,
+    Follower,
+}
+
 /// The throttled replicas of one topic on this broker.
 #[derive(Clone, Debug, PartialEq)]
 enum Throttled {
@@ -76,9 +83,13 @@ impl ReplicationQuota {
         Self { window, ..Self::default() }
     }
 
-    /// Reads the configs that start with `side`, which is `leader` or `follower`: the throttled replicas of `topic`, or
-    /// without a topic, the limit and the throttled replicas of all topics.
-    pub(super) fn configure(&mut self, side: &str, image: &MetadataImage, config: &NodeConfig, topic: Option<&str>) {
+    /// Reads the configs of `side`: the throttled replicas of `topic`, or without a topic, the limit and the throttled
+    /// replicas of all topics.
+    pub(super) fn configure(&mut self, side: Side, image: &MetadataImage, config: &NodeConfig, topic: Option<&str>) {
+        let side = match side {
+            Side::Leader => "leader",
+            Side::Follower => "follower",
+        };
         if topic.is_none() {
             // Kafka reads the limit only from dynamic configs (`BrokerConfigHandler`).
             let layers = Layers::of(image, config);
@@ -118,7 +129,7 @@ impl ReplicationQuota {
         let bytes = bytes as u64;
         match self.samples.back_mut().filter(|sample| now.ms_since(sample.start) < self.window.sample_ms) {
             Some(sample) => {
-                sample.bytes = sample.bytes + bytes;
+                sample.bytes += bytes;
                 sample.last = now;
             }
             None => {
@@ -131,12 +142,14 @@ impl ReplicationQuota {
     /// Returns whether the rate is above the limit. The rate is that since the start of the oldest sample, but over at
     /// least one sample's duration (`SimpleRate`).
     pub(crate) fn measure(&mut self, now: Time) -> bool {
-        self.is_exceeded = self.limit.is_some_and(|limit| {
-            self.expire(now);
-            let elapsed_ms = self.samples.front().map_or(0, |oldest| now.ms_since(oldest.start));
-            let bytes: u64 = self.samples.iter().map(|sample| sample.bytes).sum();
-            bytes.saturating_mul(1000) > limit.saturating_mul(elapsed_ms.max(self.window.sample_ms))
-        });
+        let Some(limit) = self.limit else {
+            self.is_exceeded = false;
+            return false;
+        };
+        self.expire(now);
+        let elapsed_ms = self.samples.front().map_or(0, |oldest| now.ms_since(oldest.start));
+        let bytes: u64 = self.samples.iter().map(|sample| sample.bytes).sum();
+        self.is_exceeded = bytes.saturating_mul(1000) > limit.saturating_mul(elapsed_ms.max(self.window.sample_ms));
         self.is_exceeded
     }
 

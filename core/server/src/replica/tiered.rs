@@ -310,8 +310,8 @@ impl ReplicaManager {
         ctx.out.trace(|| TieredChange::Read { offset, bytes, delay_ms }.of(&partition.name));
         partition.remote_succeeded(Operation::Read);
         let status = partition.tiered_mut();
-        status.remote_reads = status.remote_reads + 1;
-        status.remote_read_bytes = status.remote_read_bytes + bytes;
+        status.remote_reads += 1;
+        status.remote_read_bytes += bytes;
         if delay_ms > 0 {
             status.last_read_ms = delay_ms;
         }

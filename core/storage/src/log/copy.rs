@@ -255,7 +255,7 @@ impl CopiedSegment {
         let mut next_offset = self.next_offset;
         while let Some(header) = BatchHeader::parse(&bytes[len..]).ok().filter(|it| it.total_len() <= bytes.len() - len)
         {
-            len = len + header.total_len();
+            len += header.total_len();
             next_offset = header.next_offset();
         }
         if len == 0 {

@@ -62,13 +62,14 @@ fn of_segment(dir: &str, base_offset: i64) -> impl Iterator<Item = String> {
 /// later.
 pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Vec<String>> {
     disk.remove(&path(dir, base_offset, ABORTED))?;
-    let mark = |kind| {
+    let mut renamed = Vec::new();
+    for kind in ALL {
         let path = path(dir, base_offset, kind);
         let deleted = format!("{path}.deleted");
         disk.rename(&path, &deleted)?;
-        Ok(deleted)
-    };
-    ALL.into_iter().map(mark).collect()
+        renamed.push(deleted);
+    }
+    Ok(renamed)
 }
 
 /// The contents of a log's directory.

@@ -243,10 +243,11 @@ impl ProducerStates {
         entry.set_epoch(header.producer_epoch);
         entry.coordinator_epoch = coordinator_epoch;
         entry.last_timestamp = header.max_timestamp;
+        // A marker with no preceding records completes no transaction.
+        let first_offset = entry.current_txn_first_offset.take()?;
         let completed = CompletedTxn {
             producer_id: header.producer_id,
-            // A marker with no preceding records completes no transaction.
-            first_offset: entry.current_txn_first_offset.take()?,
+            first_offset,
             last_offset: header.last_offset(),
             is_aborted: !committed,
         };
@@ -349,7 +350,9 @@ impl ProducerStates {
         });
         let mut states = Self { entries: entries.collect(), transactions: Transactions::default() };
         for (&producer_id, entry) in &states.entries {
-            entry.current_txn_first_offset.into_iter().for_each(|first| states.transactions.began(producer_id, first));
+            if let Some(first) = entry.current_txn_first_offset {
+                states.transactions.began(producer_id, first);
+            }
         }
         Some(states)
     }

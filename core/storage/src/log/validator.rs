@@ -276,7 +276,8 @@ impl Unchecked<'_> {
             if more {
                 return Err(BatchError::Record("bytes behind the last record").into());
             }
-            if seen.record(index, record.timestamp_delta, record.key.is_some()) && seen.wrong.records.is_empty() {
+            let is_valid = seen.record(index, record.timestamp_delta, record.key.is_some());
+            if is_valid && seen.wrong.records.is_empty() {
                 let timestamp = seen.timestamp(record.timestamp_delta);
                 negative_time |= timestamp < NO_TIMESTAMP;
                 builder.push_borrowed(timestamp, &record);

@@ -4,7 +4,7 @@ use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
-        batch::batches,
+        batch::{Batch, batches},
         error::ErrorCode,
         fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
@@ -76,7 +76,8 @@ impl Consumer {
         if let Some(topic) = image.topic(METADATA_TOPIC).filter(|_| is_unfenced)
             && (topic.id, topic.partitions.len()) != (self.topic_id, self.cursors.len())
         {
-            if std::mem::replace(&mut self.topic_id, topic.id) != topic.id {
+            if self.topic_id != topic.id {
+                self.topic_id = topic.id;
                 self.cursors.clear();
             }
             self.cursors.resize(topic.partitions.len(), Cursor::default());
@@ -120,7 +121,9 @@ impl Consumer {
                 cursor.send_at = ctx.now.mono.plus_ms(if succeeded.contains(&query.index) { 0 } else { RETRY_MS });
                 self.next_send = self.next_send.min(cursor.send_at);
                 if cursor.end_offset.is_some() && cursor.position >= cursor.end_offset {
-                    has_loaded |= !std::mem::replace(&mut catalog.is_loaded[query.index as usize], true);
+                    let is_loaded = &mut catalog.is_loaded[query.index as usize];
+                    has_loaded |= !*is_loaded;
+                    *is_loaded = true;
                 }
             }
         }
@@ -140,15 +143,21 @@ impl Consumer {
             for found in topics.iter().flat_map(|topic| &topic.partitions).filter(|found| found.error_code == 0) {
                 let Some(query) = query(found.partition_index) else { continue };
                 let cursor = &mut self.cursors[query.index as usize];
-                *(if query.lookup() == Some(LATEST) { &mut cursor.end_offset } else { &mut cursor.position }) =
-                    Some(found.offset);
+                if query.lookup() == Some(LATEST) {
+                    cursor.end_offset = Some(found.offset);
+                } else {
+                    cursor.position = Some(found.offset);
+                }
                 succeeded.push(query.index);
             }
         } else {
             let topics = response.read::<FetchRequest>().map(|it| it.responses).unwrap_or_default();
             for data in topics.iter().flat_map(|topic| &topic.partitions) {
                 let Some(query) = query(data.partition_index) else { continue };
-                succeeded.extend(self.cursors[query.index as usize].replay(ctx, data, catalog).then_some(query.index));
+                let has_succeeded = self.cursors[query.index as usize].replay(ctx, data, catalog);
+                if has_succeeded {
+                    succeeded.push(query.index);
+                }
             }
         }
         succeeded
@@ -168,13 +177,7 @@ impl Cursor {
             batches(&data.records.bytes()).map_while(Result::ok).filter(|batch| batch.header.last_offset() >= position)
         {
             let name = || TopicPartition::new(METADATA_TOPIC, data.partition_index);
-            let is_valid = batch.header.is_control()
-                || (batch.check_crc().is_ok()
-                    && batch
-                        .records()
-                        .filter(|it| it.as_ref().ok().and_then(|it| catalog.replay(it)).is_none())
-                        .count()
-                        == 0);
+            let is_valid = replay_batch(&batch, catalog);
             if !is_valid {
                 let error = format!(
                     "the batch at offset {} has unreadable records, which are ignored",
@@ -187,6 +190,26 @@ impl Cursor {
         }
         data.error_code == 0
     }
+}
+
+/// Applies the readable records of `batch` to the catalog. Returns whether all of them were readable.
+fn replay_batch(batch: &Batch, catalog: &mut Catalog) -> bool {
+    if batch.header.is_control() {
+        return true;
+    }
+    if batch.check_crc().is_err() {
+        return false;
+    }
+    let mut is_valid = true;
+    // Any client with access to the topic can write a malformed record, which must not hide the records after it.
+    for record in batch.records() {
+        let replayed = match record {
+            Ok(record) => catalog.replay(&record),
+            Err(_) => None,
+        };
+        is_valid &= replayed.is_some();
+    }
+    is_valid
 }
 
 fn offsets_request(queries: &[Query]) -> ListOffsetsRequest {

@@ -130,7 +130,9 @@ impl Broker {
     pub(super) fn remote_done(&mut self, ctx: &mut Ctx, token: Token, result: RemoteResult) {
         if !self.is_closing() {
             self.replicas.remote_done(ctx, &self.image, token, result);
-            self.remote.iter_mut().for_each(|remote| remote.has_news = true);
+            if let Some(remote) = &mut self.remote {
+                remote.has_news = true;
+            }
         }
     }
 

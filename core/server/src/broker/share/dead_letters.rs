@@ -264,7 +264,7 @@ impl Job {
         self.ranges.retain_mut(|range| {
             let size = count.min(range.last - range.first + 1);
             taken.extend((size > 0).then(|| Archiving { last: range.first + size - 1, ..*range }));
-            range.first = range.first + size;
+            range.first += size;
             count = count - size;
             range.first <= range.last
         });

@@ -42,7 +42,9 @@ impl ReplicaManager {
         let step = if skips_all { OffsetResetStep::AsksPendingUpload } else { OffsetResetStep::AsksEarliestLocal };
         let Some(fetcher) = self.fetchers.get_mut(&leader) else { return };
         fetcher.set_reset_step(key, Some(step));
-        fetcher.followed.get_mut(&key).into_iter().for_each(|followed| followed.leader_log_start = log_start_offset);
+        if let Some(followed) = fetcher.followed.get_mut(&key) {
+            followed.leader_log_start = log_start_offset;
+        }
     }
 
     /// Asks the leader where the last epoch of each segment that reaches `offset` ends.

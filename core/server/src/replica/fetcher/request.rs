@@ -101,7 +101,8 @@ impl ReplicaManager {
                 continue;
             };
             let reported = SentState::of(partition);
-            if session.sent_states.insert(key, reported) == Some(reported) {
+            let previous = session.sent_states.insert(key, reported);
+            if previous == Some(reported) {
                 continue;
             }
             topics.entry(key.topic_id).or_default().push(FetchPartition {

@@ -8,6 +8,7 @@ use lab_protocol::wire::{
     frame::parse_response,
     list_offsets::ListOffsetsRequest,
     offset_for_leader_epoch::OffsetForLeaderEpochRequest,
+    primitive::DecodeError,
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
 use lab_storage::log::AppendError;
@@ -28,26 +29,7 @@ impl ReplicaManager {
         version: i16,
         bytes: &Bytes,
     ) {
-        let understood = match request {
-            FetcherRequest::Fetch => parse_response::<FetchRequest>(version, bytes)
-                .map(|(_, response)| self.handle_fetch_response(ctx, leader, response)),
-            FetcherRequest::Offset { key, leader_epoch, step } => parse_response::<ListOffsetsRequest>(version, bytes)
-                .map(|(_, response)| {
-                    let result = response.topics.first().and_then(|t| t.partitions.first());
-                    match result.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
-                        Some((ErrorCode::None, offset)) => {
-                            self.handle_list_offsets_response(ctx, leader, key, leader_epoch, step, offset)
-                        }
-                        Some((error, _)) => self.handle_partition_error(ctx, leader, key, error),
-                        None => self.fetch_failed(ctx, leader, key, "the ListOffsets response is empty".into()),
-                    }
-                }),
-            FetcherRequest::EpochEnds { key, leader_epoch, offset } => {
-                parse_response::<OffsetForLeaderEpochRequest>(version, bytes).map(|(_, response)| {
-                    self.handle_epoch_response(ctx, leader, (key, leader_epoch, offset), &response)
-                })
-            }
-        };
+        let understood = self.apply_leader_response(ctx, leader, request, version, bytes);
         if let Err(error) = understood
             && let Some(fetcher) = self.fetchers.get_mut(&leader)
         {
@@ -55,6 +37,39 @@ impl ReplicaManager {
             fetcher.back_off(ctx.now.mono, self.config.replica_fetch_backoff_ms);
             self.response_failed(ctx, leader, format!("the response cannot be read: {error}"));
         }
+    }
+
+    /// Parses and applies the leader's response to `request`. Fails if the response is malformed.
+    fn apply_leader_response(
+        &mut self,
+        ctx: &mut Ctx,
+        leader: NodeId,
+        request: FetcherRequest,
+        version: i16,
+        bytes: &Bytes,
+    ) -> Result<(), DecodeError> {
+        match request {
+            FetcherRequest::Fetch => {
+                let (_, response) = parse_response::<FetchRequest>(version, bytes)?;
+                self.handle_fetch_response(ctx, leader, response);
+            }
+            FetcherRequest::Offset { key, leader_epoch, step } => {
+                let (_, response) = parse_response::<ListOffsetsRequest>(version, bytes)?;
+                let result = response.topics.first().and_then(|t| t.partitions.first());
+                match result.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
+                    Some((ErrorCode::None, offset)) => {
+                        self.handle_list_offsets_response(ctx, leader, key, leader_epoch, step, offset)
+                    }
+                    Some((error, _)) => self.handle_partition_error(ctx, leader, key, error),
+                    None => self.fetch_failed(ctx, leader, key, "the ListOffsets response is empty".into()),
+                }
+            }
+            FetcherRequest::EpochEnds { key, leader_epoch, offset } => {
+                let (_, response) = parse_response::<OffsetForLeaderEpochRequest>(version, bytes)?;
+                self.handle_epoch_response(ctx, leader, (key, leader_epoch, offset), &response);
+            }
+        }
+        Ok(())
     }
 
     fn handle_fetch_response(&mut self, ctx: &mut Ctx, leader: NodeId, response: FetchResponse) {
@@ -259,7 +274,11 @@ impl ReplicaManager {
                     partition
                         .truncate_fully_and_start_at(ctx, offset, || format!("the leader's log begins at {offset}"))
                 } else {
-                    partition.log.increment_log_start_offset(ctx.disk, offset).map(|_| partition.log_start_moved())
+                    let advanced = partition.log.increment_log_start_offset(ctx.disk, offset);
+                    if advanced.is_ok() {
+                        partition.log_start_moved();
+                    }
+                    advanced.map(drop)
                 }
             }
         };

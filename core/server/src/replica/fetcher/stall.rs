@@ -73,7 +73,9 @@ impl ReplicaManager {
     fn keeps_failing(&mut self, ctx: &Ctx, leader: NodeId, key: PartitionKey) -> bool {
         let now = ctx.now.mono;
         let followed = self.fetchers.get_mut(&leader).and_then(|fetcher| fetcher.followed.get_mut(&key));
-        followed.is_some_and(|followed| now.ms_since(*followed.failing_since.get_or_insert(now)) >= TRANSIENT_MAX_MS)
+        let Some(followed) = followed else { return false };
+        let since = *followed.failing_since.get_or_insert(now);
+        now.ms_since(since) >= TRANSIENT_MAX_MS
     }
 
     fn note_stall(&self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, why: String) {

@@ -114,22 +114,23 @@ impl Session {
     pub(super) fn remove(&mut self, topic_id: Uuid, name: &Arc<str>, index: i32) -> Option<PartitionKey> {
         let order = self.index.remove(&(topic_id, Arc::clone(name), index))?;
         let key = self.order.remove(&order)?.planned.key.ok();
-        let rested = key.filter(|key| self.resting.remove(key).is_some());
         self.awake.remove(&order);
-        rested
+        let key = key?;
+        let was_idle = self.resting.remove(&key).is_some();
+        was_idle.then_some(key)
     }
 
     /// Returns the partitions that this fetch must read, in response order. Idle partitions, which are unchanged and
     /// fully read, are left out. Before a partition is returned, `resolve` is called on it to look up its topic in the
     /// current metadata.
     pub(super) fn awake(&mut self, mut resolve: impl FnMut(&mut PlannedPartition)) -> Vec<PlannedPartition> {
-        let Self { order, awake, .. } = self;
-        let cached = awake.iter().filter_map(|place| {
-            let planned = &mut order.get_mut(place)?.planned;
-            resolve(planned);
-            Some(planned.clone())
-        });
-        cached.collect()
+        let mut awake = Vec::new();
+        for place in &self.awake {
+            let Some(cached) = self.order.get_mut(place) else { continue };
+            resolve(&mut cached.planned);
+            awake.push(cached.planned.clone());
+        }
+        awake
     }
 
     /// Makes the session read partition `key` again, because it may have changed. Returns its fetch parameters if the
@@ -153,7 +154,11 @@ impl Session {
 
     /// Reactivates and returns the idle partitions, unless they were authorized for `current`.
     pub(super) fn reauthorize(&mut self, current: AuthorizedFor) -> Vec<PartitionKey> {
-        if self.authorized_for.replace(current) == Some(current) { Vec::new() } else { self.wake_all() }
+        if self.authorized_for == Some(current) {
+            return Vec::new();
+        }
+        self.authorized_for = Some(current);
+        self.wake_all()
     }
 
     fn wake_all(&mut self) -> Vec<PartitionKey> {
@@ -165,9 +170,12 @@ impl Session {
     /// Marks a partition as idle, so that fetches skip it until it changes. Returns false if it was already idle or is
     /// not in the session.
     pub(super) fn mark_idle(&mut self, planned: &PlannedPartition, key: PartitionKey) -> bool {
-        let order = self.index.get(&self.key(planned)).copied();
-        let order = order.filter(|order| self.awake.remove(order));
-        order.is_some_and(|order| self.resting.insert(key, order).is_none())
+        let Some(&order) = self.index.get(&self.key(planned)) else { return false };
+        let was_awake = self.awake.remove(&order);
+        if !was_awake {
+            return false;
+        }
+        self.resting.insert(key, order).is_none()
     }
 
     pub(super) fn idle_keys(&self) -> impl Iterator<Item = PartitionKey> {

@@ -142,11 +142,19 @@ impl Sessions {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
         let follower = session.follower();
-        let mut woken: Vec<PartitionKey> = requested.into_iter().filter_map(|p| session.put(p)).collect();
+        let mut woken = Vec::new();
+        for planned in requested {
+            if let Some(key) = session.put(planned) {
+                woken.push(key);
+            }
+        }
         for topic in forgotten {
             let name: Arc<str> = topic.topic.into();
-            let forgotten = topic.partitions.iter().filter_map(|&index| session.remove(topic.topic_id, &name, index));
-            woken.extend(forgotten);
+            for index in topic.partitions {
+                if let Some(key) = session.remove(topic.topic_id, &name, index) {
+                    woken.push(key);
+                }
+            }
         }
         woken.extend(session.wake_for(asker));
         let until = std::mem::replace(&mut session.last_used, now);
@@ -200,20 +208,23 @@ impl Sessions {
     /// such session's id and its fetch parameters for the partition.
     pub fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
-        let woken = ids.into_iter().filter_map(|id| {
-            let session = self.sessions.get_mut(&id)?;
+        let mut woken = Vec::new();
+        for id in ids {
+            let Some(session) = self.sessions.get_mut(&id) else { continue };
             let follower = session.follower();
             let until = session.last_used;
-            let planned = session.wake(key)?.clone();
+            let Some(planned) = session.wake(key).cloned() else { continue };
             self.record_wake(key, id, follower, until);
-            Some((id, planned))
-        });
-        woken.collect()
+            woken.push((id, planned));
+        }
+        woken
     }
 
     fn record_wake(&mut self, key: PartitionKey, session: i32, follower: Option<NodeId>, until: Time) {
         self.resting.remove(&(key, session));
-        self.level.extend(follower.map(|follower| CaughtUp { key, follower, until }));
+        if let Some(follower) = follower {
+            self.level.push(CaughtUp { key, follower, until });
+        }
     }
 
     /// Removes and returns pending updates to the times at which followers were last caught up. They are for idle
@@ -264,7 +275,9 @@ impl Sessions {
             }
         };
         let mut session = Session::new(by_id, asker, now);
-        partitions.iter().for_each(|p| _ = session.put(p.clone()));
+        for planned in partitions {
+            session.put(planned.clone());
+        }
         self.sessions.insert(id, session);
         id
     }

@@ -95,8 +95,12 @@ impl Partition {
     pub(super) fn list_remote_segments(&mut self, segments: &[RemoteSegment]) {
         let status = self.tiered_mut();
         let finished = segments.iter().filter(|segment| segment.is_readable());
-        (status.remote_segments, status.remote_bytes) =
-            finished.fold((0, 0), |(n, sum), it| (n + 1, sum + u64::from(it.size)));
+        status.remote_segments = 0;
+        status.remote_bytes = 0;
+        for segment in finished {
+            status.remote_segments += 1;
+            status.remote_bytes += u64::from(segment.size);
+        }
         let view = |&RemoteSegment { start_offset, end_offset, size, state, .. }| RemoteSegmentView {
             start_offset,
             end_offset,
@@ -118,8 +122,8 @@ impl Partition {
         let from = log.log_start_offset().max(view.highest_remote_offset + 1);
         let active = log.segment_base_offsets().last();
         for segment in log.segment_summaries().filter(|it| it.next_offset > from && Some(it.base_offset) != active) {
-            view.backlog_segments = view.backlog_segments + 1;
-            view.backlog_bytes = view.backlog_bytes + segment.bytes;
+            view.backlog_segments += 1;
+            view.backlog_bytes += segment.bytes;
         }
         Some(view)
     }

@@ -74,7 +74,7 @@ impl SegmentCopy {
                 }
                 return Ok(Some(judged));
             }
-            self.at = self.at + 1;
+            self.at += 1;
             self.position = 0;
         }
         Ok(None)

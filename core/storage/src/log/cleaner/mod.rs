@@ -184,10 +184,13 @@ impl Cleaning {
     fn add_keys(&mut self, found: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
         for batch in found {
-            if !batch.keys.iter().all(|&(key, offset)| map.put(key, offset)) {
-                self.unread.clear();
-                self.position = 0;
-                return;
+            for &(key, offset) in &batch.keys {
+                let is_stored = map.put(key, offset);
+                if !is_stored {
+                    self.unread.clear();
+                    self.position = 0;
+                    return;
+                }
             }
             map.update_latest_offset(batch.last_offset);
         }
@@ -217,7 +220,8 @@ impl Cleaning {
 
     /// Aborts the pass and removes the segment that was being written.
     pub fn abort(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
-        self.copying.take().map_or(Ok(()), |copying| copying.discard(log, disk))
+        let Some(copying) = self.copying.take() else { return Ok(()) };
+        copying.discard(log, disk)
     }
 
     /// Whether this compaction pass can continue on `log`. It can if the log has not been truncated since the pass
@@ -252,18 +256,19 @@ fn read_keys(
     disk: &dyn Disk,
     from: i64,
 ) -> DiskResult<Option<Work>> {
-    let batches = read(source, position, disk)?;
-    let judge = |batch: Batch| {
+    let mut batches = Vec::new();
+    for batch in read(source, position, disk)? {
         let header = batch.header;
         let last_offset = batch.header.last_offset();
         if header.is_control() {
             transactions.handle_control_batch(&header, &batch.records_bytes());
-            return (last_offset, None);
+            batches.push((last_offset, None));
+            continue;
         }
-        let counts = (!transactions.is_aborted(&header) || bug!(AbortedValueCounts)) && last_offset >= from;
-        (last_offset, Some(batch).filter(|_| counts))
-    };
-    let batches: Vec<_> = batches.into_iter().map(judge).collect();
+        let is_aborted = transactions.is_aborted(&header);
+        let counts = (!is_aborted || bug!(AbortedValueCounts)) && last_offset >= from;
+        batches.push((last_offset, counts.then_some(batch)));
+    }
     Ok((!batches.is_empty()).then_some(Work::FindKeys { batches, from }))
 }
 

@@ -114,7 +114,9 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
     let (undone, swaps): (Vec<&String>, Vec<&String>) = swaps.into_iter().partition(|name| is_unfinished(name));
     // Remove the incomplete `.swap` files first: without the `.cleaned` files they would look complete.
     let cleaned = others.iter().copied().filter(|name| name.ends_with(CLEANED));
-    undone.into_iter().chain(cleaned).try_for_each(|name| disk.remove(&format!("{dir}/{name}")))?;
+    for name in undone.into_iter().chain(cleaned) {
+        disk.remove(&format!("{dir}/{name}"))?;
+    }
     let swaps: Vec<&str> = swaps.into_iter().filter_map(|name| name.strip_suffix(SWAP)).collect();
     for (from, kind) in swaps.iter().filter_map(|place| files::parse(place)) {
         if kind == files::LOG && !bug!(CompactedSegmentsStay) {

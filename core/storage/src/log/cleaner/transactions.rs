@@ -53,7 +53,10 @@ impl CleanedTransactions {
             return (true, None);
         }
         match EndMarker::read(header, records) {
-            Some(marker) if marker.committed => (!self.committed.remove(&marker.producer_id), None),
+            Some(marker) if marker.committed => {
+                let has_records = self.committed.remove(&marker.producer_id);
+                (!has_records, None)
+            }
             Some(marker) => {
                 let left = self.aborted.remove(&marker.producer_id).filter(|(_, met)| *met);
                 (left.is_none(), left.map(|(aborted, _)| aborted))
