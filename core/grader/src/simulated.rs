@@ -122,7 +122,9 @@ pub struct Simulation {
     /// The run and the runtime's number of each POST. The index is its ID.
     posts: Vec<(usize, u64)>,
     conns: u32,
-    traffic: (usize, usize),
+    /// The requests, POSTs and connection attempts of the program, and their size.
+    sent_frames: usize,
+    sent_bytes: usize,
     killed: Vec<usize>,
     report: Option<RoundReport>,
 }
@@ -152,7 +154,8 @@ impl Simulation {
             wires: BTreeMap::new(),
             posts: Vec::new(),
             conns: 0,
-            traffic: (0, 0),
+            sent_frames: 0,
+            sent_bytes: 0,
             killed: Vec::new(),
             report: None,
         }
@@ -223,7 +226,9 @@ impl Simulation {
             }
             Output::Close { conn } => {
                 // The broker may have closed it already.
-                self.wires.remove(&conn).into_iter().for_each(|broker| _ = self.world.send_on_wire(conn, broker, &[]));
+                if let Some(broker) = self.wires.remove(&conn) {
+                    let _ = self.world.send_on_wire(conn, broker, &[]);
+                }
                 if let Some(Socket { run, socket, .. }) = self.sockets.remove(&conn) {
                     self.send(run, ToProgram::Closed { socket });
                 }
@@ -232,7 +237,10 @@ impl Simulation {
                 let (run, request) = self.posts[id as usize];
                 self.send(run, ToProgram::Response { request, status, body: String::new() });
             }
-            Output::Act(action) => self.inputs.push_back(Input::Acted(self.world.act(&action))),
+            Output::Act(action) => {
+                let result = self.world.act(&action);
+                self.inputs.push_back(Input::Acted(result));
+            }
             Output::Register { .. } => {
                 self.inputs.push_back(Input::Registered(Err("the browser has no Schema Registry".into())));
             }
@@ -260,7 +268,8 @@ impl Simulation {
     }
 
     fn end(&mut self, run: usize, exit: Exit) {
-        if !std::mem::replace(&mut self.processes[run].has_exited, true) {
+        if !self.processes[run].has_exited {
+            self.processes[run].has_exited = true;
             self.killed.push(run);
             let closed = self.sockets.extract_if(.., |_, socket| socket.run == run);
             self.inputs.extend(closed.map(|(conn, _)| Input::Disconnected { conn }));
@@ -278,7 +287,7 @@ impl Simulation {
                 return;
             }
             self.receive(run, output);
-            if self.traffic.0 > MAX_FRAMES || self.traffic.1 > MAX_BYTES {
+            if self.sent_frames > MAX_FRAMES || self.sent_bytes > MAX_BYTES {
                 let text = format!("The program sent more than {MAX_FRAMES} requests or {} MiB.\n", MAX_BYTES >> 20);
                 self.inputs.push_back(Input::Printed { run, text: text.into() });
                 self.end(run, Exit::Hung);
@@ -292,9 +301,9 @@ impl Simulation {
         match output {
             FromProgram::Connect { socket, host, port } => self.connect(run, socket, &format!("{host}:{port}")),
             FromProgram::Write { socket, bytes } => {
-                find(socket)
-                    .into_iter()
-                    .for_each(|conn| self.write(conn, &STANDARD.decode(&bytes).unwrap_or_default()));
+                if let Some(conn) = find(socket) {
+                    self.write(conn, &STANDARD.decode(&bytes).unwrap_or_default());
+                }
             }
             FromProgram::Close { socket } => {
                 if let Some(conn) = find(socket) {
@@ -303,7 +312,8 @@ impl Simulation {
                 }
             }
             FromProgram::Post { request, url, body, idempotency_key } if url.starts_with(EFFECT_URL) => {
-                self.traffic = (self.traffic.0 + 1, self.traffic.1 + body.len());
+                self.sent_frames += 1;
+                self.sent_bytes += body.len();
                 self.inputs.push_back(Input::Post {
                     id: self.posts.len() as u64,
                     run,
@@ -322,7 +332,7 @@ impl Simulation {
     }
 
     fn connect(&mut self, run: usize, socket: u64, address: &str) {
-        self.traffic.0 += 1;
+        self.sent_frames += 1;
         let brokers = &self.world.scenario().brokers;
         let Some(&broker) = brokers.iter().find(|id| broker_endpoint(**id).to_string() == address) else {
             return self.send(run, ToProgram::Closed { socket });
@@ -335,7 +345,7 @@ impl Simulation {
 
     fn write(&mut self, conn: u32, bytes: &[u8]) {
         let Some(Socket { partial, .. }) = self.sockets.get_mut(&conn) else { return };
-        self.traffic.1 += bytes.len();
+        self.sent_bytes += bytes.len();
         partial.extend_from_slice(bytes);
         while let Some(len) = partial.first_chunk().map(|prefix| u32::from_be_bytes(*prefix) as usize) {
             if len > MAX_FRAME_BYTES {
@@ -344,7 +354,7 @@ impl Simulation {
                 return;
             }
             partial.advance(4);
-            self.traffic.0 += 1;
+            self.sent_frames += 1;
             let frame: Bytes = partial.split_to(len).freeze();
             self.inputs.push_back(Input::Request { conn, frame });
         }

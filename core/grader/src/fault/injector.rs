@@ -112,8 +112,8 @@ impl<M: Target> Injector<M> {
     /// Returns the effect and the topic of the first rule that matches a request and has not used up its count.
     fn fire(&mut self, head: &RequestHead, body: &Bytes) -> Option<(Effect, Option<TopicRef>)> {
         for rule in self.rules.iter_mut().filter(|rule| rule.selects(head)) {
-            let topic = rule.fault.topic.clone().map(|name| (self.machine.topic_id(&name).unwrap_or(Uuid::ZERO), name));
-            let topic = topic.map(|(id, name)| (name, id));
+            let topic =
+                rule.fault.topic.as_ref().map(|name| (name.clone(), self.machine.topic_id(name).unwrap_or(Uuid::ZERO)));
             let is_named = |topic| reject::topics(head, body).into_iter().flatten().any(|it| is_same(&it, topic));
             if topic.as_ref().is_none_or(is_named) {
                 if (rule.claim)() {

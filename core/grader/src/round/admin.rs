@@ -41,7 +41,10 @@ impl Lab {
         let conn = {
             let mut state = self.state();
             let idle = state.relay.idle.iter().position(|(it, _)| *it == broker);
-            let conn = idle.map(|idle| state.relay.idle.remove(idle).1).unwrap_or_else(|| state.relay.new_own_conn());
+            let conn = match idle {
+                Some(idle) => state.relay.idle.remove(idle).1,
+                None => state.relay.new_own_conn(),
+            };
             let frame = Records::Parts(request_parts(version, 0, "grader", request)).bytes();
             state.outputs.push(Output::Forward { conn, broker, frame });
             conn

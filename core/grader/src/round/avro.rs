@@ -123,7 +123,9 @@ impl Schema {
         put_string(&mut value, name);
         value.varlong(cents);
         let currency = (!self.lacks_currency).then(|| CURRENCIES[random::index(rng, CURRENCIES.len())]);
-        currency.inspect(|currency| put_string(&mut value, currency));
+        if let Some(currency) = currency {
+            put_string(&mut value, currency);
+        }
         (value.into_bytes(), format!("{name} {cents} {}", currency.unwrap_or(DEFAULT_CURRENCY)))
     }
 }

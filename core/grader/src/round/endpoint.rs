@@ -137,7 +137,11 @@ impl State {
         }
         let key = post.idempotency_key.clone().filter(|_| kind == Some(Endpoint::Idempotent));
         let quoted = key.as_ref().map(|key| format!("{:?}", excerpt(key.as_bytes())));
-        if key.is_some_and(|key| !self.endpoint.idempotency_keys.insert(key)) {
+        let is_new = match key {
+            Some(key) => self.endpoint.idempotency_keys.insert(key),
+            None => true,
+        };
+        if !is_new {
             let text = format!("{instance} posted {what} with the Idempotency-Key {}.", quoted.unwrap_or_default());
             let event = self.log(event(EventKind::Rejected, "POST: ignored", text));
             self.note(event, "The endpoint had seen this key before, so it ignored the POST.");
@@ -157,7 +161,10 @@ impl State {
             );
         }
         for item in self.items(&post.body) {
-            let record = self.record_named(item).unwrap_or_else(|| self.foreign(item));
+            let record = match self.record_named(item) {
+                Some(record) => record,
+                None => self.foreign(item),
+            };
             let wrong_value = self.misread(item).map(|_| excerpt(item));
             self.arrive(Arrival { record, event, at: None, wrong_key: None, wrong_value });
         }

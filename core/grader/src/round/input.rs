@@ -44,7 +44,8 @@ impl State {
         let base = self.records.iter().find_map(|it| it.name.rsplit_once('-')?.1.parse().ok()).unwrap_or(first);
         let mut order: Vec<usize> = (0..keys[0].len()).collect();
         random::shuffle(&mut self.rng, &mut order);
-        let mut generate = |index: usize| {
+        let mut records = Vec::with_capacity(number);
+        for index in 0..number {
             // A regular pattern would let a producer that ignores keys keep each in one partition.
             let index = if self.challenge.stdin { random::index(&mut self.rng, KEYS) } else { index };
             let key = keys[index % partitions][order[index / partitions % order.len()]].clone();
@@ -57,9 +58,10 @@ impl State {
                 (Format::KeyedByOrder, _) => (name.clone(), format!("details-{id}")),
                 (Format::Order | Format::Price | Format::Avro, _) => (key, name.clone()),
             };
-            self.add_record(name, key.into(), Some(value.into()), role)
-        };
-        (0..number).map(&mut generate).collect()
+            let record = self.add_record(name, key.into(), Some(value.into()), role);
+            records.push(record);
+        }
+        records
     }
 
     /// Returns the records as lines `KEY VALUE`, for a producer's standard input.

@@ -87,9 +87,13 @@ impl State {
         let mut id =
             |index: usize| RecordId { source: keys.number(&self.records[index].key[..]), sequence: index as u64 };
         let mut checker = Checker::default();
-        expected.for_each(|index| _ = checker.apply(Operation::Send { record: id(index), transaction: None }));
+        for index in expected {
+            checker.apply(Operation::Send { record: id(index), transaction: None });
+        }
         let at = Position { partition: PartitionId::default(), ..Position::UNKNOWN };
-        arrived.for_each(|index| _ = checker.apply(Operation::Process { reader: 0, record: id(index), at }));
+        for index in arrived {
+            checker.apply(Operation::Process { reader: 0, record: id(index), at });
+        }
         checker.apply(Operation::Expect { sink: SINK, is_final: true });
         checker.anomalies()
     }

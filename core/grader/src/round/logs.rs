@@ -44,8 +44,16 @@ impl Log {
         self.end = header.next_offset();
         if header.is_control() {
             let is_committed = EndMarker::read(header, &batch.records_bytes()).is_some_and(|marker| marker.committed);
-            self.unstable
-                .retain_mut(|(_, open)| open.take_if(|it| *it == header.producer_id).is_none() || is_committed);
+            let ended = Some(header.producer_id);
+            if is_committed {
+                for (_, open) in &mut self.unstable {
+                    if *open == ended {
+                        *open = None;
+                    }
+                }
+            } else {
+                self.unstable.retain(|(_, open)| *open != ended);
+            }
             return Vec::new();
         }
         let records =
@@ -74,9 +82,13 @@ impl Lab {
         self.retry("read the output", attempt).await?;
         let mut state = self.state();
         let logs = state.logs.iter_mut().filter(|(partition, _)| topics.contains(&partition.0));
-        Ok(logs
-            .flat_map(|(at, log)| log.take_visible().into_iter().map(|it| (Place::new(at, it.offset), it)))
-            .collect())
+        let mut visible = Vec::new();
+        for (partition, log) in logs {
+            for record in log.take_visible() {
+                visible.push((Place::new(partition, record.offset), record));
+            }
+        }
+        Ok(visible)
     }
 
     /// Fetches once, and returns whether there is more to read.
@@ -105,7 +117,9 @@ impl Lab {
         for batch in batches(&data.records.bytes()).flatten() {
             if batch.header.next_offset() > log.end {
                 let records = log.append(&batch);
-                state.traffic.iter_mut().for_each(|traffic| traffic.store(partition, &records));
+                if let Some(traffic) = &mut state.traffic {
+                    traffic.store(partition, &records);
+                }
             }
         }
         Ok(fetch_offset < log.end && log.end < data.high_watermark)
@@ -162,7 +176,10 @@ impl State {
     fn receive_record(&mut self, at: Place, record: &Record) {
         let takes_invalid = self.challenge.output.endpoint == Some(Endpoint::Each);
         let source = self.source_of(record).filter(|it| (self.records[*it].role == Role::Invalid) == takes_invalid);
-        let index = source.unwrap_or_else(|| self.foreign(record.value.as_deref().unwrap_or_default()));
+        let index = match source {
+            Some(index) => index,
+            None => self.foreign(record.value.as_deref().unwrap_or_default()),
+        };
         let describe =
             || record.key.as_ref().map_or_else(|| "no key".into(), |key| format!("the key {:?}", excerpt(key)));
         let wrong_key = (source.is_some() && record.key.as_ref() != Some(&self.records[index].key)).then(describe);

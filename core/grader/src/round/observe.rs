@@ -136,7 +136,9 @@ impl State {
                 self.end_transaction(run, transactional_id, *commit);
             }
             (Call::InitTransactions { transactional_id }, _) => {
-                (parse::<InitProducerIdRequest>(request, frame)?.error_code == 0).then_some(())?;
+                if parse::<InitProducerIdRequest>(request, frame)?.error_code != 0 {
+                    return None;
+                }
                 self.abort_transaction(
                     transactional_id,
                     &format!("{} initialized its transactional ID", self.instance(run)),
@@ -187,7 +189,9 @@ impl State {
     pub fn observe_loss(&mut self, request: &Request, was_seen: bool) {
         let records = self.records_in(request.writes());
         let events = self.events.len();
-        self.traffic.iter_mut().for_each(|traffic| traffic.lose_response(request, was_seen, events));
+        if let Some(traffic) = &mut self.traffic {
+            traffic.lose_response(request, was_seen, events);
+        }
         if !was_seen && !records.is_empty() {
             let text = format!("{} sent {}, and got no response.", self.instance(request.run), self.names(&records));
             let to = Some(Lane::Kafka);
@@ -246,7 +250,9 @@ impl State {
         let acks = request.acks().unwrap_or_default();
         let is_transactional = request.transaction().is_some();
         let append = Append { acks, has_producer_id: write.has_producer_id, is_transactional };
-        self.observed.appends.extend(event.map(|event| (event, append)));
+        if let Some(event) = event {
+            self.observed.appends.insert(event, append);
+        }
         self.observed.has_new_output = true;
         if let Some(traffic) = &mut self.traffic {
             traffic.acknowledge(write, offset, event);
@@ -346,7 +352,9 @@ impl State {
         };
         self.observed.groups.insert(group.clone());
         self.succeeded(request, error_code.unwrap_or(0), Vec::new())?;
-        self.traffic.iter_mut().for_each(|traffic| traffic.reset_leaves(group));
+        if let Some(traffic) = &mut self.traffic {
+            traffic.reset_leaves(group);
+        }
         match transactional_id.as_ref().and_then(|id| self.observed.transactions.get_mut(id)) {
             Some(open) => {
                 open.offsets.extend(offsets.iter().map(|offset| (group.clone(), offset.clone())));
@@ -381,9 +389,8 @@ impl State {
     fn end_transaction(&mut self, run: usize, id: &str, commit: bool) {
         let known =
             self.observed.transactions.get_mut(id).filter(|known| known.run == run && known.open_since.is_some());
-        let Some(ended) = known.map(|it| std::mem::replace(it, Transaction { run, ..Default::default() })) else {
-            return;
-        };
+        let Some(known) = known else { return };
+        let ended = std::mem::replace(known, Transaction { run, ..Default::default() });
         let (kind, label, verb) = if commit {
             (EventKind::Transaction, "Commit", "committed")
         } else {
@@ -399,8 +406,10 @@ impl State {
         } else if commit && ended.is_unfenced {
             self.note(event, "Its offsets carried no group generation, so the group could not fence it (KIP-447).");
         }
-        for (group, at) in ended.offsets.iter().filter(|_| commit) {
-            self.committed(run, group, at, event);
+        if commit {
+            for (group, at) in &ended.offsets {
+                self.committed(run, group, at, event);
+            }
         }
         self.observed.has_new_output = true;
     }
@@ -467,7 +476,9 @@ impl State {
                 event,
                 "A member that does not poll within max.poll.interval.ms, or send heartbeats, loses its partitions.",
             );
-            self.traffic.iter_mut().for_each(|traffic| traffic.leave(group, run, event));
+            if let Some(traffic) = &mut self.traffic {
+                traffic.leave(group, run, event);
+            }
         }
     }
 }

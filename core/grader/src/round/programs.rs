@@ -132,7 +132,8 @@ impl State {
 
     /// Ends the round with a violation, because the program does not work.
     fn break_round(&mut self, kind: &str, summary: String, run: usize) {
-        if !std::mem::replace(&mut self.programs.is_broken, true) {
+        if !self.programs.is_broken {
+            self.programs.is_broken = true;
             let violation = self.about_run(kind, summary, run);
             self.violations.push(violation);
         }

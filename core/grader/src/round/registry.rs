@@ -105,7 +105,8 @@ impl State {
             let writer = versions[position / partitions];
             let Version { id, schema, .. } = &self.registry.versions[writer];
             let (value, expected) = schema.generate(*id, &record.name, &mut self.rng);
-            self.by_value.remove(&record.value.replace(value).unwrap_or_default());
+            let placeholder = record.value.replace(value).unwrap_or_default();
+            self.by_value.remove(&placeholder);
             self.by_value.insert(expected.into(), index);
             self.registry.writers.insert(index, writer);
         }
@@ -127,7 +128,9 @@ impl State {
         let text = format!("{} sent {request}, and got {result}.", self.instance(run));
         let event = Event::new(EventKind::Lookup, self.lane(run), label, text);
         let event = self.log(Event { to: Some(Lane::Registry), ..event });
-        self.registry.lookups.extend(event.map(|event| Lookup { run, event, found }));
+        if let Some(event) = event {
+            self.registry.lookups.push(Lookup { run, event, found });
+        }
     }
 
     fn found_at(&self, path: &str) -> Found {

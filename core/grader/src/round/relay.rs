@@ -71,7 +71,8 @@ impl State {
         if self.programs.runs[run].is_killed {
             return self.outputs.push(Output::Close { conn });
         }
-        if !std::mem::replace(&mut self.programs.runs[run].has_connected, true) {
+        if !self.programs.runs[run].has_connected {
+            self.programs.runs[run].has_connected = true;
             self.progress_at = self.now;
         }
         let queue = VecDeque::new();
@@ -136,7 +137,9 @@ impl State {
             conn.is_held = false;
             conn.has_client = false;
             // A kept response will never be delivered.
-            conn.in_flight.take_if(|_| conn.kept.is_some());
+            if conn.kept.is_some() {
+                conn.in_flight = None;
+            }
             conn.keeps_response = false;
         }
     }

@@ -170,7 +170,9 @@ impl State {
 
     /// Forwards the requests and completes the POSTs that are not held. Returns whether there were any.
     pub fn pump(&mut self) -> bool {
-        self.forward_requests() | self.complete_posts()
+        let has_forwarded = self.forward_requests();
+        let has_completed = self.complete_posts();
+        has_forwarded || has_completed
     }
 
     /// Whether `time` has come. If it has not, the driver will wake the grader then.
@@ -187,14 +189,18 @@ impl State {
         let is_routine =
             matches!(event.kind, Input | Fetched | Produced | Committed | Transaction | Effect | Rejected | Lookup);
         assert!(event.cause.is_none_or(|cause| cause < self.events.len()), "an event follows its cause");
-        (self.events.len() < MAX_EVENTS * if is_routine { 1 } else { 2 }).then(|| {
-            self.events.push(Event { at_ms: self.now, ..event });
-            self.events.len() - 1
-        })
+        let limit = if is_routine { MAX_EVENTS } else { 2 * MAX_EVENTS };
+        if self.events.len() >= limit {
+            return None;
+        }
+        self.events.push(Event { at_ms: self.now, ..event });
+        Some(self.events.len() - 1)
     }
 
     pub fn note(&mut self, event: Option<usize>, note: impl Into<String>) {
-        self.event_notes.extend(event.map(|event| (event, note.into())));
+        if let Some(event) = event {
+            self.event_notes.insert(event, note.into());
+        }
     }
 
     /// Returns the index of the latest event that satisfies `matches`.
@@ -204,7 +210,11 @@ impl State {
 
     pub fn add_record(&mut self, name: String, key: Bytes, value: Option<Bytes>, role: Role) -> usize {
         let index = self.records.len();
-        self.by_value.extend(value.clone().filter(|_| role != Role::Foreign).map(|value| (value, index)));
+        if let Some(value) = &value
+            && role != Role::Foreign
+        {
+            self.by_value.insert(value.clone(), index);
+        }
         self.records.push(Record { name, key, value, role, places: Vec::new(), arrivals: 0 });
         index
     }
@@ -215,7 +225,10 @@ impl State {
         let known: Vec<usize> = (0..self.records.len()).filter(|it| self.records[*it].role == Role::Foreign).collect();
         assert!(known.len() <= MAX_FOREIGN + 1, "one record stands for all foreign ones beyond the limit");
         let same = known.iter().find(|it| self.records[**it].name == name).or(known.get(MAX_FOREIGN)).copied();
-        same.unwrap_or_else(|| self.add_record(name, Bytes::new(), None, Role::Foreign))
+        match same {
+            Some(record) => record,
+            None => self.add_record(name, Bytes::new(), None, Role::Foreign),
+        }
     }
 
     pub fn arrive(&mut self, arrival: Arrival) {

@@ -36,7 +36,8 @@ impl Tasks {
             lab.state().deadline = None;
             self.0.retain_mut(|task| task.as_mut().poll(&mut context).is_pending());
             let has_moved = lab.state().pump();
-            if !(lab.0.has_resumed.take() | has_moved) {
+            let has_resumed = lab.0.has_resumed.take();
+            if !has_resumed && !has_moved {
                 let state = lab.state();
                 state.relay.assert_invariants();
                 assert!(state.deadline.is_none_or(|time| time > state.now), "no task waits for a time that has come");

@@ -116,9 +116,12 @@ impl Chaos {
     /// Returns each kind of fault once. Those that find the most come first, because a program may exit soon.
     fn faults(&self, rng: &mut fastrand::Rng) -> Vec<Fault> {
         let crashes = [Fault::CrashBeforeOutput, Fault::CrashBeforeCommit].into_iter().filter(|_| self.feeds());
-        let groups =
+        let mut groups =
             [vec![Fault::LostResponse, Fault::LeaderCrash], crashes.collect(), vec![Fault::Error, Fault::Delay]];
-        groups.map(|mut group| (random::shuffle(rng, &mut group), group).1).concat()
+        for group in &mut groups {
+            random::shuffle(rng, group);
+        }
+        groups.concat()
     }
 }
 
@@ -147,12 +150,14 @@ pub(super) async fn run(lab: Lab, chaos: Chaos) -> Result<(), String> {
 }
 
 async fn feed(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
-    let add = |state: &mut State| {
+    let mut records = Vec::new();
+    for _ in 0..3 {
+        let mut state = lab.state();
         let id = format!("chaos-{}", state.records.len() + 1);
         let value = chaos.value.replace("{id}", &id);
-        state.add_input(id.clone(), id.into(), Some(value.into()))
-    };
-    let records: Vec<usize> = (0..3).map(|_| add(&mut lab.state())).collect();
+        let record = state.add_input(id.clone(), id.into(), Some(value.into()));
+        records.push(record);
+    }
     lab.write(&records).await
 }
 
@@ -163,9 +168,12 @@ async fn follow(lab: Lab, chaos: Chaos) {
         lab.sleep(FEED_INTERVAL_MS).await;
         let feeds = lab.state().needs_input(fed_at);
         let fed = if feeds { feed(&lab, &chaos).await } else { Ok(()) };
-        let result = fed.and(read(&lab, &chaos).await);
+        let was_read = read(&lab, &chaos).await;
+        let result = fed.and(was_read);
         let now = lab.now();
-        fed_at = if feeds { now } else { fed_at };
+        if feeds {
+            fed_at = now;
+        }
         lab.state().traffic().read = Some(result.clone().map(|()| now));
         if result.is_err() {
             return;
@@ -219,7 +227,9 @@ async fn inject(lab: &Lab, chaos: &Chaos) -> Result<usize, String> {
         };
         let fault = pending.remove(index);
         let began = lab.now();
-        end = if fired == 0 { began + chaos.duration_ms } else { end };
+        if fired == 0 {
+            end = began + chaos.duration_ms;
+        }
         let label = perform(lab, fault, &request, &chaos.outputs).await?;
         lab.state().release();
         let Some(label) = label else { continue };
@@ -232,7 +242,9 @@ async fn inject(lab: &Lab, chaos: &Chaos) -> Result<usize, String> {
         if has_recovered(&mut lab.state()) {
             recoveries.push((lab.now() - began, label));
         }
-        end += if is_restarting { (lab.now() - over).min(chaos.duration_ms / 4) } else { 0 };
+        if is_restarting {
+            end += (lab.now() - over).min(chaos.duration_ms / 4);
+        }
         fired += 1;
         lab.until(pause_ms, |state| state.has_ended()).await;
     }
@@ -244,7 +256,9 @@ async fn inject(lab: &Lab, chaos: &Chaos) -> Result<usize, String> {
         .iter()
         .filter(|run| !run.is_killed && run.exit.is_some_and(|it| it != Exit::Status(0)))
         .count();
-    state.notes.extend((exits > 0).then(|| format!("The program failed {}, and was restarted.", count(exits, "time"))));
+    if exits > 0 {
+        state.notes.push(format!("The program failed {}, and was restarted.", count(exits, "time")));
+    }
     state.notes.push(format!("{} fired.", count(fired, "fault")));
     if let Some((ms, label)) = recoveries.iter().max() {
         let seen = count(recoveries.len(), "fault");
@@ -352,7 +366,9 @@ async fn settle(lab: &Lab) -> Result<(), String> {
     let topics = lab.retry("list the topics", async || lab.metadata().await).await?.topics;
     let exists = |name: &String| topics.iter().any(|topic| topic.name.as_ref() == Some(name));
     let mut state = lab.state();
-    if state.logs.extract_if(.., |(topic, _), _| !exists(topic)).count() > 0 {
+    let logs_before = state.logs.len();
+    state.logs.retain(|(topic, _), _| exists(topic));
+    if state.logs.len() < logs_before {
         state.notes.push("Not judged: the records of topics that the program deleted.".into());
     }
     Ok(())
@@ -412,14 +428,19 @@ impl State {
 
     fn add_input(&mut self, name: String, id: Bytes, value: Option<Bytes>) -> usize {
         let index = self.add_record(name, id.clone(), value, Role::Valid);
-        self.traffic.iter_mut().for_each(|traffic| traffic.inputs.entry(id.clone()).or_default().push(index));
+        if let Some(traffic) = &mut self.traffic {
+            traffic.inputs.entry(id).or_default().push(index);
+        }
         index
     }
 
     /// Matches an output with the oldest input of its identity that has none yet, or else with the latest.
     fn match_output(&mut self, at: Place, id: Option<Bytes>) {
         let Some(traffic) = &mut self.traffic else { return };
-        let Some(inputs) = id.and_then(|id| traffic.inputs.get(&id)) else { return traffic.unmatched += 1 };
+        let Some(inputs) = id.and_then(|id| traffic.inputs.get(&id)) else {
+            traffic.unmatched += 1;
+            return;
+        };
         let first_missing = inputs.partition_point(|it| self.records[*it].arrivals > 0);
         let record = inputs[first_missing.min(inputs.len() - 1)];
         if self.records.len() < MAX_INPUTS || self.records[record].arrivals == 0 {

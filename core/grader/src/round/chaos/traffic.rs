@@ -109,13 +109,19 @@ impl Traffic {
             // The acknowledgement that the program never got is one of the latest.
             let batches = known.acknowledged.chunk_by(|a, b| a.event == b.event && a.offset + 1 == b.offset).rev();
             let mut end = known.acknowledged.len();
-            let seen = batches.take(if was_seen { 100 } else { 0 }).find_map(|batch| {
+            let mut seen = 0..0;
+            for batch in batches.take(if was_seen { 100 } else { 0 }) {
                 end -= batch.len();
-                batch.iter().map(|ack| &ack.digest).eq(&digests).then_some(end..end + batch.len())
-            });
-            known.acknowledged.drain(seen.unwrap_or_default());
-            for digest in digests.into_iter().filter(|_| !write.has_producer_id) {
-                self.unanswered.entry(digest).or_insert(events);
+                if batch.iter().map(|ack| &ack.digest).eq(&digests) {
+                    seen = end..end + batch.len();
+                    break;
+                }
+            }
+            known.acknowledged.drain(seen);
+            if !write.has_producer_id {
+                for digest in digests {
+                    self.unanswered.entry(digest).or_insert(events);
+                }
             }
         }
     }
@@ -152,7 +158,8 @@ impl Traffic {
     /// Notes that a run left its group. Closing a consumer that had nothing to do is not part of a loop.
     pub fn leave(&mut self, group: &str, run: usize, event: Option<usize>) {
         let leaves = self.leaves.entry((group.into(), run)).or_default();
-        if std::mem::take(&mut self.has_fetched) {
+        if self.has_fetched {
+            self.has_fetched = false;
             leaves.push(event);
         }
         if leaves.len() == MAX_LEAVES && self.loops.iter().all(|(it, _)| it != group) {

@@ -50,8 +50,10 @@ async fn stop(lab: &Lab, run: usize) {
             }
             (false, _) => Some(format!("The program did not exit within {} of SIGTERM.", seconds(GRACE_MS))),
         };
-        let violation = summary.map(|summary| state.about_run("no-leave", summary, run));
-        state.violations.extend(violation);
+        if let Some(summary) = summary {
+            let violation = state.about_run("no-leave", summary, run);
+            state.violations.push(violation);
+        }
     }
     lab.kill(run, None).await;
 }

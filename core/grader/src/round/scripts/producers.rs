@@ -37,9 +37,12 @@ pub(super) async fn run(lab: &Lab, number: usize) -> Result<(), String> {
             }
         }
         Some(Fault::LostResponse) => {
-            while let Some(request) = first_produce(lab, run).await
-                && !lose_response(lab, &request).await
-            {}
+            while let Some(request) = first_produce(lab, run).await {
+                let is_appended = lose_response(lab, &request).await;
+                if is_appended {
+                    break;
+                }
+            }
             lab.state().release();
         }
         Some(Fault::NotAuthorized) => lab.spawn(deny(lab.clone())),
@@ -129,7 +132,9 @@ pub(in crate::round) async fn crash_leader(lab: &Lab, request: &Request) -> Resu
         let text = format!("Broker {leader} was killed, and a follower became the leader.");
         let fault = state.fault(Lane::Kafka, "Leader killed", text, records);
         state.note(fault, "The new leader has only the records that it had replicated.");
-        fault.into_iter().for_each(|fault| state.events[fault].cause = cut);
+        if let Some(fault) = fault {
+            state.events[fault].cause = cut;
+        }
     }
     let is_fenced = async || {
         let is_listed = lab.metadata().await?.brokers.iter().any(|broker| broker.node_id == leader.0);
@@ -178,11 +183,17 @@ impl State {
 
     /// Returns how the producer ended. Until then, each append of a record that it has not sent before is progress.
     fn exit_of_producer(&mut self, run: usize) -> Option<Exit> {
-        let mut appends = self.events.iter().filter(|event| event.kind == EventKind::Produced);
         let mut seen = std::collections::BTreeSet::new();
-        let first_appends =
-            appends.by_ref().filter(|event| event.records.iter().fold(false, |new, it| seen.insert(*it) | new));
-        self.progress_at = self.progress_at.max(first_appends.last().map_or(0, |event| event.at_ms));
+        let mut last_new_at = 0;
+        for event in self.events.iter().filter(|event| event.kind == EventKind::Produced) {
+            for record in &event.records {
+                let is_new = seen.insert(*record);
+                if is_new {
+                    last_new_at = event.at_ms;
+                }
+            }
+        }
+        self.progress_at = self.progress_at.max(last_new_at);
         self.programs.runs[run].exit
     }
 

@@ -45,7 +45,12 @@ async fn delete_keys(lab: &Lab) -> Result<(), String> {
         let mut state = lab.state();
         let keys: Vec<Bytes> = state.records.iter().rev().take(4).map(|record| record.key.clone()).collect();
         let name = |key: &[u8]| format!("the tombstone of {}", String::from_utf8_lossy(key));
-        keys.into_iter().map(|key| state.add_record(name(&key), key, None, Role::Valid)).collect()
+        let mut tombstones = Vec::new();
+        for key in keys {
+            let record = state.add_record(name(&key), key, None, Role::Valid);
+            tombstones.push(record);
+        }
+        tombstones
     };
     lab.write(&tombstones).await?;
     let text = format!("{} keys were deleted with tombstones, which are records without a value.", tombstones.len());
