@@ -265,7 +265,7 @@ impl Job {
             let size = count.min(range.last - range.first + 1);
             taken.extend((size > 0).then(|| Archiving { last: range.first + size - 1, ..*range }));
             range.first += size;
-            count = count - size;
+            count -= size;
             range.first <= range.last
         });
         taken

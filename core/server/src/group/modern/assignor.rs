@@ -140,8 +140,8 @@ fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targe
     for (&at, missing) in among.iter().zip(&mut missing) {
         for key in members[at].previous {
             if let Some(places) = places.get_mut(key).filter(|places| **places > 0 && *missing > 0) {
-                *places = *places - 1;
-                *missing = *missing - 1;
+                *places -= 1;
+                *missing -= 1;
                 targets[at].insert(*key);
             }
         }
