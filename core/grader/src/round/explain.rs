@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{observe::Append, state::State};
+use super::{observe::Append, state::State, violation::ViolationKind};
 use crate::report::{
     Event,
     EventKind::{self, *},
@@ -18,7 +18,7 @@ impl State {
     /// Builds a violation from candidate events, the most telling first.
     pub fn violation(
         &self,
-        kind: &str,
+        kind: ViolationKind,
         summary: String,
         affected: Vec<usize>,
         candidates: &[Option<usize>],
@@ -32,13 +32,13 @@ impl State {
         events.sort_unstable();
         let steps = events.into_iter().map(|event| self.step(kind, event, affected.first().copied()));
         let record = affected.first().map(|record| self.records[*record].name.clone());
-        Violation { kind: kind.into(), record, steps: steps.collect(), affected, summary }
+        Violation { kind: kind.name().into(), record, steps: steps.collect(), affected, summary }
     }
 
     /// Describes an event as a step towards a violation of `kind` that affects `record`.
-    fn step(&self, kind: &str, index: usize, record: Option<usize>) -> Step {
+    fn step(&self, kind: ViolationKind, index: usize, record: Option<usize>) -> Step {
         let event = &self.events[index];
-        let subject = record.filter(|_| kind == "reordered").and_then(|it| self.overtaken(it));
+        let subject = record.filter(|_| kind == ViolationKind::Reordered).and_then(|it| self.overtaken(it));
         let subject = record.into_iter().chain(subject).find(|record| event.records.contains(record));
         // An event is named after the first of its records, which may not be the one in question.
         let name = |record: usize| self.records[record].name.as_str();
@@ -47,37 +47,39 @@ impl State {
         let mut note = self.event_notes.get(&index).cloned().unwrap_or_default();
         let place = record.and_then(|record| self.records[record].places.last());
         match (kind, event.kind, self.observed.appends.get(&index)) {
-            ("duplicated", _, Some(append)) if self.has_transactions() && !append.is_transactional => {
+            (ViolationKind::Duplicated, _, Some(append)) if self.has_transactions() && !append.is_transactional => {
                 note = "It was not part of a transaction.".into();
             }
-            ("duplicated", _, Some(append)) if !append.has_producer_id && !self.has_transactions() => {
+            (ViolationKind::Duplicated, _, Some(append)) if !append.has_producer_id && !self.has_transactions() => {
                 note = "The batch had no producer ID, so the broker cannot recognize a retry.".into();
             }
-            ("lost", _, Some(Append { acks: 0, .. })) => {
+            (ViolationKind::Lost, _, Some(Append { acks: 0, .. })) => {
                 note = "With acks=0, a producer never learns of a failure.".into()
             }
-            ("lost", _, Some(Append { acks: 1, .. })) => {
+            (ViolationKind::Lost, _, Some(Append { acks: 1, .. })) => {
                 note = "With acks=1, the leader responds before any follower has the record.".into();
             }
-            ("stalled", _, Some(Append { is_transactional: true, .. })) => {
+            (ViolationKind::Stalled, _, Some(Append { is_transactional: true, .. })) => {
                 note = "The transaction was never committed, so read_committed consumers do not see it.".into();
             }
-            ("lost", Rejected, _) if self.challenge.stdin => {
+            (ViolationKind::Lost, Rejected, _) if self.challenge.stdin => {
                 note = "A failed send shows only in the record's callback or future.".into();
             }
-            ("duplicated", Position, _) => {
+            (ViolationKind::Duplicated, Position, _) => {
                 note = "No committed offset was past the record, so it was fetched again.".into()
             }
-            ("lost" | "stale", Started, _) => {
+            (ViolationKind::Lost | ViolationKind::Stale, Started, _) => {
                 note = "What it had in memory was gone, but its committed offsets were not.".into()
             }
-            ("lost" | "stale", Committed | Position, _) => {
+            (ViolationKind::Lost | ViolationKind::Stale, Committed | Position, _) => {
                 let passed = record.zip(place).filter(|(_, place)| is_past(event, place));
                 note = passed.map_or(note.clone(), |(it, at)| {
                     format!("That is past {} at offset {}. {note}", name(it), at.offset)
                 });
             }
-            ("lost", Exited, _) if self.challenge.stdin && self.programs.runs[0].exit == Some(Exit::Status(0)) => {
+            (ViolationKind::Lost, Exited, _)
+                if self.challenge.stdin && self.programs.runs[0].exit == Some(Exit::Status(0)) =>
+            {
                 let is_sent =
                     |it: usize| self.events.iter().any(|event| event.kind != Fault && event.records.contains(&it));
                 note = record.filter(|it| !is_sent(*it)).map_or(note, |it| {
@@ -102,14 +104,14 @@ impl State {
     }
 
     /// Explains a violation of a whole run, such as a crash loop, by the last things that happened to it.
-    pub fn about_run(&self, kind: &str, summary: String, run: usize) -> Violation {
+    pub fn about_run(&self, kind: ViolationKind, summary: String, run: usize) -> Violation {
         let fault = self.last(0..self.events.len(), &[Fault], |_| true);
         let known = &self.programs.runs[run];
         let lane = self.lane(run);
         let since = known.started.unwrap_or_default()..self.events.len();
         let own = |kinds: &[EventKind]| self.last(since.clone(), kinds, |it| it.lane == lane || it.to == Some(lane));
         // A consumer keeps failing at a malformed record, or else at the first that is missing.
-        let is_looping = kind == "crash-loop" && self.challenge.output.endpoint != Some(Endpoint::Table);
+        let is_looping = kind == ViolationKind::CrashLoop && self.challenge.output.endpoint != Some(Endpoint::Table);
         let blocked = self.missing().min_by_key(|record| !self.records[*record].is_invalid()).filter(|_| is_looping);
         let fetched = blocked.and_then(|record| self.last(0..since.end, &[Fetched], |it| it.records.contains(&record)));
         let summary = match blocked.filter(|_| fetched.is_some()) {
@@ -130,7 +132,7 @@ impl State {
     /// Explains a wrong row in the table that `run` posted in `post`.
     pub fn about_table(
         &self,
-        kind: &str,
+        kind: ViolationKind,
         summary: String,
         records: Vec<usize>,
         run: usize,
@@ -153,7 +155,7 @@ impl State {
         self.violation(kind, summary, records, &candidates)
     }
 
-    pub fn about_records(&self, kind: &str, summary: String, records: Vec<usize>) -> Violation {
+    pub fn about_records(&self, kind: ViolationKind, summary: String, records: Vec<usize>) -> Violation {
         if let Some(violation) = self.about_decoding(kind, &summary, &records) {
             return violation;
         }
@@ -162,9 +164,9 @@ impl State {
             self.arrivals.iter().filter(|it| it.record == record).filter_map(|it| it.event).collect();
         let with_it = |kinds: &[EventKind]| self.first(0..self.events.len(), kinds, |it| it.records.contains(&record));
         let candidates = match (kind, &arrivals[..]) {
-            ("lost", _) if self.challenge.stdin => self.unstored(record),
-            ("lost", _) => self.unprocessed(record),
-            ("stalled", _) => {
+            (ViolationKind::Lost, _) if self.challenge.stdin => self.unstored(record),
+            (ViolationKind::Lost, _) => self.unprocessed(record),
+            (ViolationKind::Stalled, _) => {
                 let last = |kinds: &[EventKind]| self.last(0..self.events.len(), kinds, |_| true);
                 vec![
                     with_it(&[Fetched]),
@@ -174,8 +176,10 @@ impl State {
                     with_it(&[Input]),
                 ]
             }
-            ("duplicated", [first, second, ..]) => self.repeated(record, *first.min(second), *first.max(second)),
-            ("reordered", _) => {
+            (ViolationKind::Duplicated, [first, second, ..]) => {
+                self.repeated(record, *first.min(second), *first.max(second))
+            }
+            (ViolationKind::Reordered, _) => {
                 let is_same_key = |other: usize| self.records[other].key == self.records[record].key;
                 let other = self
                     .overtaken(record)
@@ -191,22 +195,32 @@ impl State {
     }
 
     /// Explains an Avro record that the program fetched, and then misread, skipped or never got past.
-    fn about_decoding(&self, kind: &str, summary: &str, records: &[usize]) -> Option<Violation> {
+    fn about_decoding(&self, kind: ViolationKind, summary: &str, records: &[usize]) -> Option<Violation> {
         let record = records[0];
         let end = self.events.len();
         let at = self.records[record].places.last().filter(|_| self.challenge.has_registry())?;
         let fetched = self.last(0..end, &[Fetched], |it| it.records.contains(&record))?;
         let symptom = match kind {
-            "misread" => self.arrivals.iter().find(|it| it.record == record && it.wrong_value.is_some())?.event,
+            ViolationKind::Misread => {
+                self.arrivals.iter().find(|it| it.record == record && it.wrong_value.is_some())?.event
+            }
             // A record that was lost in a crash, or before any change, has nothing to do with its schema.
-            "lost" if !self.has_schema_changed() || self.first(fetched..end, ENDS, |_| true).is_some() => return None,
-            "lost" => self.first(fetched..end, &[Committed], |it| is_past(it, at)),
-            "stalled" if self.has_schema_changed() => None,
+            ViolationKind::Lost if !self.has_schema_changed() || self.first(fetched..end, ENDS, |_| true).is_some() => {
+                return None;
+            }
+            ViolationKind::Lost => self.first(fetched..end, &[Committed], |it| is_past(it, at)),
+            ViolationKind::Stalled if self.has_schema_changed() => None,
             _ => return None,
         };
         let run = self.programs.runs.iter().rposition(|run| run.started < Some(symptom.unwrap_or(fetched)))?;
         let unreadable = self.first(fetched..end, &[Effect], |it| it.records.is_empty());
-        self.about_schema(kind, summary, records, run, &[symptom, unreadable.filter(|_| kind != "misread")])
+        self.about_schema(
+            kind,
+            summary,
+            records,
+            run,
+            &[symptom, unreadable.filter(|_| kind != ViolationKind::Misread)],
+        )
     }
 
     /// Returns the events behind a record that a producer did not store.

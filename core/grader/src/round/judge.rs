@@ -1,13 +1,12 @@
 //! The verdict of a round. The history checker finds the anomalies, and the challenge says which of them are allowed.
 
-use std::collections::BTreeMap;
-
 use lab_core::history::{Anomaly, Checker, Kind, Numbering, Operation, PartitionId, Position, RecordId, Sink};
 
 use super::{
     endpoint::{Post, lines},
     scripts::STALL_MS,
     state::{Arrival, Role, State, count, excerpt, seconds},
+    violation::ViolationKind,
 };
 use crate::{
     challenge::{Duplicates, Endpoint, Fault},
@@ -17,18 +16,31 @@ use crate::{
 /// Everything that a record should reach once is one sink, whether it is the endpoint or a topic.
 const SINK: Sink = Sink::Processed(0);
 
-/// The affected records of each kind of violation, in the order in which kinds are reported.
+/// The affected records of each kind of violation.
 #[derive(Default)]
-struct Findings(BTreeMap<(usize, &'static str), Vec<usize>>);
+struct Findings(Vec<(ViolationKind, Vec<usize>)>);
 
 impl Findings {
-    fn add(&mut self, kind: &'static str, record: usize) {
-        // A wrong value is also a missing right one, so it comes first.
-        let rank = ["misread", "unexpected", "lost", "duplicated"].iter().position(|it| *it == kind).unwrap_or(4);
-        let records = self.0.entry((rank, kind)).or_default();
-        if !records.contains(&record) {
-            records.push(record);
+    fn add(&mut self, kind: ViolationKind, record: usize) {
+        match self.0.iter_mut().find(|(known, _)| *known == kind) {
+            Some((_, records)) if records.contains(&record) => {}
+            Some((_, records)) => records.push(record),
+            None => self.0.push((kind, vec![record])),
         }
+    }
+
+    /// Returns the findings in the order in which they are reported.
+    fn into_sorted(mut self) -> Vec<(ViolationKind, Vec<usize>)> {
+        let rank = |kind: ViolationKind| match kind {
+            // A wrong value is also a missing right one, so it comes first.
+            ViolationKind::Misread => 0,
+            ViolationKind::Unexpected => 1,
+            ViolationKind::Lost => 2,
+            ViolationKind::Duplicated => 3,
+            _ => 4,
+        };
+        self.0.sort_by_key(|(kind, _)| (rank(*kind), kind.name()));
+        self.0
     }
 }
 
@@ -109,15 +121,17 @@ impl State {
             let record = anomaly.record.sequence as usize;
             let has_ended = self.challenge.stdin && self.programs.runs.iter().all(|run| run.exit.is_some());
             match anomaly.kind {
-                Kind::Lost if has_ended || self.is_skipped(record) => found.add("lost", record),
-                Kind::Lost if self.has_stalled && !self.challenge.stdin => found.add("stalled", record),
+                Kind::Lost if has_ended || self.is_skipped(record) => found.add(ViolationKind::Lost, record),
+                Kind::Lost if self.has_stalled && !self.challenge.stdin => found.add(ViolationKind::Stalled, record),
                 Kind::Duplicated if self.records[record].is_expected() && !self.may_repeat(record) => {
-                    found.add("duplicated", record);
+                    found.add(ViolationKind::Duplicated, record);
                 }
                 Kind::Reordered if output.ordered && self.records[record].is_expected() => {
-                    found.add("reordered", record)
+                    found.add(ViolationKind::Reordered, record)
                 }
-                Kind::Unexpected if self.records[record].role != Role::Unjudged => found.add("unexpected", record),
+                Kind::Unexpected if self.records[record].role != Role::Unjudged => {
+                    found.add(ViolationKind::Unexpected, record)
+                }
                 _ => {}
             }
         }
@@ -129,16 +143,16 @@ impl State {
         let output = &self.challenge.output;
         let record = arrival.record;
         if arrival.wrong_key.is_some() {
-            return found.add("wrong-key", record);
+            return found.add(ViolationKind::WrongKey, record);
         }
         if arrival.wrong_value.is_some() {
-            return found.add("misread", record);
+            return found.add(ViolationKind::Misread, record);
         }
         let Some(at) = &arrival.at else {
             let is_stored = self.arrivals.iter().any(|it| it.record == record && it.at.is_some());
             let is_alarm = output.endpoint == Some(Endpoint::Failures) && self.records[record].is_expected();
             if is_alarm && (is_stored || self.round.fault.is_none()) {
-                found.add("false-alarm", record);
+                found.add(ViolationKind::FalseAlarm, record);
             }
             return;
         };
@@ -146,7 +160,7 @@ impl State {
         let is_same_key = |it: &&Arrival| self.records[it.record].key == self.records[record].key;
         let first = output.ordered.then(|| self.arrivals.iter().find(is_same_key)?.at.as_ref()).flatten();
         if self.records[record].is_expected() && first.is_some_and(|first: &Place| !first.is_beside(at)) {
-            found.add("reordered", record);
+            found.add(ViolationKind::Reordered, record);
         }
     }
 
@@ -172,7 +186,7 @@ impl State {
             }
             None => format!("The program never joined the group {group}."),
         };
-        needs_group.then(|| self.about_run("no-group", summary, 0))
+        needs_group.then(|| self.about_run(ViolationKind::NoGroup, summary, 0))
     }
 
     /// Compares a posted table with the latest value of each key.
@@ -184,7 +198,9 @@ impl State {
             let (key, value) = line.split_at(line.iter().position(|byte| *byte == b' ').unwrap_or(line.len()));
             let known = self.by_value.get(value.trim_ascii()).copied().filter(|it| self.records[*it].key == key);
             match (known, table.get(key)) {
-                (_, Some(latest)) if self.records[*latest].value.is_none() => found.add("unexpected", *latest),
+                (_, Some(latest)) if self.records[*latest].value.is_none() => {
+                    found.add(ViolationKind::Unexpected, *latest)
+                }
                 (Some(row), _) => rows.push(row),
                 (None, _) => rows.push(self.foreign(line)),
             }
@@ -194,19 +210,23 @@ impl State {
             let record = anomaly.record.sequence as usize;
             let has_key = rows.iter().any(|row| self.records[*row].key == self.records[record].key);
             match anomaly.kind {
-                Kind::Lost => found.add(if has_key { "stale" } else { "lost" }, record),
-                Kind::Unexpected if self.records[record].role == Role::Foreign => found.add("unexpected", record),
+                Kind::Lost => found.add(if has_key { ViolationKind::Stale } else { ViolationKind::Lost }, record),
+                Kind::Unexpected if self.records[record].role == Role::Foreign => {
+                    found.add(ViolationKind::Unexpected, record)
+                }
                 _ => {}
             }
         }
-        for ((_, kind), records) in found.0 {
+        for (kind, records) in found.into_sorted() {
             let record = &self.records[records[0]];
             let key = String::from_utf8_lossy(&record.key);
             let others = count(records.len() - 1, "other key");
             let others = if records.len() > 1 { format!(", and likewise for {others}") } else { String::new() };
             let summary = match kind {
-                "lost" => format!("The table had no row for {key}{others}."),
-                "stale" => format!("The table had an old value for {key} instead of {}{others}.", record.name),
+                ViolationKind::Lost => format!("The table had no row for {key}{others}."),
+                ViolationKind::Stale => {
+                    format!("The table had an old value for {key} instead of {}{others}.", record.name)
+                }
                 _ if record.role == Role::Foreign => {
                     format!("The table had the row {}, which is not in the topic.", record.name)
                 }
@@ -218,24 +238,25 @@ impl State {
     }
 
     fn explain_all(&self, found: Findings) -> Vec<Violation> {
-        let explain = |((_, kind), mut records): ((usize, &str), Vec<usize>)| {
+        let explain = |(kind, mut records): (ViolationKind, Vec<usize>)| {
             // The record that the fault hit makes the clearest example.
             let is_hit = |record: &usize| {
                 self.events.iter().any(|it| it.kind == EventKind::Fault && it.records.contains(record))
             };
-            let blocking = self.undecoded(self.programs.runs.len().saturating_sub(1)).filter(|_| kind == "stalled");
+            let blocking =
+                self.undecoded(self.programs.runs.len().saturating_sub(1)).filter(|_| kind == ViolationKind::Stalled);
             records.sort_by_cached_key(|record| (!is_hit(record) && blocking != Some(*record), *record));
             self.about_records(kind, self.summarize(kind, &records), records)
         };
-        let mut found = Vec::from_iter(found.0);
+        let mut found = found.into_sorted();
         if self.challenge.has_registry() {
             // Wrongly decoded bytes name no record, so the record that is missing explains more.
-            found.sort_by_key(|((_, kind), _)| *kind == "unexpected");
+            found.sort_by_key(|(kind, _)| *kind == ViolationKind::Unexpected);
         }
         found.into_iter().map(explain).collect()
     }
 
-    fn summarize(&self, kind: &str, records: &[usize]) -> String {
+    fn summarize(&self, kind: ViolationKind, records: &[usize]) -> String {
         let names = self.names(records);
         let first = &self.records[records[0]];
         let output = &self.challenge.output;
@@ -244,17 +265,23 @@ impl State {
         let key = String::from_utf8_lossy(&first.key);
         let topic = output.topic.as_deref().unwrap_or_default();
         match kind {
-            "lost" if output.endpoint == Some(Endpoint::Failures) => {
+            ViolationKind::Lost if output.endpoint == Some(Endpoint::Failures) => {
                 format!("{names} {was} neither stored nor reported.")
             }
-            "lost" if is_stored => format!("{names} {is} not in the topic."),
-            "lost" if first.role == Role::Invalid => format!("{names} {was} skipped, and never dead-lettered."),
-            "lost" if self.has_transactions() => format!("The output for {names} is missing from {topic}."),
-            "lost" => format!("{names} {was} never processed."),
-            "duplicated" if self.has_transactions() => format!("The output for {names} is in {topic} more than once."),
-            "duplicated" if is_stored => format!("{names} {is} in the topic more than once."),
-            "duplicated" => format!("{names} {was} processed more than once."),
-            "reordered" => match self.overtaken(records[0]) {
+            ViolationKind::Lost if is_stored => format!("{names} {is} not in the topic."),
+            ViolationKind::Lost if first.role == Role::Invalid => {
+                format!("{names} {was} skipped, and never dead-lettered.")
+            }
+            ViolationKind::Lost if self.has_transactions() => {
+                format!("The output for {names} is missing from {topic}.")
+            }
+            ViolationKind::Lost => format!("{names} {was} never processed."),
+            ViolationKind::Duplicated if self.has_transactions() => {
+                format!("The output for {names} is in {topic} more than once.")
+            }
+            ViolationKind::Duplicated if is_stored => format!("{names} {is} in the topic more than once."),
+            ViolationKind::Duplicated => format!("{names} {was} processed more than once."),
+            ViolationKind::Reordered => match self.overtaken(records[0]) {
                 Some(other) => {
                     format!("{} overtook {}, an earlier record of the key {key}.", first.name, self.records[other].name)
                 }
@@ -263,21 +290,23 @@ impl State {
                     first.name
                 ),
             },
-            "stalled" => {
+            ViolationKind::Stalled => {
                 format!("The program made no progress for {}, and {names} {was} still waiting.", seconds(STALL_MS))
             }
-            "wrong-key" => {
+            ViolationKind::WrongKey => {
                 let seen =
                     self.arrivals.iter().filter(|it| it.record == records[0]).find_map(|it| it.wrong_key.clone());
                 format!("{} was written with {} instead of {key}.", first.name, seen.unwrap_or_default())
             }
-            "misread" => {
+            ViolationKind::Misread => {
                 let mut posts = self.arrivals.iter().filter(|it| it.record == records[0]);
                 let seen = posts.find_map(|it| it.wrong_value.clone()).unwrap_or_default();
                 let right = self.by_value.iter().find(|(_, it)| **it == records[0]).map(|(text, _)| excerpt(text));
                 format!("The program posted {seen:?} instead of {:?}.", right.unwrap_or_default())
             }
-            "false-alarm" => format!("{names} {was} reported as failed, although Kafka did not reject the write."),
+            ViolationKind::FalseAlarm => {
+                format!("{names} {was} reported as failed, although Kafka did not reject the write.")
+            }
             _ if first.role == Role::Aborted => {
                 format!("{names} {was} processed, although the transaction was aborted.")
             }

@@ -27,6 +27,7 @@ mod scripts;
 
 mod explain;
 mod judge;
+mod violation;
 
 use std::collections::BTreeMap;
 
@@ -36,6 +37,7 @@ pub use self::chaos::{Chaos, Identity};
 use self::{
     state::State,
     tasks::{Lab, Tasks},
+    violation::ViolationKind,
 };
 use crate::{
     Challenge, Input, Output, Round,
@@ -137,7 +139,7 @@ impl Grader {
 impl RoundReport {
     /// Whether the program does not work at all, so that further rounds would only repeat this one.
     pub fn stops_run(&self) -> bool {
-        let is_broken = |kind: &str| programs::BROKEN.contains(&kind);
+        let is_broken = |kind: &str| ViolationKind::BROKEN.iter().any(|broken| broken.name() == kind);
         self.name == "baseline" && self.violations.iter().any(|violation| is_broken(&violation.kind))
     }
 }

@@ -9,14 +9,12 @@ use super::{
     observe::Position,
     state::{Partition, State, seconds},
     tasks::Lab,
+    violation::ViolationKind,
 };
 use crate::{
     Exit, Output, Signal,
     report::{Event, EventKind, Lane},
 };
-
-/// The kinds of violation that mean that the program does not work at all.
-pub(super) const BROKEN: [&str; 5] = ["crashed", "crash-loop", "flooded", "no-connection", "stalled"];
 
 /// How long a program may be idle before it connects, and how long it may take in all on a busy machine.
 const CONNECT_IDLE_MS: u64 = 10_000;
@@ -109,7 +107,7 @@ impl State {
         self.programs.runs[run].printed += text.len();
         if self.programs.runs[run].printed > MAX_OUTPUT_BYTES {
             let summary = format!("The program printed more than {} MiB, and was stopped.", MAX_OUTPUT_BYTES >> 20);
-            self.break_round("flooded", summary, run);
+            self.break_round(ViolationKind::Flooded, summary, run);
         }
     }
 
@@ -126,12 +124,16 @@ impl State {
                 self.log(Event { cause, ..Event::new(EventKind::Exited, lane, "Exited", text) });
         }
         if exit == Exit::Hung {
-            self.break_round("stalled", "The program was stopped, because it ran an endless loop.".into(), run);
+            self.break_round(
+                ViolationKind::Stalled,
+                "The program was stopped, because it ran an endless loop.".into(),
+                run,
+            );
         }
     }
 
     /// Ends the round with a violation, because the program does not work.
-    fn break_round(&mut self, kind: &str, summary: String, run: usize) {
+    fn break_round(&mut self, kind: ViolationKind, summary: String, run: usize) {
         if !self.programs.is_broken {
             self.programs.is_broken = true;
             let violation = self.about_run(kind, summary, run);
@@ -191,7 +193,7 @@ impl Lab {
         if !is_alive.await {
             let waited = seconds(self.now() - began);
             let summary = format!("The program did not connect to KAFKA_BOOTSTRAP_SERVERS within {waited}.");
-            return self.state().break_round("no-connection", summary, run);
+            return self.state().break_round(ViolationKind::NoConnection, summary, run);
         }
         let exit = self.wait(|state| state.programs.runs[run].exit).await;
         // Its last connections may still be waiting to be accepted.
@@ -240,13 +242,17 @@ impl State {
         // A producer that exits with 0 claims to have stored its input, which the verdict refutes in more detail.
         let claims_success = self.challenge.stdin && exit == Exit::Status(0);
         if !(self.programs.runs.iter().any(|run| run.has_connected) || is_killed || is_stopping || claims_success) {
-            self.break_round("crashed", format!("The program {} before it connected to Kafka.", exit.describe()), run);
+            self.break_round(
+                ViolationKind::Crashed,
+                format!("The program {} before it connected to Kafka.", exit.describe()),
+                run,
+            );
         }
         // A restart empties a cache of schemas, so it would hide the mistake.
         if let Some(record) = self.undecoded(run).filter(|_| restarts) {
             let summary = format!("The program {}.", exit.describe());
             let ended = self.programs.runs[run].ended;
-            let violation = self.about_schema("undecoded", &summary, &[record], run, &[ended]);
+            let violation = self.about_schema(ViolationKind::Undecoded, &summary, &[record], run, &[ended]);
             self.programs.is_broken |= violation.is_some();
             self.violations.extend(violation);
         }
@@ -256,7 +262,7 @@ impl State {
         self.programs.idle_exits += 1;
         if self.programs.idle_exits >= MAX_IDLE_EXITS {
             let summary = format!("The program exited {MAX_IDLE_EXITS} times in a row without making progress.");
-            self.break_round("crash-loop", summary, run);
+            self.break_round(ViolationKind::CrashLoop, summary, run);
         }
         !self.programs.is_broken
     }

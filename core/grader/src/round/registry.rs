@@ -8,6 +8,7 @@ use super::{
     avro::{Change, Schema, record_text},
     state::{Role, State, excerpt},
     tasks::Lab,
+    violation::ViolationKind,
 };
 use crate::{
     Output,
@@ -174,7 +175,7 @@ impl State {
     /// that show the violation. Returns `None` if the record is not Avro.
     pub fn about_schema(
         &self,
-        kind: &str,
+        kind: ViolationKind,
         summary: &str,
         records: &[usize],
         run: usize,

@@ -19,6 +19,7 @@ use crate::{
         call::{Request, Write},
         scripts::STALL_MS,
         state::{Partition, Role, State, count, excerpt, seconds},
+        violation::ViolationKind,
     },
 };
 
@@ -193,7 +194,7 @@ impl State {
                 "The program fetched nothing for {waited}, although {name} had records from offset {} on.",
                 at.offset
             );
-            let violation = self.about_run("stalled", summary, self.programs.runs.len() - 1);
+            let violation = self.about_run(ViolationKind::Stalled, summary, self.programs.runs.len() - 1);
             self.violations.push(violation);
         }
     }
@@ -209,7 +210,7 @@ impl State {
             let id = excerpt(id.as_bytes());
             let summary =
                 format!("The transaction of {id} was still open {what}, which blocks read_committed consumers.");
-            let violation = self.about_run("open-transaction", summary, open.run);
+            let violation = self.about_run(ViolationKind::OpenTransaction, summary, open.run);
             self.violations.push(violation);
         }
     }
@@ -223,7 +224,7 @@ impl State {
                 "The program left or was removed from group {} {MAX_LEAVES} times without committing what it had fetched.",
                 excerpt(group.as_bytes())
             );
-            self.violations.push(self.violation("rebalance-loop", summary, Vec::new(), leaves));
+            self.violations.push(self.violation(ViolationKind::RebalanceLoop, summary, Vec::new(), leaves));
         }
         let acknowledged = traffic.partitions.values().map(|it| it.acknowledged.len()).sum();
         self.notes.push(format!(
@@ -294,16 +295,16 @@ impl State {
         }
         checker.apply(Operation::Expect { sink: Sink::Log, is_final: true });
         let anomalies = checker.anomalies();
-        for (kind, name) in [(Kind::Lost, "lost"), (Kind::Duplicated, "duplicated")] {
-            let found: Vec<RecordId> = anomalies.iter().filter(|it| it.kind == kind).map(|it| it.record).collect();
+        for (anomaly, kind) in [(Kind::Lost, ViolationKind::Lost), (Kind::Duplicated, ViolationKind::Duplicated)] {
+            let found: Vec<RecordId> = anomalies.iter().filter(|it| it.kind == anomaly).map(|it| it.record).collect();
             let Some(((at, event), first)) = found.first().map(|it| (&acks[it.source as usize], it)) else { continue };
-            self.report_acknowledged(name, found.len(), at, *event, copies.get(first));
+            self.report_acknowledged(kind, found.len(), at, *event, copies.get(first));
         }
     }
 
     fn report_acknowledged(
         &mut self,
-        kind: &str,
+        kind: ViolationKind,
         number: usize,
         at: &Place,
         event: Option<usize>,
@@ -353,7 +354,7 @@ impl State {
             let fetched = before
                 .clone()
                 .rposition(|it| it.kind == EventKind::Fetched && it.at.as_ref().is_some_and(|it| it.is_beside(&at)));
-            self.violations.push(self.violation("skipped", summary, vec![record], &[event, fetched]));
+            self.violations.push(self.violation(ViolationKind::Skipped, summary, vec![record], &[event, fetched]));
         }
     }
 

@@ -10,6 +10,7 @@ use crate::{
         programs::GRACE_MS,
         state::{State, seconds},
         tasks::Lab,
+        violation::ViolationKind,
     },
 };
 
@@ -51,7 +52,7 @@ async fn stop(lab: &Lab, run: usize) {
             (false, _) => Some(format!("The program did not exit within {} of SIGTERM.", seconds(GRACE_MS))),
         };
         if let Some(summary) = summary {
-            let violation = state.about_run("no-leave", summary, run);
+            let violation = state.about_run(ViolationKind::NoLeave, summary, run);
             state.violations.push(violation);
         }
     }
@@ -132,8 +133,12 @@ pub(super) async fn stuck_instance(lab: &Lab) -> Result<(), String> {
         let mut state = lab.state();
         let summary =
             format!("Instance 1 still had its partitions more than {} after it got stuck.", seconds(TAKEOVER_MS));
-        let violation =
-            state.violation("stalled", summary, vec![victim], &[fault, state.programs.runs[second].started]);
+        let violation = state.violation(
+            ViolationKind::Stalled,
+            summary,
+            vec![victim],
+            &[fault, state.programs.runs[second].started],
+        );
         state.violations.push(violation);
         state.programs.is_broken = true;
     }

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     challenge::{Endpoint, Fault},
     report::{Event, EventKind, Lane},
+    round::violation::ViolationKind,
 };
 
 /// How long a program may make no progress before it counts as stalled.
@@ -191,7 +192,7 @@ impl State {
         let summary = format!(
             "After {time}, {left} of {all} records were still waiting. The program made at most {posts} at a time."
         );
-        let violation = self.about_run("too-slow", summary, self.programs.runs.len() - 1);
+        let violation = self.about_run(ViolationKind::TooSlow, summary, self.programs.runs.len() - 1);
         self.violations.push(violation);
         self.programs.is_broken = true;
         true

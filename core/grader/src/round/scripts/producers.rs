@@ -11,6 +11,7 @@ use crate::{
         call::Request,
         state::{Role, State, seconds},
         tasks::Lab,
+        violation::ViolationKind,
     },
 };
 
@@ -202,9 +203,12 @@ impl State {
         let is_complete = self.missing().next().is_none();
         let (kind, summary) = match exit {
             _ if self.programs.is_broken => return,
-            None => ("stalled", format!("The program neither exited nor stored a record for {}.", seconds(STALL_MS))),
+            None => (
+                ViolationKind::Stalled,
+                format!("The program neither exited nor stored a record for {}.", seconds(STALL_MS)),
+            ),
             Some(exit) if exit != Exit::Status(0) && !may_fail && is_complete => {
-                ("exit-status", format!("Every record is stored, but the program {}.", exit.describe()))
+                (ViolationKind::ExitStatus, format!("Every record is stored, but the program {}.", exit.describe()))
             }
             Some(_) => return,
         };

@@ -12,6 +12,7 @@ use crate::{
         call::Call,
         state::{Role, seconds},
         tasks::Lab,
+        violation::ViolationKind,
     },
 };
 
@@ -100,7 +101,7 @@ async fn judge_table(lab: &Lab, first: usize) -> Option<usize> {
     let Some((post, event)) = table else {
         if !state.programs.is_broken {
             let summary = format!("The program posted no table within {}.", seconds(STALL_MS));
-            let violation = state.about_run("stalled", summary, state.programs.runs.len() - 1);
+            let violation = state.about_run(ViolationKind::Stalled, summary, state.programs.runs.len() - 1);
             state.violations.push(violation);
         }
         return None;
