@@ -55,7 +55,8 @@ macro_rules! rejections {
 
         /// Returns the response frame that fails every item of a request, or `None` if the request is malformed.
         pub(crate) fn reject(head: &RequestHead, body: &Bytes, error: ErrorCode) -> Option<Bytes> {
-            let (version, error_code) = (head.api_version, error.code());
+            let version = head.api_version;
+            let error_code = error.code();
             Some(match head.api_key {
                 $(ApiKey::$api => {
                     response::<$request>(head, &$respond(decode_body::<$request>(version, body).ok()?, error_code))

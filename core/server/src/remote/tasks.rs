@@ -313,7 +313,7 @@ impl Task {
                 self.stored(ctx, shared, listed, error, partition)
             }
             Step::Recording { state, until, .. } => {
-                // A later state also ends the wait, because a newer leader may have begun or finished deleting the segment.
+                // A later state also ends the wait, because a newer leader can delete the segment meanwhile.
                 let is_recorded = match state {
                     Some(CopyStarted) => listed.is_some(),
                     Some(CopyFinished) => matches!(listed, Some(CopyFinished | DeleteStarted) | None),

@@ -80,7 +80,10 @@ macro_rules! state_api {
                     let mut entry = $api::PartitionResult { partition: key.partition, ..Default::default() };
                     match result {
                         Ok(ShareSnapshotValue { $($stored,)* .. }) => { $(entry.$stored = $stored;)* }
-                        Err(error) => (entry.error_code, entry.error_message) = (error.code.code(), error.message),
+                        Err(error) => {
+                            entry.error_code = error.code.code();
+                            entry.error_message = error.message;
+                        }
                     }
                     (key, entry)
                 });
