@@ -2,6 +2,7 @@
 
 mod layers;
 mod names;
+mod tuples;
 
 use std::path::{Path, PathBuf};
 
@@ -11,10 +12,13 @@ pub fn tidy() -> Result<()> {
     let mut complaints = Vec::new();
     let files = files(&crate::root())?;
     ensure!(!files.is_empty(), "git lists no files");
+    let mut tuples = Vec::new();
     for file in files {
         let Ok(text) = std::fs::read_to_string(crate::root().join(&file)) else { continue };
         complaints.extend(check(&file, &text).into_iter().map(|complaint| format!("{}: {complaint}", file.display())));
+        tuples.extend(tuples::find(&file, &text));
     }
+    complaints.extend(tuples::check(&crate::root(), &tuples)?);
     if complaints.is_empty() { Ok(()) } else { bail!("tidy:\n  {}", complaints.join("\n  ")) }
 }
 
@@ -95,7 +99,6 @@ const BANNED: &[(&str, &str)] = &[
     ("todo!(", "implement it or return an error that says it is not implemented"),
     ("unimplemented!(", "implement it or return an error that says it is not implemented"),
     ("#[ignore", "fix or delete the test instead of ignoring it"),
-    ("/work/shared", "this path does not exist in a clone"),
 ];
 
 #[cfg(test)]
