@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
+use xtask_page::page::{self, Profile};
 
 use crate::{
     lab::{self, Build},
-    page,
     tools::{self, print_status},
 };
 
@@ -27,7 +27,7 @@ pub fn dist(args: &[String]) -> Result<()> {
 }
 
 fn site(sh: &Shell) -> Result<()> {
-    page::build(sh, Build::Dist)?;
+    page::build(sh, Profile::Dist)?;
     sh.remove_path("target/dist/site")?;
     let site = sh.create_dir("target/dist/site")?;
     for file in sh.read_dir("target/page")? {

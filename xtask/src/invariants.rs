@@ -142,7 +142,7 @@ const SECOND_VERSIONS: &[(&str, &str)] = &[
 /// Checks that each crate linked into the binary or the page has a single version. Dependencies of third-party build
 /// and test tools are exempt.
 fn check_versions(sh: &Shell) -> Result<()> {
-    let tree = cmd!(sh, "cargo tree --workspace --exclude xtask --edges normal --duplicates --depth 0 --prefix none");
+    let tree = cmd!(sh, "cargo tree --workspace --exclude xtask* --edges normal --duplicates --depth 0 --prefix none");
     let tree = tree.quiet().read()?;
     let name = |line: &str| line.split(' ').next().unwrap_or_default().to_owned();
     let doubled = |line: &&str| !line.trim().is_empty() && !line.contains("(proc-macro)");

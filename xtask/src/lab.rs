@@ -1,4 +1,4 @@
-//! `cargo xtask lab` and `cargo xtask up`: build and serve the page, or build the binary too and run a cluster.
+//! Builds the binary with its page, for `cargo xtask up` and other tasks, and checks that the page is served.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -8,11 +8,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
+use xtask_page::page::{self, Profile};
 
 use crate::{
-    cargo, interrupt, page,
+    cargo, interrupt,
     tools::{self, print_status},
 };
 
@@ -52,32 +53,9 @@ impl Build {
     }
 }
 
-pub fn lab(args: &[String]) -> Result<()> {
-    let (mut check, mut http) = (false, String::from("127.0.0.1:8080"));
-    let mut args = args.iter();
-    while let Some(arg) = args.next() {
-        match arg.as_str() {
-            "--check" => check = true,
-            "--http" => http = args.next().context("--http needs HOST:PORT")?.clone(),
-            other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
-        }
-    }
-    let sh = tools::shell()?;
-    if check {
-        return check_server(&sh);
-    }
-    // Before the build, so that a wrong address fails immediately.
-    let listener = TcpListener::bind(&http)
-        .with_context(|| format!("cannot listen on {http}; choose another address with --http HOST:PORT"))?;
-    page::build(&sh, Build::Quick)?;
-    print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", listener.local_addr()?));
-    page::server::serve(&listener);
-    Ok(())
-}
-
 /// Checks that the server of `cargo xtask lab` serves the page.
 pub(crate) fn check_server(sh: &Shell) -> Result<()> {
-    page::build(sh, Build::Quick)?;
+    page::build(sh, Profile::Quick)?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let address = listener.local_addr()?.to_string();
     std::thread::spawn(move || page::server::serve(&listener));
@@ -99,7 +77,7 @@ pub fn build(build: Build) -> Result<PathBuf> {
     // Tests need compressed files, but not small ones.
     let quality = if build == Build::Checked { 0 } else { page::QUICK_COMPRESSION };
     let compress = |()| page::compress(&crate::root().join("target/page"), quality);
-    let page = page::build(&sh, build).and_then(compress);
+    let page = page::build(&sh, if build == Build::Dist { Profile::Dist } else { Profile::Quick }).and_then(compress);
     let built = library.wait();
     page?;
     ensure!(built?.success(), "failed to build the kafka-lab library");

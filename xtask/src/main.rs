@@ -18,7 +18,6 @@ mod lab;
 mod librdkafka;
 mod lint;
 mod monitoring;
-mod page;
 mod peer;
 mod peers;
 mod recording;
@@ -35,6 +34,7 @@ mod zoo;
 use std::{env, process::ExitCode};
 
 use anyhow::{Result, bail};
+use xtask_page::root;
 
 const HELP: &str = "\
 cargo xtask lab [--check] [--http HOST:PORT]   build and serve the page; a reload shows your edits
@@ -81,9 +81,9 @@ fn run() -> Result<()> {
     let args: Vec<String> = env::args().skip(1).collect();
     let rest = args.get(1..).unwrap_or_default();
     match args.first().map(String::as_str) {
-        Some("lab") => lab::lab(rest),
+        // `xtask-page` runs `lab` and `page`, and passes on only this option.
+        Some("lab") if rest.iter().any(|arg| arg == "--check") => lab::check_server(&tools::shell()?),
         Some("up") => lab::up(rest),
-        Some("page") => page::page(rest),
         Some("dist") => dist::dist(rest),
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),
@@ -114,9 +114,4 @@ fn run() -> Result<()> {
         }
         Some(other) => bail!("no such command: {other}\n{HELP}"),
     }
-}
-
-/// Returns the workspace root, regardless of the current directory.
-fn root() -> std::path::PathBuf {
-    std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask is in the workspace root").to_path_buf()
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use xshell::{Shell, cmd};
+use xtask_page::page::{self, Profile};
 
 use self::skips::Skip;
 use crate::{
@@ -193,7 +194,7 @@ pub fn animation() -> Result<()> {
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_all()?;
     let sh = tools::shell()?;
-    crate::page::build(&sh, Build::Checked)?;
+    page::build(&sh, Profile::Quick)?;
     let test = cmd!(sh, "cargo test").args(cargo::HOST).args(["--test", "pictures", "--", "--nocapture", filter]);
     Ok(test.env(variable, value).quiet().run()?)
 }

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
+pub use xtask_page::tools::{WASM, has_target, print_status, shell};
+use xtask_page::tools::{cargo_home, ensure_target, home};
 
-pub const WASM: &str = "wasm32-unknown-unknown";
 pub const MACOS: &str = "aarch64-apple-darwin";
 /// The accessibility checker that the browser tests run in the page.
 pub const AXE: &str = "axe-core";
@@ -53,30 +54,6 @@ impl Tools {
             self.unavailable.extend(tools);
         }
     }
-}
-
-/// Returns a shell in the project root whose PATH prefers the tools installed for this project.
-pub fn shell() -> Result<Shell> {
-    let sh = Shell::new()?;
-    sh.change_dir(crate::root());
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let dirs = std::iter::once(home().join("bin")).chain(std::env::split_paths(&path));
-    sh.set_var("PATH", std::env::join_paths(dirs)?);
-    Ok(sh)
-}
-
-pub fn has_target(sh: &Shell, target: &str) -> Result<bool> {
-    Ok(PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir())
-}
-
-/// Installs the standard library for a target if it is missing. On failure, the error names the command to run.
-pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
-    if !has_target(sh, target)? {
-        print_status(&format!("installing the target {target} with rustup"));
-        let advice = || format!("the target {target} is missing; install it with `rustup target add {target}`");
-        cmd!(sh, "rustup target add {target}").run().with_context(advice)?;
-    }
-    Ok(())
 }
 
 /// Installs wasm-bindgen-cli, whose runner runs tests as WASM under Node.
@@ -173,17 +150,6 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Returns the directory into which xtask installs the external tools that this project needs. It is under Cargo's home
-/// directory, so all checkouts share it.
-fn home() -> PathBuf {
-    cargo_home().join("kafka-lab")
-}
-
-fn cargo_home() -> PathBuf {
-    let set = std::env::var_os("CARGO_HOME").map(PathBuf::from);
-    set.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cargo"))).unwrap_or_default()
-}
-
 fn version_is(sh: &Shell, tool: &str, version: &str) -> bool {
     which(tool).is_some()
         && cmd!(sh, "{tool} --version")
@@ -209,8 +175,4 @@ pub fn which(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let dirs = std::iter::once(home().join("bin")).chain(std::env::split_paths(&path));
     dirs.chain([cargo_home().join("bin")]).map(|dir| dir.join(name)).find(|file| file.is_file())
-}
-
-pub fn print_status(what: &str) {
-    eprintln!("\x1b[1m==> {what}\x1b[0m");
 }

@@ -1,4 +1,4 @@
-//! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/src/page/lessons.rs`), so that
+//! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/page`), so that
 //! caching the page also caches the files.
 
 use std::collections::{BTreeMap, BTreeSet};

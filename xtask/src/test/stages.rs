@@ -25,7 +25,7 @@ pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
 
 pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
     lab::build(Build::Checked)?;
-    crate::page::check_size()?;
+    xtask_page::page::check_size()?;
     Ok(Vec::new())
 }
 
@@ -56,9 +56,9 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     }
     cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
     cargo::test_checked(sh).arg("--doc").run()?;
-    // Test xtask alone, as it was built: with other packages its dependencies would get different features and be
-    // recompiled.
-    cmd!(sh, "cargo test --package xtask").quiet().run()?;
+    // Test the tasks alone, as they were built: with other packages their dependencies would get different features
+    // and be recompiled.
+    cmd!(sh, "cargo test --package xtask --package xtask-page").quiet().run()?;
     Ok(Vec::new())
 }
 

@@ -14,7 +14,7 @@ use crate::{
     state::library,
 };
 
-/// A challenge's metadata, known before its download. `xtask/src/page/challenges.rs` writes it into the page.
+/// A challenge's metadata, known before its download. `xtask/page` writes it into the page.
 #[derive(Debug, PartialEq, Deserialize)]
 pub(crate) struct Listing {
     pub name: String,

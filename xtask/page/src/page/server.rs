@@ -28,7 +28,7 @@ const CONTENT_TYPES: [(&str, &str); 9] = [
 type Response = (&'static str, &'static str, Vec<u8>);
 
 /// Serves `target/page` until the process ends. Loading the page first rebuilds what has been edited.
-pub(crate) fn serve(listener: &TcpListener) {
+pub fn serve(listener: &TcpListener) {
     for stream in listener.incoming().flatten() {
         // Browsers open connections that they never use, so an error is not worth reporting.
         std::thread::spawn(move || drop(handle(&stream)));

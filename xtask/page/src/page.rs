@@ -3,7 +3,7 @@
 
 mod challenges;
 mod lessons;
-pub(crate) mod server;
+pub mod server;
 
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
@@ -15,10 +15,16 @@ use anyhow::{Context, Result, bail, ensure};
 use wasm_bindgen_cli_support::Bindgen;
 use xshell::{Shell, cmd};
 
-use crate::{
-    lab::Build,
-    tools::{self, print_status},
-};
+use crate::tools::{self, print_status};
+
+/// The way in which the page's program is compiled.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Profile {
+    /// Quick to build.
+    Quick,
+    /// As small as possible, for distribution.
+    Dist,
+}
 
 /// The files and directories from which the page's program is built, relative to the workspace root.
 const CODE: [&str; 11] = [
@@ -35,10 +41,10 @@ const CODE: [&str; 11] = [
     "web",
 ];
 /// The page's other sources.
-const CONTENT: [&str; 4] = ["lessons", "static", "xtask/src/page", "xtask/src/page.rs"];
+const CONTENT: [&str; 3] = ["lessons", "static", "xtask/page"];
 const PROGRAM: &str = "lab-web";
 /// The Brotli quality for a binary that is not a release. The last 10% of compression take ten times as long.
-pub(crate) const QUICK_COMPRESSION: i32 = 2;
+pub const QUICK_COMPRESSION: i32 = 2;
 
 /// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
 const MAX_DIST_BYTES: u64 = 4_200_000;
@@ -46,8 +52,8 @@ const MAX_DIST_BYTES: u64 = 4_200_000;
 const MAX_QUICK_BYTES: u64 = 30_000_000;
 
 /// Builds the web page into `target/page`, unless the page there is already up to date with its sources.
-pub fn build(sh: &Shell, build: Build) -> Result<()> {
-    build_in(sh, build, &crate::root().join("target"))
+pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
+    build_in(sh, profile, &crate::root().join("target"))
 }
 
 /// Runs `cargo xtask page [--target-dir DIR]`, which builds the web page. The native package's build script passes
@@ -55,31 +61,31 @@ pub fn build(sh: &Shell, build: Build) -> Result<()> {
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match args {
-        [] => build(&sh, Build::Quick).and_then(|()| check_size()),
+        [] => build(&sh, Profile::Quick).and_then(|()| check_size()),
         [flag, target] if flag == "--target-dir" => {
             let target = std::path::absolute(target)?;
-            build_in(&sh, Build::Quick, &target)?;
+            build_in(&sh, Profile::Quick, &target)?;
             compress(&target.join("page"), QUICK_COMPRESSION)
         }
         _ => bail!("page takes only --target-dir DIR"),
     }
 }
 
-fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
+fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let directory = target.join("page");
     // Marks the existing page as a `Dist` build. It is outside the page directory because that is replaced.
     let stamp = target.join("page.is-small");
     let (begun, built) = (SystemTime::now(), modified(&directory.join("index.html")));
-    if newest_of(&CODE)?.max(newest_of(&CONTENT)?) < built && (build != Build::Dist || stamp.exists()) {
+    if newest_of(&CODE)?.max(newest_of(&CONTENT)?) < built && (profile != Profile::Dist || stamp.exists()) {
         print_status("the page is up to date");
         return Ok(());
     }
     tools::ensure_target(sh, tools::WASM)?;
     sh.remove_path(&stamp)?;
-    compile(sh, target, if build == Build::Dist { "wasm-dist" } else { "wasm-quick" })?;
+    compile(sh, target, if profile == Profile::Dist { "wasm-dist" } else { "wasm-quick" })?;
     // With the start time, a source that was edited during the build counts as newer.
     publish(sh, target, begun)?;
-    if build == Build::Dist {
+    if profile == Profile::Dist {
         compress(&directory, 11)?;
         sh.write_file(stamp, "")?;
         check_size()?;
@@ -94,7 +100,7 @@ fn refresh(sh: &Shell) -> Result<()> {
     let target = crate::root().join("target");
     let built = modified(&target.join("page/index.html"));
     if newest_of(&CODE)? >= built {
-        build(sh, Build::Quick)?;
+        build(sh, Profile::Quick)?;
     } else if newest_of(&CONTENT)? >= modified(&target.join("page")) {
         publish(sh, &target, built)?;
     }
@@ -172,7 +178,7 @@ fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
     </script>"#
                 ));
             }
-            other => bail!("index.html has a link that xtask/src/page.rs does not support: rel=\"{other}\""),
+            other => bail!("index.html has a link that xtask/page does not support: rel=\"{other}\""),
         }
     }
     page.push_str(rest);
@@ -211,7 +217,7 @@ fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
 }
 
 /// Writes a Brotli-compressed copy of each WASM, JS, CSS and JSON file that has none, for the binary to send.
-pub(crate) fn compress(directory: &Path, quality: i32) -> Result<()> {
+pub fn compress(directory: &Path, quality: i32) -> Result<()> {
     print_status("compressing the page");
     for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();

@@ -1,0 +1,56 @@
+//! The entry of `cargo xtask NAME`. It runs `lab` and `page` itself, and builds the crate `xtask` for any other task.
+
+use std::{
+    env,
+    net::TcpListener,
+    os::unix::process::CommandExt,
+    process::{Command, ExitCode},
+};
+
+use anyhow::{Context, Result, bail};
+use xtask_page::{
+    page::{self, Profile},
+    tools::{self, print_status},
+};
+
+fn main() -> ExitCode {
+    let args: Vec<String> = env::args().skip(1).collect();
+    let result = match args.split_first() {
+        Some((task, rest)) if task == "lab" && !rest.iter().any(|arg| arg == "--check") => lab(rest),
+        Some((task, rest)) if task == "page" => page::page(rest),
+        _ => run_xtask(&args),
+    };
+    match result {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("xtask: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// Builds the page, and serves it until the process ends.
+fn lab(args: &[String]) -> Result<()> {
+    let mut http = "127.0.0.1:8080";
+    let mut args = args.iter();
+    while let Some(arg) = args.next() {
+        match arg.as_str() {
+            "--http" => http = args.next().context("--http needs HOST:PORT")?,
+            other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
+        }
+    }
+    // Before the build, so that a wrong address fails immediately.
+    let listener = TcpListener::bind(http)
+        .with_context(|| format!("cannot listen on {http}; choose another address with --http HOST:PORT"))?;
+    page::build(&tools::shell()?, Profile::Quick)?;
+    print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", listener.local_addr()?));
+    page::server::serve(&listener);
+    Ok(())
+}
+
+/// Replaces this process with xtask, which then gets the signals and sets the exit status. Returns only on failure.
+fn run_xtask(args: &[String]) -> Result<()> {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.args(["run", "--package", "xtask", "--"]).args(args);
+    Err(cargo.exec()).context("cannot run cargo")
+}
