@@ -12,7 +12,7 @@ use std::{
 
 /// The files and directories from which the web page is built, relative to the workspace root. A change to any of them
 /// rebuilds the page.
-const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/src"];
+const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/page"];
 
 fn main() -> ExitCode {
     println!("cargo::rerun-if-env-changed=KAFKA_LAB_PAGE");
@@ -33,7 +33,7 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     let page = match env::var_os("KAFKA_LAB_PAGE") {
         Some(page) => root.join(page),
         None if env::var("PROFILE")? == "debug" => root.join("target/page"),
-        None => build_page(&root, &Path::new(&out).join("target"))?,
+        None => build_page(&root, &page_target(&root, Path::new(&out)))?,
     };
     // With debug assertions the files are read at run time. Without them, a missing page is a compile error.
     let code = format!(
@@ -42,18 +42,26 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     Ok(fs::write(Path::new(&out).join("page.rs"), code)?)
 }
 
-/// Builds the web page by running `cargo xtask page` in the workspace `root`, and returns the directory of the built
-/// page. The build uses `target` as its Cargo target directory, because the outer build has locked the usual one.
+/// Returns the Cargo target directory for the page. A checkout that is used for building shares its page with `cargo
+/// xtask lab`. Any other source, such as that of `cargo install --git`, is not written to.
+fn page_target(root: &Path, out: &Path) -> PathBuf {
+    let shared = root.join("target");
+    if out.starts_with(&shared) || shared.join("page").is_dir() { shared } else { out.join("target") }
+}
+
+/// Runs `cargo xtask page` in the workspace `root`, which compiles nothing if the page in `target` is up to date.
+/// Returns the page's directory. The outer build has locked only the directory of its own profile.
 fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
     for source in SOURCES {
         println!("cargo::rerun-if-changed={}", root.join(source).display());
     }
     // Cargo shows a build script's output only when it has finished.
     if let Ok(mut terminal) = fs::File::options().write(true).open("/dev/tty") {
-        let _ = writeln!(terminal, "\r\x1b[K    Building the page as WASM, which takes a few minutes");
+        let _ =
+            writeln!(terminal, "\r\x1b[K    Checking the page, and building it if needed, which takes a few minutes");
     }
     let mut cargo = Command::new(env::var("CARGO")?);
-    cargo.args(["run", "--locked", "--package", "xtask", "--", "page", "--target-dir"]).arg(target);
+    cargo.args(["run", "--locked", "--package", "xtask-page", "--", "page", "--target-dir"]).arg(target);
     cargo.current_dir(root).env("CARGO_TARGET_DIR", target).stdout(std::io::stderr());
     // These apply to the native build, and would override the flags for WASM in `.cargo/config.toml`.
     for name in ["CARGO_ENCODED_RUSTFLAGS", "RUSTFLAGS", "CARGO_BUILD_TARGET", "RUSTC_WORKSPACE_WRAPPER"] {
