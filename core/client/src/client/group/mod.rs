@@ -345,13 +345,14 @@ impl Membership {
             Poll::Outside { since_ms } => self.leave_unless_polled(ctx, coordinator, since_ms),
             // The new assignment is waiting for an offset commit before partitions are revoked.
             Poll::Inside if self.given.is_some() => {}
+            // Joining comes first, so that offsets which stay unstable (KIP-447) cannot hold up a rebalance
+            // (`ClassicKafkaConsumer.updateAssignmentMetadataIfNeeded`).
+            Poll::Inside if self.rejoin && matches!(self.stage, Stage::Unjoined | Stage::Stable) => {
+                self.send_join_group(ctx, coordinator, positions);
+            }
             Poll::Inside => {
                 self.fetch_committed_offsets(ctx, coordinator);
-                if self.rejoin && matches!(self.stage, Stage::Unjoined | Stage::Stable) {
-                    self.send_join_group(ctx, coordinator, positions);
-                } else {
-                    self.maybe_auto_commit(ctx, coordinator, positions);
-                }
+                self.maybe_auto_commit(ctx, coordinator, positions);
             }
         }
     }
