@@ -1,13 +1,15 @@
 //! The command reference, from clap's command tree and the help of Kafka's tools.
 
-#[path = "../support/lab.rs"]
-#[allow(dead_code, reason = "the tests of a cluster use the rest")]
-mod lab;
-
 use clap::{Arg, Command};
 use lab_core::tool::{catalog, is_storage_tool};
 
-use crate::markdown::{code, code_list, escape, table};
+use crate::{
+    lab,
+    markdown::{code, code_list, escape, table},
+};
+
+/// The start of the line on which a tool's help lists the options that it rejects as unsupported.
+const UNSUPPORTED: &str = "Only in Apache Kafka's tool: ";
 
 #[test]
 fn the_page_is_current() {
@@ -15,7 +17,10 @@ fn the_page_is_current() {
     root.build();
     let commands: String = subcommands(&root).map(|command| section(command, 3)).collect();
     let tools: String = catalog().map(|(name, _)| tool_section(name)).collect();
-    crate::check_page("cli.md", &[("index", index(&root)), ("commands", commands), ("tools", tools)]);
+    crate::check_page(
+        "cli.md",
+        &[("index", index(&root)), ("commands", commands), ("tool index", tool_index()), ("tools", tools)],
+    );
 }
 
 fn subcommands(command: &Command) -> impl Iterator<Item = &Command> {
@@ -79,6 +84,17 @@ fn argument_row(arg: &Arg) -> [String; 3] {
         }
     }
     [names, help, default]
+}
+
+fn tool_index() -> String {
+    let row = |(name, about): (&str, &str)| {
+        let help = tool_help(&[name]);
+        let unsupported = help.lines().find_map(|line| line.strip_prefix(UNSUPPORTED)).unwrap_or_default();
+        [format!("[`{name}`](#{name})"), escape(about), code_list(unsupported.split(", "))]
+    };
+    let rows: Vec<[String; 3]> = catalog().map(row).collect();
+    assert!(rows.iter().any(|[.., unsupported]| !unsupported.is_empty()), "no help has the line {UNSUPPORTED:?}");
+    table(["Tool", "Purpose", "Options that only Kafka's tool has"], rows)
 }
 
 fn tool_section(name: &str) -> String {

@@ -6,7 +6,11 @@ mod api_versions;
 mod cli;
 mod configuration;
 mod differences;
+mod features;
 mod goals;
+#[path = "../support/lab.rs"]
+#[allow(dead_code, reason = "the tests of a cluster use the rest")]
+mod lab;
 mod links;
 mod markdown;
 mod scenarios;
