@@ -1,4 +1,5 @@
-//! Checks that every relative link of the manual leads to a file, and to a heading if it has an anchor.
+//! Checks that every relative link of the manual leads to a file, and to a heading if it has an anchor, and that
+//! the manual's index lists every page.
 
 use std::{
     fs,
@@ -17,6 +18,20 @@ fn every_relative_link_resolves() {
         broken.extend(broken_links(&page).into_iter().map(|link| format!("{name}:{link}")));
     }
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
+}
+
+#[test]
+fn the_index_lists_every_page() {
+    let docs = crate::repository().join("docs").canonicalize().unwrap();
+    let index = fs::read_to_string(docs.join("README.md")).unwrap();
+    let is_listed = |page: &PathBuf| {
+        // A symbolic link counts as the page that it leads to.
+        let page = page.canonicalize().unwrap();
+        let name = page.strip_prefix(&docs).unwrap().display().to_string();
+        name == "README.md" || index.contains(&format!("]({name})"))
+    };
+    let missing: Vec<PathBuf> = pages_under(&docs).into_iter().filter(|page| !is_listed(page)).collect();
+    assert!(missing.is_empty(), "add these pages to docs/README.md: {missing:?}");
 }
 
 #[test]
