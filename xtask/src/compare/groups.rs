@@ -82,6 +82,11 @@ pub fn enable_dead_letters(pair: &Pair, copies_records: bool) -> Vec<Request> {
     ]
 }
 
+/// Whether `request` is one of those that [`enable_dead_letters`] returns.
+pub fn enables_dead_letters(pair: &Pair, request: &Request) -> bool {
+    request.key == 44 && [false, true].into_iter().any(|copies| enable_dead_letters(pair, copies).contains(request))
+}
+
 /// Returns the request that reads the dead-letter queue.
 pub fn read_dead_letters(pair: &Pair) -> Request {
     let topics = json!([{ "Topic": of_round("y"), "Partitions": [{ "PartitionMaxBytes": 1 << 20 }] }]);

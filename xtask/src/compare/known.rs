@@ -109,6 +109,7 @@ fn meets_condition(condition: &str, api: &Api, request: &Request, outcome: &Outc
             &request.body,
             &|kind, value| matches!(kind, Kind::Struct(fields) if *value.get(fields, "LastOffset") == Value::Int(i64::MAX)),
         ),
+        "dead-letters" => outcome.has_dead_letters,
         "only-markers" => any(&api.response.fields, outcome.kafka.body(), &|kind, value| {
             matches!(kind, Kind::Records) && !value.items().is_empty() && value.items().iter().all(batch::is_marker)
         }),

@@ -28,6 +28,8 @@ pub struct Pair<'a> {
     pub lab: Side,
     correlation_id: i32,
     epochs: Epochs,
+    /// Whether the share group of this round has been given a dead-letter topic.
+    has_dead_letters: bool,
 }
 
 /// The responses of Apache Kafka and Kafka Lab to one request, and the differences between them.
@@ -35,6 +37,8 @@ pub struct Outcome {
     pub kafka: Received,
     pub lab: Received,
     pub differences: Vec<Difference>,
+    /// Whether the round's share group had a dead-letter topic.
+    pub has_dead_letters: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -76,7 +80,14 @@ const API_VERSIONS: i16 = 18;
 
 impl<'a> Pair<'a> {
     pub fn new(apis: &'a Apis, kafka: &str, lab: &str) -> Self {
-        Self { apis, kafka: Side::new(kafka), lab: Side::new(lab), correlation_id: 0, epochs: Epochs::default() }
+        Self {
+            apis,
+            kafka: Side::new(kafka),
+            lab: Side::new(lab),
+            correlation_id: 0,
+            epochs: Epochs::default(),
+            has_dead_letters: false,
+        }
     }
 
     /// Starts the test round with the number `round`. Requests to Apache Kafka and Kafka Lab then use that round's
@@ -85,6 +96,7 @@ impl<'a> Pair<'a> {
         self.kafka.names.begin(round);
         self.lab.names.begin(round);
         self.epochs = Epochs::default();
+        self.has_dead_letters = false;
         self.kafka.close_share_sessions();
         self.lab.close_share_sessions();
     }
@@ -138,7 +150,8 @@ impl<'a> Pair<'a> {
                 lab: lab.text(api, request.version),
             }],
         };
-        Ok(Outcome { kafka, lab, differences })
+        self.has_dead_letters |= groups::enables_dead_letters(self, request);
+        Ok(Outcome { kafka, lab, differences, has_dead_letters: self.has_dead_letters })
     }
 
     /// Sends a setup request to both Apache Kafka and Kafka Lab, retrying until neither response has an error code.
