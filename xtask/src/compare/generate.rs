@@ -172,7 +172,6 @@ impl Generator<'_> {
         }
     }
 
-    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn int(&mut self, field: &Field) -> i64 {
         match (field.entity.as_str(), field.name.as_str(), self.api.name()) {
             (_, "ReplicaId", _) => self.pick(&[-1, -1, -1, -1, -1, -1, -2, 1]),

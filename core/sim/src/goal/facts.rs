@@ -46,10 +46,10 @@ pub(super) struct FactType {
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
     let mut facts = Vec::new();
     for fact_type in EVENTS {
-        let told = (fact_type.tell)(event, known);
-        // Nearly every type tells nothing about an event.
-        if !told.is_empty() {
-            facts.extend(told.into_iter().map(|fields| (fact_type.name, fields)));
+        let found = (fact_type.tell)(event, known);
+        // Nearly every type finds nothing in an event.
+        if !found.is_empty() {
+            facts.extend(found.into_iter().map(|fields| (fact_type.name, fields)));
         }
     }
     facts
