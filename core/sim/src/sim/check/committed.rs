@@ -409,6 +409,8 @@ impl Committed {
         let rest = remote.read(partition, disk, at, usize::MAX).unwrap_or_default();
         let older = rest.iter().take_while(|batch| batch.header.partition_leader_epoch < partition.leader_epoch());
         older.for_each(|batch| log.adopt(batch));
+        // The marker of a transaction that is open in these records may have been written to the log that was lost.
+        log.transactions.lose(log.end, found);
         (at < end).then_some((at, end))
     }
 

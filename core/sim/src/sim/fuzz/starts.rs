@@ -105,7 +105,7 @@ impl Fuzz {
     }
 
     /// Returns the directories with a log of `name` that the running broker `id` may refuse to use. Either a returned
-    /// disk has brought a second log, or a tiered log has lost its leader epochs.
+    /// or repaired disk has brought a second log, or a tiered log has lost its leader epochs.
     fn unusable_logs(&self, id: NodeId, name: &TopicPartition) -> Vec<usize> {
         let Some(node) = self.world.nodes.iter().find(|node| node.id == id) else { return Vec::new() };
         let Some(Process::Broker(broker)) = &node.process else { return Vec::new() };
@@ -117,7 +117,9 @@ impl Fuzz {
                 && format!("{dir}/leader-epoch-checkpoint").contains(pattern)
         };
         let is_explained = self.world.actions().iter().any(|(_, action)| match action {
-            Action::Directory { node, fault: DirectoryFault::Return, .. } => *node == id && logs.len() > 1,
+            Action::Directory { node, fault: DirectoryFault::Return | DirectoryFault::Repair, .. } => {
+                *node == id && logs.len() > 1
+            }
             Action::DamageFiles { node, pattern, .. } => {
                 *node == id && logs.iter().any(|(dir, _)| lacks_epochs(dir, pattern))
             }
