@@ -7,6 +7,7 @@ pub mod part;
 pub mod pattern;
 pub mod printable;
 pub mod random;
+pub mod sorted;
 pub mod time;
 pub mod zoo;
 
