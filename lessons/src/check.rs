@@ -20,12 +20,12 @@ mod terms;
 mod what_if;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
     ops::RangeInclusive,
     sync::atomic::{AtomicU64, Ordering},
     thread,
 };
 
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::sim::Scenario;
 use serde::Serialize;
 
@@ -131,7 +131,7 @@ struct Check<'a> {
     moments: usize,
     /// The problems found in the lesson. Each key is (lesson section, problem text with its digits removed). Removing
     /// the digits merges problems that differ only in their numbers.
-    found: BTreeMap<(String, String), Diagnostic>,
+    found: SortedMap<(String, String), Diagnostic>,
     /// For each quiz question, how often the simulation reached its pinned case: the cluster state in which Apache
     /// Kafka's real answer was recorded.
     pinned: Vec<u64>,
@@ -139,14 +139,14 @@ struct Check<'a> {
     /// The names of the quiz questions whose follow-up differed from the original on at least one seed. A follow-up
     /// repeats the question with one cluster setting changed. One that never differs in text, options or answer is
     /// reported as a problem.
-    anew: BTreeSet<String>,
+    anew: SortedSet<String>,
     unsaid: UnshownSentences,
 }
 
 impl<'a> Check<'a> {
     fn new(lesson: &'a Lesson, moments: usize) -> Self {
-        let (found, pinned) = (BTreeMap::new(), vec![0; lesson.quizzes.len()]);
-        Self { lesson, moments, found, pinned, asked: 0, anew: BTreeSet::new(), unsaid: UnshownSentences::of(lesson) }
+        let (found, pinned) = (SortedMap::new(), vec![0; lesson.quizzes.len()]);
+        Self { lesson, moments, found, pinned, asked: 0, anew: SortedSet::new(), unsaid: UnshownSentences::of(lesson) }
     }
 
     /// Adds the problems and statistics in `other`, the result of checking the same lesson on another seed. A problem

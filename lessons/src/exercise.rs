@@ -1,11 +1,9 @@
 //! A lesson's `exercise.toml`: shell commands that demonstrate the lesson on a real cluster, with their expected
 //! output.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-};
+use std::sync::{Mutex, PoisonError};
 
+use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -83,7 +81,7 @@ struct RawStep {
 }
 
 /// The contents of the `exercise.toml` files that the web page has downloaded, by lesson name.
-static REGISTERED: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
+static REGISTERED: Mutex<SortedMap<String, &'static str>> = Mutex::new(SortedMap::new());
 
 /// Registers `text` as the `exercise.toml` of `lesson` at run time, for an exercise that is not embedded in the binary.
 /// The text is leaked, so it lives for the rest of the program.

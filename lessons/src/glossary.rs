@@ -148,13 +148,14 @@ fn is_letter(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+
+    use lab_common::sorted::SortedSet;
 
     use super::*;
 
     #[test]
     fn every_word_has_its_own_forms_and_a_short_meaning() {
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         for word in words() {
             assert!((5..=45).contains(&word.means.split_whitespace().count()), "{}: {}", word.name, word.means);
             for form in std::iter::once(word.name).chain(word.forms()) {

@@ -238,6 +238,8 @@ pub fn prepare(lesson: &Lesson, item: &Item) -> Result<(Session, Progress), Stri
 
 #[cfg(test)]
 mod tests {
+    use lab_common::sorted::{SortedMap, SortedSet};
+
     use super::*;
     use crate::lessons;
 
@@ -262,7 +264,7 @@ mod tests {
                 let items: Vec<&Item> =
                     drawn.iter().flat_map(|round| [Some(&round.first), round.second.as_ref()]).flatten().collect();
                 assert!(items.iter().all(|item| item.level == level), "{drawn:?}");
-                let distinct: BTreeSet<_> =
+                let distinct: SortedSet<_> =
                     items.iter().map(|item| (&item.lesson, &item.quiz, &item.scenario)).collect();
                 assert_eq!(distinct.len(), items.len(), "{drawn:?}");
             }
@@ -276,7 +278,7 @@ mod tests {
         let lessons = lessons();
         let advanced = lessons.iter().flat_map(|lesson| &lesson.quizzes).find(|template| template.level == "A");
         let concept = advanced.expect("some are of level A").concept.clone();
-        let due = BTreeMap::from([(concept.clone(), 2)]);
+        let due = SortedMap::from([(concept.clone(), 2)]);
         for seed in 1..20 {
             let drawn = select_computed(&lessons, &InterviewOptions { due: due.clone(), ..options("A", seed) });
             assert_eq!(drawn[0].first.concept, concept, "seed {seed}");

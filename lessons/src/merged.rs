@@ -3,8 +3,7 @@
 //! A lesson's `merged.toml` has a table for each lesson that it absorbed, and one under its own name for its steps and
 //! questions that were removed. The tables are compiled in, so a lookup needs no lesson to be loaded.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 
 use crate::{
@@ -87,15 +86,15 @@ struct RawMerge {
     #[serde(default)]
     former: Vec<Text>,
     #[serde(default)]
-    steps: BTreeMap<String, Text>,
+    steps: SortedMap<String, Text>,
     #[serde(default)]
-    questions: BTreeMap<String, Text>,
+    questions: SortedMap<String, Text>,
 }
 
 /// Validates `text`, the content of the `merged.toml` of `lesson`.
 pub fn check(lesson: &Lesson, text: &str) -> Vec<Diagnostic> {
     let source = Source { folder: &lesson.name, file: FILE, text };
-    let mut problems = match toml_of::<BTreeMap<Text, RawMerge>>(&source) {
+    let mut problems = match toml_of::<SortedMap<Text, RawMerge>>(&source) {
         Ok(tables) => Vec::from_iter(tables.iter().flat_map(|(name, table)| check_table(lesson, source, name, table))),
         Err(problem) => vec![problem],
     };

@@ -9,6 +9,7 @@ mod template;
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{goal::Expr, seam::Time};
 
 pub(crate) use self::scenes::step_lines;
@@ -63,7 +64,7 @@ pub struct Lesson {
     former: Former,
     /// The (file, line number) at which each of the lesson's parts is defined, for diagnostics. The keys name the
     /// parts, as in `step.NAME`, `goal.NAME`, `script.NAME` and `quiz.NAME`.
-    pub(crate) places: BTreeMap<String, (String, usize)>,
+    pub(crate) places: SortedMap<String, (String, usize)>,
 }
 
 #[derive(Clone, Debug)]

@@ -2,8 +2,7 @@
 //! the cluster view holds all of its output. For example, a plain `--describe` of a topic is not, because it also
 //! prints the topic ID.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{
     id::{NodeId, TopicPartition},
     tool::{
@@ -103,7 +102,7 @@ fn with_group(view: &ClusterView, name: &str, print: impl Fn(&GroupView) -> Stri
 fn offsets(view: &ClusterView, group: &GroupView) -> String {
     let members = members(group);
     let committed = group.committed.iter().map(|(partition, _)| partition);
-    let partitions: BTreeSet<_> = committed.chain(members.iter().flat_map(|member| &member.partitions)).collect();
+    let partitions: SortedSet<_> = committed.chain(members.iter().flat_map(|member| &member.partitions)).collect();
     let row = |partition| {
         let committed = group.committed.iter().find(|(known, _)| known == partition);
         PartitionOffsets {

@@ -1,8 +1,7 @@
 //! Computed questions: the world is forked, the question's actions run in the fork, and the answer is evaluated there.
 //! The wrong options are the answers that known misconceptions give for the same state.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{
     goal::{Evidence, Expr, Value},
     random,
@@ -140,7 +139,7 @@ pub(crate) fn ask_with_variables(
     };
     let key = format!("quiz.{}", template.name);
     let mut offers = offers(lesson, template, &variables, before, &after)?;
-    let mut texts = BTreeSet::new();
+    let mut texts = SortedSet::new();
     offers.retain(|offer| texts.insert(offer.text.clone()));
     random::shuffle(&mut rng, &mut offers);
     if template.kind == Kind::Stage {

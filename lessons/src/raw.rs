@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -45,15 +46,15 @@ pub(crate) struct RawLesson {
     /// once, at the start of the lesson. The lesson's text and commands use a variable as a placeholder, such as
     /// `{leader}`.
     #[serde(default)]
-    pub facts: BTreeMap<String, Text>,
+    pub facts: SortedMap<String, Text>,
     /// The lesson's `[live]` table, which maps variable names to expressions. Unlike the `[facts]`, they are evaluated
     /// again on every use, so they follow the cluster's current state.
     #[serde(default)]
-    pub live: BTreeMap<String, Text>,
+    pub live: SortedMap<String, Text>,
     /// The lesson's `[code]` table: Java snippets that its steps can show, keyed by the name that a step gives in
     /// `code`.
     #[serde(default)]
-    pub code: BTreeMap<String, Text>,
+    pub code: SortedMap<String, Text>,
     #[serde(rename = "step")]
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
@@ -231,11 +232,11 @@ pub(crate) struct RawQuiz {
     /// The quiz question's random variables. Maps each variable name to an expression that yields a list. Each time the
     /// question is asked, the variable gets a random element of that list.
     #[serde(default)]
-    pub draw: BTreeMap<String, Text>,
+    pub draw: SortedMap<String, Text>,
     /// The quiz question's `let` table: named expressions that are evaluated before its commands run. They may use the
     /// cluster's state and the random variables of the `draw` table.
     #[serde(default, rename = "let")]
-    pub lets: BTreeMap<String, Text>,
+    pub lets: SortedMap<String, Text>,
     /// The commands that the quiz question asks about, such as `kill {leader}`. They are run on a copy of the
     /// simulation to find the correct answer.
     #[serde(default, rename = "do")]

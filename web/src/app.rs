@@ -1,8 +1,9 @@
 //! The root component: opens the cluster that the URL names and lays out the page's regions.
 
-use std::{collections::BTreeSet, rc::Rc};
+use std::rc::Rc;
 
 use gloo::{events::EventListener, timers::callback::Timeout};
+use lab_common::sorted::SortedSet;
 use lab_core::id::TopicPartition;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
@@ -250,10 +251,10 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);
     let ours = headlines.iter().filter(|h| !model::is_internal(&h.partition));
-    let topics: BTreeSet<String> = ours.map(|h| h.partition.name.topic.to_string()).collect();
+    let topics: SortedSet<String> = ours.map(|h| h.partition.name.topic.to_string()).collect();
     // In an attached cluster, other clients create the topics.
     let is_ours = snapshot.no_faults.is_none();
-    let (known, choose) = (use_mut_ref(BTreeSet::new), ui.dispatcher());
+    let (known, choose) = (use_mut_ref(SortedSet::new), ui.dispatcher());
     use_effect_with(topics, move |topics| {
         let before = std::mem::replace(&mut *known.borrow_mut(), topics.clone());
         if let Some(new) = topics.difference(&before).next().filter(|_| is_ours && !before.is_empty()) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -53,7 +54,7 @@ pub(crate) struct InputSpec {
 impl Default for InputSpec {
     fn default() -> Self {
         let topic = "orders".into();
-        let configs = BTreeMap::new();
+        let configs = SortedMap::new();
         Self { topic, partitions: 3, configs, records: 0, aborted: 0, format: Format::Order }
     }
 }
@@ -172,7 +173,7 @@ impl Challenge {
         let mut sections = text.trim_start_matches('\u{feff}').split("\n## ");
         let head = sections.next().and_then(|head| head.strip_prefix("# ")?.split_once('\n'));
         let (title, summary) = head.ok_or_else(|| format!("{name}/en.md: the first line must be `# Title`"))?;
-        let sections: BTreeMap<&str, &str> = sections.filter_map(|section| section.split_once('\n')).collect();
+        let sections: SortedMap<&str, &str> = sections.filter_map(|section| section.split_once('\n')).collect();
         let section = |heading: &str| {
             let body = sections.get(heading).map(|body| body.trim().to_owned());
             body.ok_or_else(|| format!("{name}/en.md: the section `## {heading}` is missing"))

@@ -3,10 +3,11 @@
 //! The runtime has no clock and no network. Each [`Step`] gives a run the time and what has arrived, and [`Stepped`]
 //! returns what the run did. Bytes are base64.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::{Buf, Bytes, BytesMut};
+use lab_common::sorted::SortedMap;
 use lab_core::{
     hash::child_seed,
     id::NodeId,
@@ -46,7 +47,7 @@ pub struct Step {
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum ToProgram {
-    Start { env: BTreeMap<&'static str, String>, stdin: String, seed: u32 },
+    Start { env: SortedMap<&'static str, String>, stdin: String, seed: u32 },
     Connected { socket: u64 },
     Data { socket: u64, bytes: String },
     Closed { socket: u64 },
@@ -116,9 +117,9 @@ pub struct Simulation {
     has_endpoint: bool,
     inputs: VecDeque<Input>,
     processes: Vec<Process>,
-    sockets: BTreeMap<u32, Socket>,
+    sockets: SortedMap<u32, Socket>,
     /// The broker of each connection that is open in the world.
-    wires: BTreeMap<u32, NodeId>,
+    wires: SortedMap<u32, NodeId>,
     /// The run and the runtime's number of each POST. The index is its ID.
     posts: Vec<(usize, u64)>,
     conns: u32,
@@ -150,8 +151,8 @@ impl Simulation {
             has_endpoint: challenge.has_endpoint(),
             inputs: [Input::Wake].into(),
             processes: Vec::new(),
-            sockets: BTreeMap::new(),
-            wires: BTreeMap::new(),
+            sockets: SortedMap::new(),
+            wires: SortedMap::new(),
             posts: Vec::new(),
             conns: 0,
             sent_frames: 0,
@@ -250,7 +251,7 @@ impl Simulation {
     fn start(&mut self, run: usize, instance: u32, stdin: &[u8]) {
         let brokers: Vec<String> =
             self.world.scenario().brokers.iter().map(|id| broker_endpoint(*id).to_string()).collect();
-        let mut env = BTreeMap::from([
+        let mut env = SortedMap::from([
             ("KAFKA_BOOTSTRAP_SERVERS", brokers.join(",")),
             ("KAFKA_LAB_INSTANCE", instance.to_string()),
         ]);
@@ -271,7 +272,7 @@ impl Simulation {
         if !self.processes[run].has_exited {
             self.processes[run].has_exited = true;
             self.killed.push(run);
-            let closed = self.sockets.extract_if(.., |_, socket| socket.run == run);
+            let closed = self.sockets.take_if(|_, socket| socket.run == run);
             self.inputs.extend(closed.map(|(conn, _)| Input::Disconnected { conn }));
             self.inputs.push_back(Input::Exited { run, exit });
         }

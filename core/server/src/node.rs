@@ -3,10 +3,13 @@
 
 mod log_dirs;
 
-use std::{collections::BTreeMap, fmt::Write};
+use std::fmt::Write;
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     config::NodeConfig,
     features::default_levels,
@@ -133,7 +136,7 @@ impl MetaProperties {
 ///
 /// If `config` has no directory id, one is generated from `config.seed`.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
-    format_with(disk, config, &BTreeMap::new())
+    format_with(disk, config, &SortedMap::new())
 }
 
 /// Like [`format()`], but the levels in `features` replace the default levels of those features. A feature at level 0
@@ -141,7 +144,7 @@ pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties
 pub fn format_with(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &BTreeMap<String, i16>,
+    features: &SortedMap<String, i16>,
 ) -> Result<MetaProperties, StartError> {
     format_with_credentials(disk, config, features, &[])
 }
@@ -150,7 +153,7 @@ pub fn format_with(
 pub fn format_with_credentials(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &BTreeMap<String, i16>,
+    features: &SortedMap<String, i16>,
     credentials: &[UserScramCredentialRecord],
 ) -> Result<MetaProperties, StartError> {
     let records = credentials.iter().cloned().map(MetadataRecord::from).collect();
@@ -161,7 +164,7 @@ pub fn format_with_credentials(
 pub fn format_with_records(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &BTreeMap<String, i16>,
+    features: &SortedMap<String, i16>,
     initial: Vec<MetadataRecord>,
 ) -> Result<MetaProperties, StartError> {
     format_with_voters(disk, config, features, initial, &[])
@@ -172,7 +175,7 @@ pub fn format_with_records(
 pub fn format_with_voters(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &BTreeMap<String, i16>,
+    features: &SortedMap<String, i16>,
     initial: Vec<MetadataRecord>,
     voters: &[VoterNode],
 ) -> Result<MetaProperties, StartError> {

@@ -1,8 +1,9 @@
 //! Selects an interview's questions, so that each module's share follows the weights of its questions in `asked.md`.
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::cmp::Reverse;
 
 use fastrand::Rng;
+use lab_common::sorted::SortedMap;
 use lab_core::random;
 
 use super::{InterviewOptions, Round, Turn};
@@ -129,12 +130,12 @@ const ONE_QUESTION: i64 = 1000;
 /// Divides the `count` questions of a practice interview among the course modules in `pool`, in proportion to the
 /// weights of each module's `answers`. Returns each module's share, in thousandths of a question. Each share gets a
 /// random bonus of less than one question, so that small modules are sometimes picked too.
-fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
+fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> SortedMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);
         i64::from(weights.sum::<u32>().max(1))
     };
-    let weights: BTreeMap<&str, i64> = pool.iter().map(|it| (it.module(), weight(it.module()))).collect();
+    let weights: SortedMap<&str, i64> = pool.iter().map(|it| (it.module(), weight(it.module()))).collect();
     let (total, all) = (weights.values().sum::<i64>(), count as i64 * ONE_QUESTION);
     weights.into_iter().map(|(module, weight)| (module, all * weight / total + rng.i64(0..ONE_QUESTION))).collect()
 }
@@ -159,7 +160,7 @@ mod tests {
     #[test]
     fn formats_are_mixed_and_modules_follow_their_weights() {
         let (lessons, answers) = (lessons(), answers::all());
-        let mut counts = BTreeMap::<&str, u32>::new();
+        let mut counts = SortedMap::<&str, u32>::new();
         for seed in 0..100 {
             let turns = select(&lessons, answers, &options(seed));
             let open = turns.iter().filter(|turn| matches!(turn, Turn::Open { .. })).count();
@@ -176,7 +177,7 @@ mod tests {
 
     #[test]
     fn a_missed_open_question_is_asked_first() {
-        let due = BTreeMap::from([("Q047".to_owned(), 200)]);
+        let due = SortedMap::from([("Q047".to_owned(), 200)]);
         let turns = select(&lessons(), answers::all(), &InterviewOptions { due, ..options(1) });
         assert_eq!(turns[0], Turn::Open { open: "Q047".into() });
     }

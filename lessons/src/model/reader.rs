@@ -1,8 +1,7 @@
 //! Reads a lesson's files, resolving names and parsing expressions and script lines. Collects each problem with its
 //! location.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::{goal::Expr, seam::Time, sim::Scenario};
 use toml::Spanned;
 
@@ -30,7 +29,7 @@ impl<'a> Reader<'a> {
     #[expect(clippy::too_many_lines, reason = "one part of the file after another")]
     pub(super) fn lesson(&mut self, name: &str, raw: RawLesson, quizzes: RawQuizzes) -> Lesson {
         let source = self.lesson;
-        let mut places = BTreeMap::new();
+        let mut places = SortedMap::new();
         let mut place = |key: String, source: &Source<'_>, text: &Text| {
             let at = source.diagnostic(text.span().start, "", "");
             places.insert(key, (at.file, at.line));
@@ -51,8 +50,8 @@ impl<'a> Reader<'a> {
         let live = self.definitions(source, &raw.live, &fact_names);
         let names: Vec<String> = fact_names.iter().cloned().chain(live.iter().map(|(n, _)| n.clone())).collect();
 
-        let quiz_names: BTreeSet<String> = quizzes.quizzes.iter().map(|q| q.name.get_ref().clone()).collect();
-        let goal_names: BTreeSet<String> = raw.goals.iter().map(|g| g.name.get_ref().clone()).collect();
+        let quiz_names: SortedSet<String> = quizzes.quizzes.iter().map(|q| q.name.get_ref().clone()).collect();
+        let goal_names: SortedSet<String> = raw.goals.iter().map(|g| g.name.get_ref().clone()).collect();
         let mut steps = Vec::new();
         let scene_steps = self.scene_steps(&raw, &names);
         for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
@@ -241,7 +240,7 @@ impl<'a> Reader<'a> {
     pub(super) fn definitions(
         &mut self,
         source: Source<'_>,
-        raw: &BTreeMap<String, Text>,
+        raw: &SortedMap<String, Text>,
         known: &[String],
     ) -> Vec<(String, Expr)> {
         let mut known = known.to_vec();
@@ -266,7 +265,7 @@ impl<'a> Reader<'a> {
         defined
     }
 
-    pub(super) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &BTreeSet<String>) {
+    pub(super) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &SortedSet<String>) {
         // `until` takes an expression, whose braces are event patterns and not placeholders.
         let is_until = text.get_ref().trim_start().starts_with("until ");
         if !is_until && !self.check_placeholders(source, text, names) {

@@ -1,7 +1,7 @@
 //! Requirements for every lesson: text for everything shown, no unused or overlong text, and sources, scripts and
 //! questions.
 
-use std::collections::BTreeSet;
+use lab_common::sorted::SortedSet;
 
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{
@@ -65,7 +65,7 @@ impl Reader<'_> {
         sections: &[&str],
         is_incident: bool,
     ) {
-        let mut known: BTreeSet<String> = NOTES.iter().chain(sections).map(|key| (*key).to_owned()).collect();
+        let mut known: SortedSet<String> = NOTES.iter().chain(sections).map(|key| (*key).to_owned()).collect();
         known.extend(steps.iter().map(|s| format!("step.{}", s.name)));
         known.extend(goals.iter().map(|g| format!("goal.{}", g.name)));
         known.extend(templates.iter().map(|t| format!("quiz.{}", t.name)));

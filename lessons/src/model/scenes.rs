@@ -1,8 +1,7 @@
 //! Reads the parts of a lesson that only the scene view uses: each step's scene and action, the takeaway, and the
 //! what-if comparison.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::sim::Scenario;
 use toml::Spanned;
 
@@ -113,7 +112,7 @@ impl Reader<'_> {
         }
     }
 
-    fn snippet(&mut self, step: &RawStep, snippets: &BTreeMap<String, Text>) -> Option<Snippet> {
+    fn snippet(&mut self, step: &RawStep, snippets: &SortedMap<String, Text>) -> Option<Snippet> {
         let name = step.code.as_ref().or(step.line.as_ref())?;
         let Some((text, line)) =
             step.code.as_ref().and_then(|name| snippets.get(name.get_ref())).zip(step.line.as_ref())
@@ -148,7 +147,7 @@ impl Reader<'_> {
             }
         }
         for text in &step.lines {
-            self.line(source, text, names, &BTreeSet::new());
+            self.line(source, text, names, &SortedSet::new());
             let verb = text.get_ref().split_whitespace().next().unwrap_or_default();
             if text.get_ref().contains("; ") || ["step", "mark"].contains(&verb) {
                 self.report(source, text, "a step cannot run this line", "write one action, wait or until per line");
@@ -253,7 +252,7 @@ impl Reader<'_> {
             self.report(self.lesson, &raw.draft, why, "write CONDITION for DURATION");
         }
         let trials = raw.trials.iter().map(|trial| {
-            trial.lines.iter().for_each(|line| self.line(self.lesson, line, &[], &BTreeSet::new()));
+            trial.lines.iter().for_each(|line| self.line(self.lesson, line, &[], &SortedSet::new()));
             let lines = trial.lines.iter().map(|line| line.get_ref().clone()).collect();
             Trial { name: trial.name.clone(), must_fire: trial.fires, lines }
         });
@@ -267,7 +266,7 @@ impl Reader<'_> {
             self.report(self.lesson, setting, error, "write a setting as in a scenario");
         }
         let lines = run.lines.iter().chain(shared);
-        lines.clone().for_each(|line| self.line(self.lesson, line, names, &BTreeSet::new()));
+        lines.clone().for_each(|line| self.line(self.lesson, line, names, &SortedSet::new()));
         let text = |text: &Text| text.get_ref().clone();
         Run { name: text(&run.name), setting: run.setting.as_ref().map(text), lines: lines.map(text).collect() }
     }

@@ -1,7 +1,6 @@
 //! Reads and validates a question template: its variables, lines, options and pinned case.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{goal::Expr, sim::Scenario};
 use toml::Spanned;
 
@@ -21,7 +20,7 @@ impl Reader<'_> {
         raw: RawQuiz,
         scenario: &str,
         facts: &[String],
-        quizzes: &BTreeSet<String>,
+        quizzes: &SortedSet<String>,
     ) -> Option<Template> {
         let source = self.quiz;
         let when = raw.when.as_ref().and_then(|when| {

@@ -1,7 +1,6 @@
 //! Reads stored JSON field by field, so that one unreadable field does not invalidate the others.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
 
@@ -9,7 +8,7 @@ use serde_json::value::RawValue;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Raw(Box<RawValue>);
 
-pub type Object = BTreeMap<String, Raw>;
+pub type Object = SortedMap<String, Raw>;
 
 impl Raw {
     pub fn text(&self) -> &str {

@@ -1,6 +1,8 @@
 //! Web storage that may be blocked or full. A value that the browser rejects is held in memory until the tab closes.
 
-use std::{cell::RefCell, collections::BTreeMap};
+use std::cell::RefCell;
+
+use lab_common::sorted::SortedMap;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Storage {
@@ -9,7 +11,7 @@ pub enum Storage {
 }
 
 thread_local! {
-    static UNSAVED: RefCell<BTreeMap<(Storage, String), String>> = const { RefCell::new(BTreeMap::new()) };
+    static UNSAVED: RefCell<SortedMap<(Storage, String), String>> = const { RefCell::new(SortedMap::new()) };
 }
 
 impl Storage {

@@ -1,8 +1,9 @@
 //! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/page`), so that
 //! caching the page also caches the files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedSet;
 use lab_lessons::{
     LIST,
     answers::{self, Answer},
@@ -36,7 +37,7 @@ pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
     let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
-    let mut names = BTreeSet::from([name.to_owned()]);
+    let mut names = SortedSet::from([name.to_owned()]);
     if address == "interview" {
         // A stored interview resumes, so it needs the lessons of its questions, and that of a follow-up's cluster.
         let attempt = Memory::load().attempt.unwrap_or_default();

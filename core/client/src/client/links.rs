@@ -1,9 +1,10 @@
 //! A client's known brokers and its connections to them: first the bootstrap servers, then the brokers listed in the
 //! metadata (Kafka: `NetworkClient` with its `MetadataUpdater`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::{security::ClientSecurity, wire::api::Request};
 use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
@@ -21,8 +22,8 @@ const CONNECT_GRACE_MS: u64 = 1000;
 #[derive(Clone, Debug)]
 pub(crate) struct Links<T> {
     network: NetworkClient<T>,
-    bootstrap: BTreeMap<Peer, Endpoint>,
-    brokers: BTreeMap<Peer, Endpoint>,
+    bootstrap: SortedMap<Peer, Endpoint>,
+    brokers: SortedMap<Peer, Endpoint>,
     /// An error message, set if a broker supports no usable version of a request. It is never cleared, because a retry
     /// would fail the same way.
     request_error: Option<String>,
@@ -40,11 +41,11 @@ impl<T> Links<T> {
         let bootstrap = bootstrap.iter().zip(1..).map(|(endpoint, i)| (-i, endpoint.clone())).collect();
         let mut network = NetworkClient::new(settings, rng);
         network.set_security(security.clone());
-        Self { network, bootstrap, brokers: BTreeMap::new(), request_error: None, unreachable: None }
+        Self { network, bootstrap, brokers: SortedMap::new(), request_error: None, unreachable: None }
     }
 
     /// Replaces the known brokers, and closes idle connections to bootstrap or outdated addresses.
-    pub(crate) fn set_brokers(&mut self, ctx: &mut Ctx<'_>, brokers: BTreeMap<Peer, Endpoint>) {
+    pub(crate) fn set_brokers(&mut self, ctx: &mut Ctx<'_>, brokers: SortedMap<Peer, Endpoint>) {
         if brokers.is_empty() {
             return;
         }

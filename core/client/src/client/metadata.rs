@@ -1,9 +1,12 @@
 //! The client's metadata cache: topics, topic IDs and partition leaders (`Metadata`, `ConsumerMetadata`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use lab_common::id::{Endpoint, NodeId, TopicPartition, Uuid};
+use lab_common::{
+    id::{Endpoint, NodeId, TopicPartition, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
@@ -24,9 +27,9 @@ pub(super) struct MetadataSettings {
 #[derive(Clone, Debug)]
 pub(super) struct Metadata {
     settings: MetadataSettings,
-    topics: BTreeMap<String, Topic>,
+    topics: SortedMap<String, Topic>,
     /// The IDs of assigned topics whose names are unknown. While there are any, requests ask for all topics.
-    unnamed: BTreeSet<Uuid>,
+    unnamed: SortedSet<Uuid>,
     /// Whether the cached metadata is known to be out of date, so that a Metadata request must be sent.
     stale: bool,
     is_in_flight: bool,
@@ -41,7 +44,7 @@ pub(super) struct Topic {
     pub(super) id: Uuid,
     pub(super) partitions: Vec<Leader>,
     /// The racks of each partition's replicas. Empty if no broker has a rack.
-    pub(super) racks: BTreeMap<i32, BTreeSet<String>>,
+    pub(super) racks: SortedMap<i32, BTreeSet<String>>,
     /// The topic's error code from the last Metadata response.
     pub(super) error: i16,
     /// Whether the latest attempt to write or read the topic was denied.
@@ -57,7 +60,7 @@ pub(super) struct Leader {
 
 impl Metadata {
     pub(super) fn new(settings: MetadataSettings) -> Self {
-        let (topics, unnamed) = (BTreeMap::new(), BTreeSet::new());
+        let (topics, unnamed) = (SortedMap::new(), SortedSet::new());
         Self {
             settings,
             topics,
@@ -80,7 +83,7 @@ impl Metadata {
     }
 
     /// Sets the IDs of the topics whose names the client needs, because its group assigned them (KIP-848).
-    pub(super) fn look_up(&mut self, ids: BTreeSet<Uuid>) {
+    pub(super) fn look_up(&mut self, ids: SortedSet<Uuid>) {
         self.stale |= !ids.is_empty();
         self.unnamed = ids;
     }
@@ -290,8 +293,8 @@ impl Metadata {
 }
 
 /// Returns the racks of the replicas of each partition of `topic`. A fenced broker is not listed, and so has no rack.
-fn replica_racks(topic: &MetadataResponseTopic, response: &MetadataResponse) -> BTreeMap<i32, BTreeSet<String>> {
-    let racks: BTreeMap<i32, &String> =
+fn replica_racks(topic: &MetadataResponseTopic, response: &MetadataResponse) -> SortedMap<i32, BTreeSet<String>> {
+    let racks: SortedMap<i32, &String> =
         response.brokers.iter().filter_map(|broker| Some((broker.node_id, broker.rack.as_ref()?))).collect();
     let of = |replicas: &[i32]| replicas.iter().filter_map(|id| racks.get(id).copied().cloned()).collect();
     let partitions = topic.partitions.iter().filter(|_| !racks.is_empty());

@@ -1,11 +1,11 @@
 //! `kafka-acls`: adds, removes and lists ACLs (`org.apache.kafka.tools.AclCommand`).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::{self, Write},
-};
+use std::fmt::{self, Write};
 
-use lab_common::printable::printable;
+use lab_common::{
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     acl::{AclBinding, AclFilter, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceKind, WILDCARD},
     wire::{
@@ -61,7 +61,7 @@ struct Entry {
     permission: Permission,
 }
 
-type Acls = BTreeMap<Pattern, BTreeSet<Entry>>;
+type Acls = SortedMap<Pattern, SortedSet<Entry>>;
 
 /// Returns the questions that the user must answer before the command runs: one for each resource of a `--remove`
 /// without `--force`.
@@ -69,7 +69,7 @@ pub(super) fn questions(flags: &Flags) -> Result<Vec<String>, Stop> {
     if action(flags)? != "remove" || flags.has("force") {
         return Ok(Vec::new());
     }
-    let question = |(pattern, entries): (Pattern, BTreeSet<Entry>)| {
+    let question = |(pattern, entries): (Pattern, SortedSet<Entry>)| {
         if entries.is_empty() {
             return format!("Are you sure you want to delete all ACLs for resource filter `{pattern}`? (y/n)\n");
         }
@@ -126,7 +126,7 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         ));
     }
     let selected = requested(flags)?;
-    if selected.values().any(BTreeSet::is_empty) {
+    if selected.values().any(SortedSet::is_empty) {
         return misused("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
     }
     for (pattern, entries) in selected {
@@ -134,7 +134,7 @@ fn add(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         for entry in entries.intersection(&existing) {
             writeln!(out, "Acl (pattern={pattern}, entry={entry}) already exists.")?;
         }
-        let missing = &entries - &existing;
+        let missing: SortedSet<Entry> = entries.difference(&existing).cloned().collect();
         if missing.is_empty() {
             continue;
         }
@@ -269,8 +269,8 @@ fn operations(flags: &Flags, kind: ResourceKind) -> Result<Vec<AclOperation>, St
 }
 
 /// Returns an entry for each combination of a principal, a host and one of `operations`.
-fn entries(flags: &Flags, operations: &[AclOperation]) -> Result<BTreeSet<Entry>, Stop> {
-    let mut entries = BTreeSet::new();
+fn entries(flags: &Flags, operations: &[AclOperation]) -> Result<SortedSet<Entry>, Stop> {
+    let mut entries = SortedSet::new();
     for (permission, principal_flag, host_flag) in
         [(Permission::Allow, "allow-principal", "allow-host"), (Permission::Deny, "deny-principal", "deny-host")]
     {
@@ -286,17 +286,17 @@ fn entries(flags: &Flags, operations: &[AclOperation]) -> Result<BTreeSet<Entry>
     Ok(entries)
 }
 
-fn principals<'a>(flags: &'a Flags, flag: &'a str) -> Result<BTreeSet<&'a str>, Stop> {
-    let principals: BTreeSet<&str> = flags.values(flag).map(str::trim).collect();
+fn principals<'a>(flags: &'a Flags, flag: &'a str) -> Result<SortedSet<&'a str>, Stop> {
+    let principals: SortedSet<&str> = flags.values(flag).map(str::trim).collect();
     match principals.iter().find(|principal| !principal.contains(':')) {
         Some(name) => failed(format!("expected a string in format principalType:principalName but got {name}")),
         None => Ok(principals),
     }
 }
 
-fn patterns(flags: &Flags) -> Result<BTreeSet<Pattern>, Stop> {
+fn patterns(flags: &Flags) -> Result<SortedSet<Pattern>, Stop> {
     let pattern_type = pattern_type(flags)?;
-    let mut patterns = BTreeSet::new();
+    let mut patterns = SortedSet::new();
     for (flag, kind) in RESOURCE_FLAGS {
         patterns.extend(flags.values(flag).map(|name| Pattern { kind, name: name.trim().into(), pattern_type }));
     }

@@ -7,10 +7,10 @@
 //! If a broker is unreachable or reports a transient error, the responses since the last checkpoint are discarded. The
 //! next run therefore repeats the lookup that led to that broker.
 
-use std::{collections::BTreeMap, fmt};
+use std::fmt;
 
 use bytes::Bytes;
-use lab_common::{id::Endpoint, printable::printable};
+use lab_common::{id::Endpoint, printable::printable, sorted::SortedMap};
 use lab_protocol::wire::{
     api::Request,
     error::ErrorCode,
@@ -328,7 +328,7 @@ impl Transport for Cluster<'_, '_> {
         // rerun would close the connection to a bootstrap server that the tool has since fallen back to (KIP-899).
         if self.memory.newest.take_if(|newest| *newest == self.next).is_some() {
             let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
-            let brokers: BTreeMap<i32, Endpoint> =
+            let brokers: SortedMap<i32, Endpoint> =
                 metadata.brokers.iter().map(|broker| (broker.node_id, endpoint(&broker.host, broker.port))).collect();
             self.memory.links.set_brokers(self.ctx, brokers);
             self.memory.links.set_cluster_id(metadata.cluster_id.as_ref());

@@ -1,8 +1,8 @@
 //! `kafka-features`: describes and changes feature levels (KIP-584; `org.apache.kafka.tools.FeatureCommand`).
 
-use std::{collections::BTreeMap, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedMap};
 use lab_protocol::{
     features::{METADATA_VERSION, default_levels, level_name, metadata_version_level},
     wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
@@ -85,7 +85,7 @@ fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resu
 
 /// Parses the `--feature NAME=LEVEL` flags into a map from feature name to level. If the subcommand `command` is
 /// `disable`, the flags hold only names and every level is 0. `--release-version` selects all levels of a release.
-fn levels<'a>(command: &str, flags: &'a Flags) -> Result<BTreeMap<&'a str, i16>, Stop> {
+fn levels<'a>(command: &str, flags: &'a Flags) -> Result<SortedMap<&'a str, i16>, Stop> {
     if let Some(release) = flags.value("release-version") {
         if flags.has("feature") {
             return failed("Can not specify `release-version` with other feature flags.");
@@ -94,7 +94,7 @@ fn levels<'a>(command: &str, flags: &'a Flags) -> Result<BTreeMap<&'a str, i16>,
         let others = default_levels(level).into_iter().filter(|(_, level)| *level > 0 || command != "upgrade");
         return Ok(others.chain([(METADATA_VERSION, level)]).collect());
     }
-    let mut levels = BTreeMap::new();
+    let mut levels = SortedMap::new();
     for text in flags.values("feature") {
         let (name, level) = match (command, text.split_once('=')) {
             ("disable", None) => (text, "0"),

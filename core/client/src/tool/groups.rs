@@ -5,9 +5,9 @@ mod date;
 mod describe;
 pub(super) mod reset;
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_groups::ListedGroup,
@@ -67,7 +67,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         }
         _ => {}
     }
-    let groups: BTreeSet<String> = match flags.has("all-groups") {
+    let groups: SortedSet<String> = match flags.has("all-groups") {
         true => consumer_groups(cluster)?.into_iter().map(|group| group.group_id).collect(),
         false => flags.values("group").map(str::to_owned).collect(),
     };
@@ -138,7 +138,7 @@ pub(super) fn selected_groups(
     action: &str,
     group_type: &str,
     cluster: &mut Cluster<'_, '_>,
-) -> Result<BTreeSet<String>, Stop> {
+) -> Result<SortedSet<String>, Stop> {
     if flags.has("all-groups") {
         return Ok(groups_of_type(group_type, cluster)?.into_iter().map(|group| group.group_id).collect());
     }

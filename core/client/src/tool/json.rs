@@ -1,9 +1,7 @@
 //! The JSON documents that list partitions: `{"version": 1, "partitions": [{"topic": "orders", "partition": 0, ...}]}`. Types
 //! are strict and unknown fields are ignored, as in Kafka (`org.apache.kafka.server.util.json.DecodeJson`).
 
-use std::collections::BTreeSet;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedSet};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
@@ -57,7 +55,7 @@ impl Document {
         if let Some(version) = parsed.version.filter(|version| *version != 1) {
             return failed(format!("Not supported version field value {version}"));
         }
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         match parsed.partitions.iter().map(T::partition).find(|partition| !seen.insert(partition.clone())) {
             Some(partition) => failed(format!("{}: {partition}", T::DUPLICATE)),
             None => Ok(parsed.partitions),

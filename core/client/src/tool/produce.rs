@@ -3,10 +3,8 @@
 mod reader;
 mod run;
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedMap};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::seam::Ctx;
 
@@ -69,7 +67,7 @@ pub(super) fn start(
         ));
     }
     let (topic, is_sync) = (flags.value("topic").unwrap_or_default().into(), flags.has("sync"));
-    let command = ConsoleProducer { topic, reader, is_sync, is_piped, sizes: BTreeMap::new(), lines: 0, stored: 0 };
+    let command = ConsoleProducer { topic, reader, is_sync, is_piped, sizes: SortedMap::new(), lines: 0, stored: 0 };
     let mut run = ProduceLoop::start(config, Box::new(command), is_piped, ctx);
     if is_sync {
         run.max_unacknowledged = 1;
@@ -85,7 +83,7 @@ struct ConsoleProducer {
     is_sync: bool,
     is_piped: bool,
     /// The key and value sizes of each unacknowledged record by its handle, for error messages.
-    sizes: BTreeMap<u64, [Option<usize>; 2]>,
+    sizes: SortedMap<u64, [Option<usize>; 2]>,
     lines: u64,
     stored: u64,
 }

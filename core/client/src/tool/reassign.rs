@@ -4,12 +4,13 @@
 mod dir_moves;
 mod throttles;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Write,
-};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{
+    id::TopicPartition,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     alter_partition_reassignments::AlterPartitionReassignmentsRequest,
     describe_log_dirs::DescribeLogDirsResult,
@@ -170,8 +171,8 @@ fn current_assignment(
     metadata: &MetadataResponse,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<String>, Stop> {
-    let mut dirs = BTreeMap::new();
-    for broker in metadata.brokers.iter().map(|broker| broker.node_id).collect::<BTreeSet<_>>() {
+    let mut dirs = SortedMap::new();
+    for broker in metadata.brokers.iter().map(|broker| broker.node_id).collect::<SortedSet<_>>() {
         dirs.insert(broker, log_dirs::dirs(broker, cluster)?);
     }
     let mut all = Vec::new();

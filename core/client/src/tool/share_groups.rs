@@ -4,9 +4,9 @@
 mod describe;
 mod offsets;
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedSet};
 use lab_protocol::wire::error::ErrorCode;
 
 use super::{
@@ -78,7 +78,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-fn delete(groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+fn delete(groups: &SortedSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
     let listed = groups_of_type(TYPE, cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());

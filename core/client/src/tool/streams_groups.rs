@@ -5,9 +5,9 @@ mod describe;
 mod internal_topics;
 mod offsets;
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedSet};
 use lab_protocol::wire::{
     error::ErrorCode,
     streams_group_describe::{DescribedGroup, Subtopology},
@@ -102,7 +102,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-fn delete(flags: &Flags, groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+fn delete(flags: &Flags, groups: &SortedSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     // DeleteGroups deletes a group of any type, so the type must be checked first.
     let listed = groups_of_type(TYPE, cluster)?;
     let (mut deleted, mut failed) = (Vec::new(), String::new());

@@ -6,12 +6,15 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{
     iter::{IntoKeys, Keys},
-    map::SortedMap,
+    map::{Range, SortedMap},
 };
 
 /// An ordered set. Its methods do what those of `BTreeSet` do.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SortedSet<T>(SortedMap<T, ()>);
+
+/// Unlike `impl Iterator`, this type is known to have no destructor, so the set can change right after its last use.
+type SetRange<'a, T> = std::iter::Map<Range<'a, T, ()>, fn((&'a T, &'a ())) -> &'a T>;
 
 impl<T> SortedSet<T> {
     pub const fn new() -> Self {
@@ -95,7 +98,7 @@ impl<T: Ord> SortedSet<T> {
         Self(self.0.split_off(item))
     }
 
-    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, range: R) -> impl DoubleEndedIterator<Item = &T> + Clone
+    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, range: R) -> SetRange<'_, T>
     where
         T: Borrow<Q>,
     {

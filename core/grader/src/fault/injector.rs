@@ -1,8 +1,9 @@
 //! Applies request faults around a broker, which knows nothing of them. Without a rule, an input costs one branch.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::{ConnId, Uuid},
     seam::{Ctx, Input, Machine, Output, Part, Time},
@@ -48,14 +49,14 @@ pub struct Injector<M> {
     pub machine: M,
     rules: Vec<Rule>,
     /// The end of each delay, with the delayed request and any that followed it on its connection.
-    delayed: BTreeMap<ConnId, (Time, VecDeque<Input>)>,
+    delayed: SortedMap<ConnId, (Time, VecDeque<Input>)>,
     /// The edits by connection and correlation ID.
-    edits: BTreeMap<(ConnId, i32), Edit>,
+    edits: SortedMap<(ConnId, i32), Edit>,
 }
 
 impl<M: Target> Injector<M> {
     pub fn new(machine: M) -> Self {
-        Self { machine, rules: Vec::new(), delayed: BTreeMap::new(), edits: BTreeMap::new() }
+        Self { machine, rules: Vec::new(), delayed: SortedMap::new(), edits: SortedMap::new() }
     }
 
     /// Replaces the rules, of which the first that matches applies. Without any rule, delayed requests are released.
@@ -181,7 +182,7 @@ impl<M: Target> Injector<M> {
     }
 
     fn release_due(&mut self, ctx: &mut Ctx<'_>) {
-        let due: Vec<_> = self.delayed.extract_if(.., |_, (until, _)| *until <= ctx.now.mono).collect();
+        let due: Vec<_> = self.delayed.take_if(|_, (until, _)| *until <= ctx.now.mono);
         for (conn, (_, mut queue)) in due {
             ctx.out.push(Output::Unmute { conn });
             self.pass(ctx, queue.pop_front().expect("a queue begins with the delayed request"));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     random,
@@ -93,8 +94,8 @@ impl Lab {
     }
 
     /// Returns the leader of every partition of `topics`. A topic that does not exist has none.
-    pub async fn leaders(&self, topics: &[String]) -> Result<BTreeMap<Partition, NodeId>, String> {
-        let mut leaders = BTreeMap::new();
+    pub async fn leaders(&self, topics: &[String]) -> Result<SortedMap<Partition, NodeId>, String> {
+        let mut leaders = SortedMap::new();
         for topic in self.metadata().await?.topics {
             let Some(name) = topic.name.filter(|name| topics.contains(name)) else { continue };
             for partition in topic.partitions {

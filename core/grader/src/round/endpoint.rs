@@ -1,8 +1,9 @@
 //! The HTTP endpoint that stands for the world outside Kafka. A POST takes effect when the endpoint responds to it.
 
-use std::{collections::BTreeSet, rc::Rc};
+use std::rc::Rc;
 
 use bytes::Bytes;
+use lab_common::sorted::SortedSet;
 
 use super::state::{Arrival, Role, State, excerpt};
 use crate::{
@@ -30,7 +31,7 @@ pub(super) struct EndpointState {
     busy_until: u64,
     /// The POSTs of whole tables, each with its event.
     pub tables: Vec<(Post, Option<usize>)>,
-    idempotency_keys: BTreeSet<String>,
+    idempotency_keys: SortedSet<String>,
 }
 
 #[derive(Clone, Debug)]

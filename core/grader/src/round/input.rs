@@ -1,8 +1,7 @@
 //! Generates a round's records from its seed, and writes them to the input topic.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     client::partition_for_key,
     random,
@@ -140,7 +139,7 @@ impl Lab {
     async fn produce(&self, records: &[usize], producer: &InitProducerIdResponse, aborts: bool) -> Result<(), String> {
         let topic = self.state().challenge.input.topic.clone();
         let partitions = self.retry("find the input topic", async || self.input_leaders().await).await?.len().max(1);
-        let mut by_partition: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        let mut by_partition: SortedMap<usize, Vec<usize>> = SortedMap::new();
         for record in records {
             by_partition
                 .entry(partition_for_key(&self.state().records[*record].key, partitions))

@@ -1,8 +1,9 @@
 //! Reads topics as a `read_committed` consumer would see them, and matches the program's output with its input.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     wire::{
@@ -198,7 +199,7 @@ impl State {
     }
 
     /// Returns the latest input record of each key, which is a tombstone if the key was deleted.
-    pub fn table(&self) -> BTreeMap<Bytes, usize> {
+    pub fn table(&self) -> SortedMap<Bytes, usize> {
         let inputs = self.records.iter().enumerate().filter(|(_, record)| record.role != Role::Foreign);
         inputs.map(|(index, record)| (record.key.clone(), index)).collect()
     }

@@ -29,8 +29,7 @@ mod explain;
 mod judge;
 mod violation;
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::id::NodeId;
 
 pub use self::chaos::{Chaos, Identity};
@@ -49,7 +48,7 @@ use crate::{
 pub struct Cluster {
     pub brokers: u16,
     /// Broker settings. They shorten waits, and leave everything that clients rely on at Kafka's defaults.
-    pub configs: BTreeMap<&'static str, &'static str>,
+    pub configs: SortedMap<&'static str, &'static str>,
     /// Whether a Schema Registry runs beside the brokers.
     pub has_registry: bool,
 }
@@ -57,7 +56,7 @@ pub struct Cluster {
 impl Cluster {
     fn of(challenge: &Challenge) -> Self {
         let brokers = challenge.brokers.unwrap_or(1);
-        let mut configs = BTreeMap::from([
+        let mut configs = SortedMap::from([
             ("group.initial.rebalance.delay.ms", "0"),
             ("group.consumer.min.heartbeat.interval.ms", "500"),
             ("group.consumer.heartbeat.interval.ms", "500"),

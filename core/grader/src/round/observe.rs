@@ -1,8 +1,7 @@
 //! Turns the program's requests and their responses into events, and tracks its positions, groups and transactions.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::wire::{
     api::{ApiKey, Request as Api},
     batch::batches,
@@ -32,17 +31,17 @@ use crate::report::{Event, EventKind, Lane, Place};
 pub(super) struct Observed {
     pub topics: TopicNames,
     /// The committed offsets by group and partition.
-    pub committed: BTreeMap<(String, Partition), i64>,
+    pub committed: SortedMap<(String, Partition), i64>,
     /// The groups that the program has joined or committed for.
-    pub groups: BTreeSet<String>,
+    pub groups: SortedSet<String>,
     /// The state of each transactional ID.
-    pub transactions: BTreeMap<String, Transaction>,
+    pub transactions: SortedMap<String, Transaction>,
     /// How often each record was in a Fetch response.
-    pub deliveries: BTreeMap<usize, usize>,
+    pub deliveries: SortedMap<usize, usize>,
     /// How the records of each `Produced` event were sent.
-    pub appends: BTreeMap<usize, Append>,
+    pub appends: SortedMap<usize, Append>,
     /// When each API last succeeded. A fetch counts only if it returned records.
-    pub succeeded_at: BTreeMap<ApiKey, u64>,
+    pub succeeded_at: SortedMap<ApiKey, u64>,
     /// Whether the program has written something that the grader has not read yet.
     pub has_new_output: bool,
 }

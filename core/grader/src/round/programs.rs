@@ -1,8 +1,7 @@
 //! The program's orchestrator: starts, signals and restarts its instances, and notices a program that does not work.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 
 use super::{
     call::Member,
@@ -51,8 +50,8 @@ pub(super) struct Run {
     pub restarts: bool,
     pub members: Vec<Member>,
     /// The current assignment of each of its group members, by member ID.
-    pub partitions: BTreeMap<String, Vec<Partition>>,
-    pub positions: BTreeMap<Partition, Position>,
+    pub partitions: SortedMap<String, Vec<Partition>>,
+    pub positions: SortedMap<Partition, Position>,
     /// The events of its start, of its latest assignment, and of its latest signal or its exit.
     pub started: Option<usize>,
     pub assigned: Option<usize>,

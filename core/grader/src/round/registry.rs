@@ -1,7 +1,8 @@
 //! The round's Schema Registry: the versions that the grader registers, the program's requests, and their part in a verdict.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use lab_common::sorted::SortedMap;
 use serde_json::json;
 
 use super::{
@@ -22,7 +23,7 @@ pub(super) struct Registry {
     /// The versions of the input's subject. Version 1 has the index 0.
     versions: Vec<Version>,
     /// The index of the version that each record was written with.
-    writers: BTreeMap<usize, usize>,
+    writers: SortedMap<usize, usize>,
     lookups: Vec<Lookup>,
     other_subjects: usize,
 }

@@ -1,11 +1,9 @@
 //! The relay between the program and the brokers. Like a broker, it takes one request of a connection at a time.
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    rc::Rc,
-};
+use std::{collections::VecDeque, rc::Rc};
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     wire::{error::ErrorCode, frame::parse_request},
@@ -27,10 +25,10 @@ type Hold = Rc<dyn Fn(&State, &Request) -> bool>;
 
 #[derive(Default)]
 pub(super) struct Relay {
-    conns: BTreeMap<u32, Conn>,
+    conns: SortedMap<u32, Conn>,
     hold: Option<Hold>,
     /// The grader's own open connections, each with the response that has not been taken yet.
-    pub own: BTreeMap<u32, Option<Bytes>>,
+    pub own: SortedMap<u32, Option<Bytes>>,
     /// The grader's connections that no request is using.
     pub idle: Vec<(NodeId, u32)>,
     own_conns: u32,

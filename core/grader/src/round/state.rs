@@ -1,8 +1,9 @@
 //! Everything that a round knows: its records, what became of them, and the events so far.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::hash::{child_seed, java_hash};
 
 use super::{
@@ -89,20 +90,20 @@ pub(super) struct State {
     pub programs: Programs,
     pub endpoint: EndpointState,
     pub registry: Registry,
-    pub logs: BTreeMap<Partition, Log>,
+    pub logs: SortedMap<Partition, Log>,
     /// All that the program produced, fetched and committed. Only `chaos` keeps it.
     pub traffic: Option<Traffic>,
 
     pub records: Vec<Record>,
     /// The record that each output stands for. Except with Avro, the output is the value itself.
-    pub by_value: BTreeMap<Bytes, usize>,
-    pub by_place: BTreeMap<Partition, BTreeMap<i64, usize>>,
+    pub by_value: SortedMap<Bytes, usize>,
+    pub by_place: SortedMap<Partition, SortedMap<i64, usize>>,
     pub arrivals: Vec<Arrival>,
     /// The last time at which a record arrived for the first time, or the program got something new to do.
     pub progress_at: u64,
     pub events: Vec<Event>,
     /// The rule of Kafka that explains an event, by event index.
-    pub event_notes: BTreeMap<usize, String>,
+    pub event_notes: SortedMap<usize, String>,
 
     /// The violations that a script found itself.
     pub violations: Vec<Violation>,
@@ -132,15 +133,15 @@ impl State {
             programs: Programs::default(),
             endpoint: EndpointState::default(),
             registry: Registry::default(),
-            logs: BTreeMap::new(),
+            logs: SortedMap::new(),
             traffic: None,
             records: Vec::new(),
-            by_value: BTreeMap::new(),
-            by_place: BTreeMap::new(),
+            by_value: SortedMap::new(),
+            by_place: SortedMap::new(),
             arrivals: Vec::new(),
             progress_at: 0,
             events: Vec::new(),
-            event_notes: BTreeMap::new(),
+            event_notes: SortedMap::new(),
             violations: Vec::new(),
             notes: Vec::new(),
             unfired: None,

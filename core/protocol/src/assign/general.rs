@@ -2,24 +2,28 @@
 //! the owned partitions, assign the rest to the least loaded members, then move partitions while that improves the
 //! balance.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use lab_common::{hash::java_hash, id::TopicPartition};
+use lab_common::{
+    hash::java_hash,
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 
 use super::{Assignment, Member, Racks};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
     /// For each topic, the IDs of the members that subscribe to it.
-    takers: BTreeMap<&'a str, Vec<&'a str>>,
-    subscriptions: BTreeMap<&'a str, Vec<&'a str>>,
+    takers: SortedMap<&'a str, Vec<&'a str>>,
+    subscriptions: SortedMap<&'a str, Vec<&'a str>>,
     /// The assignment being built: each member's partitions, by member ID. During balancing it omits the members that
     /// can neither gain nor lose a partition.
-    current: BTreeMap<&'a str, Vec<TopicPartition>>,
-    owner: BTreeMap<TopicPartition, &'a str>,
+    current: SortedMap<&'a str, Vec<TopicPartition>>,
+    owner: SortedMap<TopicPartition, &'a str>,
     /// For each partition, the ID of a member that reports having owned it in an older generation. Balancing prefers to
     /// move the partition back to that member.
-    previous: BTreeMap<TopicPartition, &'a str>,
+    previous: SortedMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
 
@@ -36,9 +40,9 @@ impl<'a> General<'a> {
         let mut general = Self {
             topics,
             takers: topics.keys().map(|t| (t.as_str(), Vec::new())).collect(),
-            subscriptions: BTreeMap::new(),
-            current: BTreeMap::new(),
-            owner: BTreeMap::new(),
+            subscriptions: SortedMap::new(),
+            current: SortedMap::new(),
+            owner: SortedMap::new(),
             previous: previous(members),
             moves: Moves::default(),
         };
@@ -127,7 +131,7 @@ impl<'a> General<'a> {
         if self.current[first].len() + 1 >= self.current[last].len() {
             return true;
         }
-        let mut owners: BTreeMap<&TopicPartition, &str> = BTreeMap::new();
+        let mut owners: SortedMap<&TopicPartition, &str> = SortedMap::new();
         for (consumer, partitions) in &self.current {
             owners.extend(partitions.iter().map(|p| (p, *consumer)));
         }
@@ -191,7 +195,7 @@ impl<'a> General<'a> {
 
 /// Returns the imbalance of an assignment: the sum, over all pairs of members, of the difference in their partition
 /// counts. Lower is better.
-fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
+fn score(current: &SortedMap<&str, Vec<TopicPartition>>) -> usize {
     let sizes: Vec<usize> = current.values().map(Vec::len).collect();
     let pairs = sizes.iter().enumerate().flat_map(|(i, a)| sizes[i + 1..].iter().map(move |b| a.abs_diff(*b)));
     pairs.sum()
@@ -199,9 +203,9 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
 
 /// Maps each partition to its former owner: a member that still claims it from an outdated generation (Kafka:
 /// `prepopulateCurrentAssignments`). If there are several, the one with the highest generation wins.
-fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
+fn previous<'a>(members: &[&'a Member]) -> SortedMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
-    let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
+    let mut previous: SortedMap<TopicPartition, (&str, i32)> = SortedMap::new();
     for member in members {
         let generation = member.generation.unwrap_or(-1);
         if generation >= newest {
@@ -221,7 +225,7 @@ fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
 /// two members from needlessly swapping partitions of the same topic.
 #[derive(Default)]
 struct Moves<'a> {
-    of: BTreeMap<TopicPartition, (&'a str, &'a str)>,
+    of: SortedMap<TopicPartition, (&'a str, &'a str)>,
 }
 
 impl<'a> Moves<'a> {
@@ -241,7 +245,7 @@ impl<'a> Moves<'a> {
     fn actual_partition_to_move(&self, partition: &TopicPartition, from: &'a str, to: &'a str) -> TopicPartition {
         let from = self.of.get(partition).map_or(from, |&(first, _)| first);
         let back = |(p, pair): &(&TopicPartition, &(&str, &str))| p.topic == partition.topic && **pair == (to, from);
-        let candidates: BTreeSet<(u32, &TopicPartition)> =
+        let candidates: SortedSet<(u32, &TopicPartition)> =
             self.of.iter().filter(back).map(|(p, _)| (bucket(p), p)).collect();
         candidates.first().map_or_else(|| partition.clone(), |(_, p)| (*p).clone())
     }

@@ -3,14 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 
 use super::{Assignment, Member, ReplicaRacks, empty_assignment, in_order};
 
 /// The racks of the members and of the partitions' replicas (`AbstractStickyAssignor.RackInfo`).
 pub(super) struct Racks<'a> {
     /// The rack of each member that has one. Empty if racks cannot improve the assignment.
-    members: BTreeMap<&'a str, &'a str>,
+    members: SortedMap<&'a str, &'a str>,
     replicas: &'a ReplicaRacks,
 }
 
@@ -56,7 +59,7 @@ fn is_useful<'a>(
     partitions: impl Iterator<Item = TopicPartition>,
     replicas: &ReplicaRacks,
 ) -> bool {
-    let racks: BTreeSet<&String> = members.filter_map(|member| member.rack.as_ref()).collect();
+    let racks: SortedSet<&String> = members.filter_map(|member| member.rack.as_ref()).collect();
     if racks.is_empty() {
         return false;
     }
@@ -71,7 +74,7 @@ struct TopicState<'a> {
     count: i32,
     /// The subscribers in assignment order, each with the partitions that it has so far.
     members: Vec<(&'a Member, Vec<i32>)>,
-    unassigned: BTreeSet<i32>,
+    unassigned: SortedSet<i32>,
     each: usize,
     /// The number of members that may still get one partition more than `each`.
     extra: usize,
@@ -123,7 +126,7 @@ impl<'a> TopicState<'a> {
 pub(super) fn assign_ranges(topics: &BTreeMap<String, i32>, replicas: &ReplicaRacks, members: &[Member]) -> Assignment {
     let sorted = in_order(members);
     // Topics with the same subscribers and partition count stay co-partitioned, so that they can be joined.
-    let mut groups: BTreeMap<(Vec<&str>, i32), Vec<TopicState<'_>>> = BTreeMap::new();
+    let mut groups: SortedMap<(Vec<&str>, i32), Vec<TopicState<'_>>> = SortedMap::new();
     for state in topics.iter().filter_map(|(topic, &count)| TopicState::new(topic, count, &sorted)) {
         let ids = state.members.iter().map(|(member, _)| member.id.as_str()).collect();
         groups.entry((ids, state.count)).or_default().push(state);

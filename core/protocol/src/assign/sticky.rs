@@ -6,7 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use lab_common::{bug, hash::java_hash, id::TopicPartition};
+use lab_common::{
+    bug,
+    hash::java_hash,
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 
 use super::{Assignment, Member, Racks, ReplicaRacks, empty_assignment, general::General};
 
@@ -17,7 +22,7 @@ struct Computed {
     assignment: Assignment,
     /// The partitions that this assignment moves from one member to another, each with the ID of its new owner. The old
     /// owner may still be consuming them.
-    moving: BTreeMap<TopicPartition, String>,
+    moving: SortedMap<TopicPartition, String>,
 }
 
 /// Computes the cooperative-sticky assignment. A partition that changes owner is left unassigned: its old owner revokes
@@ -47,7 +52,7 @@ fn compute(topics: &BTreeMap<String, i32>, racks: &ReplicaRacks, members: &[Memb
         topics.iter().filter(|(t, _)| matches(t)).map(|(t, &n)| (t.clone(), n)).collect();
     let claims = Claims::of(&topics, members, eager);
     let racks = Racks::new(&topics, racks, members);
-    let sets: Vec<BTreeSet<&String>> = members.iter().map(|m| m.topics.iter().collect()).collect();
+    let sets: Vec<SortedSet<&String>> = members.iter().map(|m| m.topics.iter().collect()).collect();
     if sets.windows(2).all(|pair| pair[0] == pair[1]) {
         Constrained::new(&topics, members, &claims, &racks).build(&topics, &claims, &racks)
     } else {
@@ -71,7 +76,7 @@ impl Claims {
     /// With `eager`, the last claim that has a generation wins instead, as in Java's `StickyAssignor`.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
-        let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
+        let mut owners: SortedMap<TopicPartition, (String, i32)> = SortedMap::new();
         // The topic may have been recreated with fewer partitions.
         let exists = |p: &&TopicPartition| topics.get(&p.topic).is_some_and(|&count| (0..count).contains(&p.partition));
         for member in in_java_order(members) {
@@ -119,10 +124,10 @@ struct Constrained {
     assignment: Assignment,
     /// Maps each partition that was taken from a member over its quota to that member's ID. The ID is kept to tell
     /// later whether the partition really changed owner.
-    revoked: BTreeMap<TopicPartition, String>,
+    revoked: SortedMap<TopicPartition, String>,
     under_min: Vec<String>,
     exactly_min: VecDeque<String>,
-    moving: BTreeMap<TopicPartition, String>,
+    moving: SortedMap<TopicPartition, String>,
 }
 
 impl Constrained {
@@ -135,10 +140,10 @@ impl Constrained {
             over_min_expected: total % consumers,
             over_min: 0,
             assignment: empty_assignment(members),
-            revoked: BTreeMap::new(),
+            revoked: SortedMap::new(),
             under_min: Vec::new(),
             exactly_min: VecDeque::new(),
-            moving: BTreeMap::new(),
+            moving: SortedMap::new(),
         };
         for member in in_java_order(members) {
             builder.keep_owned(&member.id, claims, racks);
@@ -253,8 +258,8 @@ fn assign_general(topics: &BTreeMap<String, i32>, members: &[Member], claims: &C
     let assignment = General::assign(topics, &in_java_order(members), &claims.owned, racks);
     // `computePartitionsTransferringOwnership`: partitions added to one member and revoked from another.
     let revoked = members.iter().flat_map(|m| m.owned.iter().filter(|p| !assignment[&m.id].contains(p)));
-    let revoked: BTreeSet<&TopicPartition> = revoked.collect();
-    let mut moving = BTreeMap::new();
+    let revoked: SortedSet<&TopicPartition> = revoked.collect();
+    let mut moving = SortedMap::new();
     for member in members {
         for partition in assignment[&member.id].iter().filter(|p| !member.owned.contains(p) && revoked.contains(p)) {
             moving.insert(partition.clone(), member.id.clone());

@@ -1,6 +1,8 @@
 //! Parses and validates config values, with Kafka's error messages (Kafka: `ConfigDef.parseType`, its validators, and
 //! `ConfigException`).
 
+use lab_common::sorted::SortedSet;
+
 use super::table::{self, ConfigKey, Kind, Scope};
 
 /// A constraint on a config key's value beyond its type, such as a range or a set of allowed words.
@@ -194,7 +196,7 @@ impl ConfigKey {
         let mut items = items(raw);
         match self.limit {
             Limit::List { words, empty } => {
-                let mut seen = std::collections::BTreeSet::new();
+                let mut seen = SortedSet::new();
                 items.retain(|item| seen.insert(*item));
                 if items.is_empty() && !empty {
                     let words = words.map(|words| format!("[{}]", words.replace(',', ", ")));

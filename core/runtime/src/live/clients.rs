@@ -115,7 +115,10 @@ fn match_connections<'a>(
 
 #[cfg(test)]
 mod tests {
-    use lab_common::id::{NodeId, TopicPartition};
+    use lab_common::{
+        id::{NodeId, TopicPartition},
+        sorted::SortedSet,
+    };
 
     use super::*;
     use crate::{
@@ -171,7 +174,7 @@ mod tests {
         };
         let mut view = ClusterView { nodes: (1..).zip(brokers).map(node).collect(), ..ClusterView::default() };
         add_clients(&mut view);
-        let ids: std::collections::BTreeSet<NodeId> = view.consumers().map(|c| c.id).collect();
+        let ids: SortedSet<NodeId> = view.consumers().map(|c| c.id).collect();
         assert_eq!(ids.len(), view.consumers().count(), "each has an id of its own");
         let read = |c: &ConsumerView| {
             (c.member_id.clone(), c.positions.iter().map(|p| (p.name.partition, p.position)).collect())

@@ -3,9 +3,7 @@
 //! Burrow reads every offset commit, so it knows whether a consumer still commits an unchanged offset. Polling cannot
 //! see that, so here a partition is stalled if it has an owner, and stopped if it has none.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use strum::IntoStaticStr;
 
 use crate::{seam::Time, view::ClusterView};
@@ -72,12 +70,12 @@ impl LagStatus {
 }
 
 /// A group's sample of each partition, and whether a member owns that partition.
-type GroupSample = BTreeMap<TopicPartition, (LagSample, bool)>;
+type GroupSample = SortedMap<TopicPartition, (LagSample, bool)>;
 
 /// Samples every group of a cluster once per second, from which it judges their lag.
 #[derive(Clone, Debug, Default)]
 pub struct LagHistory {
-    seconds: BTreeMap<u64, BTreeMap<String, GroupSample>>,
+    seconds: SortedMap<u64, SortedMap<String, GroupSample>>,
 }
 
 impl LagHistory {
@@ -87,7 +85,7 @@ impl LagHistory {
         if self.seconds.contains_key(&second) {
             return;
         }
-        let ends: BTreeMap<_, _> =
+        let ends: SortedMap<_, _> =
             view.headline().into_iter().map(|it| (it.partition.name, it.high_watermark)).collect();
         let groups = view.groups().into_iter().map(|group| {
             let sample = |(name, committed): (TopicPartition, i64)| {

@@ -8,9 +8,10 @@ mod clients;
 mod lag;
 mod text;
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 
 pub use self::{
     catalog::METRICS,
@@ -185,7 +186,7 @@ impl Read {
 /// Returns each partition that `broker` leads, with the size of its ISR and its minimum (`Partition.effectiveMinIsr`).
 fn isr_sizes(broker: &BrokerView) -> impl Iterator<Item = (&TopicPartition, usize, usize)> {
     let topics = broker.stats.iter().flat_map(|stats| &stats.topics);
-    let minimums: BTreeMap<&str, usize> = topics.map(|it| (it.name.as_str(), it.min_insync_replicas)).collect();
+    let minimums: SortedMap<&str, usize> = topics.map(|it| (it.name.as_str(), it.min_insync_replicas)).collect();
     broker.replicas.iter().filter(|replica| replica.is_leader).filter_map(move |replica| {
         let min = *minimums.get(replica.name.topic.as_str())?;
         Some((&replica.name, replica.isr.len(), min.min(replica.followers.len() + 1)))
@@ -195,8 +196,8 @@ fn isr_sizes(broker: &BrokerView) -> impl Iterator<Item = (&TopicPartition, usiz
 /// Emits the lag of each committed offset whose partition has a leader among `sources`. Where a stale leader or
 /// coordinator is still running, the newer one counts.
 fn lags<'a>(sources: &[Source<'a>], emit: Emit<'_, 'a>) {
-    let mut groups: BTreeMap<&str, (NodeId, &GroupView)> = BTreeMap::new();
-    let mut leaders: BTreeMap<&TopicPartition, &ReplicaView> = BTreeMap::new();
+    let mut groups: SortedMap<&str, (NodeId, &GroupView)> = SortedMap::new();
+    let mut leaders: SortedMap<&TopicPartition, &ReplicaView> = SortedMap::new();
     if sources.iter().filter_map(|source| source.broker).all(|broker| broker.groups.is_empty()) {
         return;
     }

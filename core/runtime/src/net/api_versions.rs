@@ -1,7 +1,6 @@
 //! The versions of each API that a node supports (KIP-35; Kafka: `NodeApiVersions`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     release::Release,
     wire::{
@@ -21,7 +20,7 @@ pub fn assumed_version<R: Request>() -> i16 {
 
 /// The API versions that a node supports, as a map from API key to (minimum version, maximum version).
 #[derive(Clone, Debug)]
-pub(super) struct NodeApiVersions(BTreeMap<i16, (i16, i16)>);
+pub(super) struct NodeApiVersions(SortedMap<i16, (i16, i16)>);
 
 impl NodeApiVersions {
     /// Reads the versions that a node lists, without those that are newer than the client's own `release`.

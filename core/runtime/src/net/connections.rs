@@ -4,10 +4,13 @@
 
 mod throttling;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, EventId, NodeId};
+use lab_common::{
+    id::{ConnId, EventId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::api::Request;
 
 pub use self::throttling::Throttling;
@@ -29,7 +32,7 @@ const WAITING_MAX: usize = 128;
 /// A server's inbound connections. `C` is the server's own per-connection state.
 #[derive(Clone, Debug, Default)]
 pub struct Connections<C> {
-    conns: BTreeMap<ConnId, Connection<C>>,
+    conns: SortedMap<ConnId, Connection<C>>,
     /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
     /// The connections that have started a request (in `next_frame`) since `mute_busy` last ran. `mute_busy` stops
@@ -38,7 +41,7 @@ pub struct Connections<C> {
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, by listener and oldest first. Nothing is read
     /// from them while they wait. No queue is empty.
-    backlog: BTreeMap<ListenerName, VecDeque<ConnId>>,
+    backlog: SortedMap<ListenerName, VecDeque<ConnId>>,
     throttling: Throttling,
 }
 

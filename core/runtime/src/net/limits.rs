@@ -1,7 +1,8 @@
 //! Limits on accepted connections (KIP-308, KIP-402, KIP-612; Kafka: `ConnectionQuotas`).
 
-use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
+use std::{net::IpAddr, sync::Arc};
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::config::value::items;
 
 use crate::{
@@ -20,7 +21,7 @@ pub struct Limits {
     server: Option<u64>,
     per_second: Option<u64>,
     per_host: Option<u64>,
-    overrides: BTreeMap<String, u64>,
+    overrides: SortedMap<String, u64>,
     /// The server's listeners, in the order of `listeners`.
     listeners: Vec<ListenerLimits>,
 }
@@ -91,8 +92,8 @@ fn listener_names(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Vec
 }
 
 /// Parses `HOST:COUNT,...` into a limit per address.
-fn overrides(text: &str) -> BTreeMap<String, u64> {
-    let mut limits = BTreeMap::new();
+fn overrides(text: &str) -> SortedMap<String, u64> {
+    let mut limits = SortedMap::new();
     for (host, count) in items(text).into_iter().filter_map(|item| item.rsplit_once(':')) {
         let Ok(count) = count.trim().parse::<i64>() else { continue };
         limits.extend(addresses(host.trim()).map(|address| (address, count.max(0) as u64)));
@@ -139,8 +140,8 @@ pub(super) enum Admission {
 pub(super) struct Quotas {
     pub(super) limits: Limits,
     server: Usage,
-    by_listener: BTreeMap<ListenerName, Usage>,
-    by_host: BTreeMap<String, u64>,
+    by_listener: SortedMap<ListenerName, Usage>,
+    by_host: SortedMap<String, u64>,
     ip: IpQuotas,
 }
 

@@ -5,10 +5,11 @@
 //! collects the results with [`NetworkClient::take_events`]. Each tag is returned with either the response or an event
 //! that reports the request as lost.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::{ApiKey, Request},
     api_versions::ApiVersionsRequest,
@@ -79,7 +80,7 @@ pub struct ClientRequest {
 #[derive(Clone, Debug)]
 pub struct NetworkClient<T> {
     pub(super) settings: NetworkSettings,
-    pub(super) nodes: BTreeMap<NodeId, Node<T>>,
+    pub(super) nodes: SortedMap<NodeId, Node<T>>,
     next_correlation_id: i32,
     pub(super) rng: fastrand::Rng,
     pub(super) events: Vec<NetworkEvent<T>>,
@@ -98,7 +99,7 @@ impl<T> NetworkClient<T> {
     pub fn new(settings: NetworkSettings, rng: fastrand::Rng) -> Self {
         Self {
             settings,
-            nodes: BTreeMap::new(),
+            nodes: SortedMap::new(),
             next_correlation_id: 0,
             rng,
             events: Vec::new(),

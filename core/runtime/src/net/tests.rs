@@ -1,10 +1,13 @@
 //! Scripted network client tests. Each file in `core/testdata/net/*.txt` holds commands, `----`, and the expected
 //! output.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_common::{
+    id::{ConnId, Endpoint, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
@@ -34,10 +37,10 @@ struct World {
     disk: MemDisk,
     out: Outbox,
     now: Time,
-    conns: BTreeMap<NodeId, ConnId>,
+    conns: SortedMap<NodeId, ConnId>,
     /// For each node, the (correlation id, API version) of every request that the client has sent and the test has not
     /// responded to yet. The test needs both to build the response.
-    requests: BTreeMap<NodeId, VecDeque<(i32, i16)>>,
+    requests: SortedMap<NodeId, VecDeque<(i32, i16)>>,
 }
 
 impl World {
@@ -55,8 +58,8 @@ impl World {
             disk: MemDisk::new(),
             out: Outbox::new(NodeId(0), 0, false),
             now: Time::ZERO,
-            conns: BTreeMap::new(),
-            requests: BTreeMap::new(),
+            conns: SortedMap::new(),
+            requests: SortedMap::new(),
         }
     }
 

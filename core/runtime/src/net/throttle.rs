@@ -1,10 +1,8 @@
 //! The client's side of throttling: after a response with `throttle_time_ms`, it sends nothing to that node for that
 //! long (KIP-219; Kafka: `NetworkClient.maybeThrottle`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::{api::ApiKey, throttle::throttle_time_ms};
 
 use super::NetworkClient;
@@ -16,7 +14,7 @@ const SHOWN_MS: u64 = 2000;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Throttles {
     /// The end of each current throttle.
-    until: BTreeMap<NodeId, Time>,
+    until: SortedMap<NodeId, Time>,
     /// The latest throttle time, and when to stop showing it.
     latest: Option<(u64, Time)>,
     total_ms: u64,

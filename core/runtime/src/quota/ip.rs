@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 
 use super::{Window, meter::Meter};
 use crate::seam::Time;
@@ -16,7 +16,7 @@ pub(crate) struct IpQuotas {
     pub(crate) limits: BTreeMap<String, u64>,
     /// The limit of each other address.
     pub(crate) default: Option<u64>,
-    meters: BTreeMap<String, Meter>,
+    meters: SortedMap<String, Meter>,
     next_sweep_ms: u64,
 }
 

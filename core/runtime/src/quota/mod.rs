@@ -7,7 +7,7 @@ mod meter;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use lab_common::sorted::SortedMap;
 
 use self::meter::Meter;
 use crate::{reply::Reply, seam::Time};
@@ -45,7 +45,7 @@ pub enum Name<'a> {
 /// Values by user or by client id.
 #[derive(Clone, Debug, Default)]
 struct ByName<T> {
-    named: BTreeMap<String, T>,
+    named: SortedMap<String, T>,
     default: T,
     absent: T,
 }
@@ -73,7 +73,7 @@ pub struct QuotaManager {
     window: Window,
     /// The limits by user, then by client id. `None` if there are none.
     limits: Option<Box<ByName<ByName<Option<f64>>>>>,
-    meters: BTreeMap<(String, Vec<u8>), Meter>,
+    meters: SortedMap<(String, Vec<u8>), Meter>,
     next_sweep_ms: u64,
 }
 

@@ -1,8 +1,6 @@
 //! The parts of a group's view that only consumer groups (KIP-848) and share groups (KIP-932) have.
 
-use std::collections::BTreeMap;
-
-use lab_common::{id::TopicPartition, time::Time};
+use lab_common::{id::TopicPartition, sorted::SortedMap, time::Time};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
@@ -116,7 +114,7 @@ impl ClusterView {
     /// Returns the newest known state of each of a share group's partitions: the leader's, or else the stored one.
     pub fn share_partitions(&self, group: &str) -> Vec<SharePartitionView> {
         let brokers = self.nodes.iter().filter(|n| n.process != ProcessState::Down).filter_map(|n| n.broker.as_ref());
-        let mut newest: BTreeMap<&TopicPartition, &SharePartitionView> = BTreeMap::new();
+        let mut newest: SortedMap<&TopicPartition, &SharePartitionView> = SortedMap::new();
         for view in brokers.flat_map(|broker| &broker.share_partitions).filter(|view| view.group == group) {
             let known = newest.entry(&view.name).or_insert(view);
             if (view.leader_epoch, !view.is_stored) > (known.leader_epoch, !known.is_stored) {

@@ -1,8 +1,9 @@
 //! Cluster-wide state derived from the views of all nodes: the active controller, groups, clients and the headline.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{NodeId, NodeKind, TopicPartition};
+use lab_common::{
+    id::{NodeId, NodeKind, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -75,7 +76,7 @@ impl ClusterView {
 
     /// Returns every client connected to a live broker, grouped by client ID and host.
     pub fn connected_clients(&self) -> Vec<ConnectedClient> {
-        let mut clients: BTreeMap<NodeId, ConnectedClient> = BTreeMap::new();
+        let mut clients: SortedMap<NodeId, ConnectedClient> = SortedMap::new();
         for node in self.nodes.iter().filter(|node| node.process == ProcessState::Alive) {
             for conn in node.broker.iter().flat_map(|broker| &broker.clients) {
                 let id = ConnectedClient::id_of(&conn.client_id, &conn.address);
@@ -142,7 +143,7 @@ impl ClusterView {
                 }
             }
             let read = group.members.iter().flat_map(|m| &m.partitions).map(|p| &p.name);
-            let all: BTreeSet<&TopicPartition> = read.chain(group.committed.iter().map(|(name, _)| name)).collect();
+            let all: SortedSet<&TopicPartition> = read.chain(group.committed.iter().map(|(name, _)| name)).collect();
             let behind = all.into_iter().map(|name| {
                 let committed = group.committed.iter().find(|(p, _)| p == name).map_or(0, |&(_, offset)| offset);
                 (high_watermark(name) - committed).max(0)
@@ -160,7 +161,7 @@ impl ClusterView {
     /// Returns (coordinating broker, state) for every transactional ID. If two brokers claim to coordinate an ID, the
     /// one with the newer producer ID and epoch is returned.
     pub fn transactions(&self) -> impl Iterator<Item = (NodeId, &TransactionView)> {
-        let mut known: BTreeMap<&str, (NodeId, &TransactionView)> = BTreeMap::new();
+        let mut known: SortedMap<&str, (NodeId, &TransactionView)> = SortedMap::new();
         for node in self.nodes.iter().filter(|node| node.process != ProcessState::Down) {
             for t in node.broker.iter().flat_map(|broker| &broker.transactions) {
                 let newer = |(_, known): &(NodeId, &TransactionView)| {

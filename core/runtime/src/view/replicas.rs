@@ -1,9 +1,10 @@
 //! The view of one replica: its offsets, its last records and its followers.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use serde::{Deserialize, Serialize};
 
@@ -167,7 +168,7 @@ impl RecordView {
     /// Marks each transactional record in `tail` as committed or aborted, according to its producer's next marker. A
     /// record with no later marker stays open. `tail` must be in offset order.
     pub fn resolve_transactions(tail: &mut [Self]) {
-        let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
+        let mut ends: SortedMap<i64, InTransaction> = SortedMap::new();
         for record in tail.iter_mut().rev() {
             match record.transaction {
                 InTransaction::CommitMarker => _ = ends.insert(record.producer_id, InTransaction::Committed),

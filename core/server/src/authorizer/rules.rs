@@ -1,7 +1,6 @@
 //! The rules by which ACLs allow or deny an operation (Kafka: `StandardAuthorizerData`).
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::acl::{AclBinding, AclOperation, PatternType, Permission, ResourceKind, WILDCARD};
 
 use crate::metadata::acls::Acls;
@@ -42,7 +41,7 @@ impl Subject<'_> {
         let (allows, denies): (Vec<&AclBinding>, Vec<_>) = own
             .filter(|acl| [operation, AclOperation::All].contains(&acl.operation))
             .partition(|acl| acl.permission == Permission::Allow);
-        let denied: BTreeSet<(PatternType, &str)> = denies.iter().map(|acl| (acl.pattern_type, &*acl.name)).collect();
+        let denied: SortedSet<(PatternType, &str)> = denies.iter().map(|acl| (acl.pattern_type, &*acl.name)).collect();
         let is_usable = |acl: &&AclBinding| {
             let is_literal = acl.pattern_type == PatternType::Literal;
             let name = acl.name.as_str();

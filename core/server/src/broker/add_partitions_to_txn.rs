@@ -1,9 +1,7 @@
 //! AddPartitionsToTxn (`KafkaApis.handleAddPartitionsToTxnRequest`). Clients send one transaction per request. Brokers
 //! send several, and may request verification only.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -196,12 +194,12 @@ fn result_of(
 /// Returns the AddPartitionsToTxn results with each partition listed once, and without topics that have no partitions
 /// (Kafka: `AddPartitionsToTxnResponse.resultForTransaction`).
 fn deduplicate_results(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
-    let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();
+    let mut topics: SortedMap<String, SortedMap<i32, AddPartitionsToTxnPartitionResult>> = SortedMap::new();
     for topic in results.into_iter().filter(|topic| !topic.results_by_partition.is_empty()) {
         let parts = topic.results_by_partition.into_iter().map(|part| (part.partition_index, part));
         topics.entry(topic.name).or_default().extend(parts);
     }
-    let result = |(name, parts): (String, BTreeMap<_, _>)| AddPartitionsToTxnTopicResult {
+    let result = |(name, parts): (String, SortedMap<_, _>)| AddPartitionsToTxnTopicResult {
         name,
         results_by_partition: parts.into_values().collect(),
     };

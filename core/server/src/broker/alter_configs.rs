@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     authorize::Resource,
     config::value,
@@ -215,7 +216,7 @@ pub(super) fn merged<R: AlterRequest>(
     local_results: LocalResults,
     rest: Vec<ResourceResult>,
 ) -> R::Response {
-    let mut rest: BTreeMap<(i8, String), ResourceResult> =
+    let mut rest: SortedMap<(i8, String), ResourceResult> =
         rest.into_iter().map(|result| ((result.kind, result.name.clone()), result)).collect();
     let missing = |change: &ResourceChange| ResourceResult::new(change, Err((ErrorCode::UnknownServerError, None)));
     let one = |(change, local_results): (&ResourceChange, Option<ResourceResult>)| {

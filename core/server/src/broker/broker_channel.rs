@@ -1,10 +1,11 @@
 //! A channel for requests to brokers, including this one (Kafka: `InterBrokerSendThread`). When a broker's previous
 //! response arrives, all items queued for that broker are sent in one request.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{api::Request, frame::parse_response},
@@ -24,7 +25,7 @@ pub struct BrokerChannel<T> {
     network: NetworkClient<Vec<T>>,
     /// The name of the listener to connect to (`inter.broker.listener.name`).
     listener: String,
-    waiting: BTreeMap<NodeId, Vec<T>>,
+    waiting: SortedMap<NodeId, Vec<T>>,
     responses: Vec<BrokerResponse<T>>,
 }
 
@@ -60,7 +61,7 @@ impl<T> BrokerChannel<T> {
         let network =
             crate::security::log_in_to_brokers(NetworkClient::new(settings, fastrand::Rng::with_seed(0)), config);
         let listener = config.inter_broker_listener_name.clone();
-        Self { network, listener, waiting: BTreeMap::new(), responses: Vec::new() }
+        Self { network, listener, waiting: SortedMap::new(), responses: Vec::new() }
     }
 
     pub fn enqueue(&mut self, node: NodeId, item: T) {

@@ -1,8 +1,6 @@
 //! Per-connection client information: the client's identity and its last request. It is used only for display.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{api::ApiKey, api_versions::ApiVersionsRequest, frame::RequestHead};
 use lab_runtime::{
     seam::Time,
@@ -24,7 +22,7 @@ pub struct Client {
     /// The name and version of the client software, sent since ApiVersions v3 (KIP-511).
     software: String,
     /// The API version of this client's latest request to each API, keyed by API key.
-    versions: BTreeMap<i16, i16>,
+    versions: SortedMap<i16, i16>,
     requests: u64,
     last: Option<(i16, Time)>,
     /// The ID of the latest fetch session on this connection, or 0 if there is none. The broker uses the ID to look up

@@ -1,8 +1,7 @@
 //! Connects the coordinators to the broker. The broker reads and writes their logs, and notifies them of the partitions
 //! it leads (`CoordinatorLoaderImpl`, `CoordinatorPartitionWriter`, `BrokerMetadataPublisher.updateCoordinator`).
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::seam::Ctx;
 use lab_storage::log::Origin;
@@ -40,7 +39,7 @@ impl Broker {
             .filter(|p| p.leadership().is_some() && p.offline.is_none())
             .map(|p| (p.key.partition, p.leader_epoch(), p.log.log_start_offset()))
             .collect();
-        let mine: BTreeSet<i32> = led.iter().map(|&(partition, ..)| partition).collect();
+        let mine: SortedSet<i32> = led.iter().map(|&(partition, ..)| partition).collect();
         let (runtime, image) = S::runtime(self);
         let lost: Vec<i32> = runtime.contexts().map(|(partition, _)| partition).filter(|p| !mine.contains(p)).collect();
         for partition in lost {

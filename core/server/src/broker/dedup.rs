@@ -1,13 +1,13 @@
 //! Deduplicates the topics and partitions of a request. Kafka collects most requests into maps, so each entry appears
 //! once in the response. Each API decides what happens to a duplicate.
 
-use std::collections::BTreeMap;
+use lab_common::sorted::SortedMap;
 
 /// Detects repeated topics and partitions in a request by numbering them in order of first appearance. A repeat gets
 /// the same number again. Partitions are numbered within their topic.
 #[derive(Debug)]
 pub struct Deduplicator<Topic> {
-    places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
+    places: SortedMap<Topic, (usize, SortedMap<i32, usize>)>,
 }
 
 /// A partition's position in the deduplicated copy of a request's topic list. `topic` indexes the topics, and
@@ -22,14 +22,14 @@ pub struct Slot {
 
 impl<Topic> Default for Deduplicator<Topic> {
     fn default() -> Self {
-        Self { places: BTreeMap::new() }
+        Self { places: SortedMap::new() }
     }
 }
 
 impl<Topic: Ord> Deduplicator<Topic> {
     pub fn place(&mut self, topic: Topic, partition: i32) -> Slot {
         let topics = self.places.len();
-        let (topic, partitions) = self.places.entry(topic).or_insert_with(|| (topics, BTreeMap::new()));
+        let (topic, partitions) = self.places.entry(topic).or_insert_with(|| (topics, SortedMap::new()));
         let next = partitions.len();
         Slot { topic: *topic, partition: *partitions.entry(partition).or_insert(next) }
     }

@@ -1,8 +1,6 @@
 //! DescribeTopicPartitions: describes topics with pagination, including eligible leader replicas (KIP-966).
 
-use std::collections::BTreeSet;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedSet};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -68,7 +66,7 @@ impl Broker {
         let (from_topic, from_partition) =
             request.cursor.as_ref().map_or(("", 0), |c| (c.topic_name.as_str(), c.partition_index));
         let all = request.topics.is_empty();
-        let names: BTreeSet<&str> = if all {
+        let names: SortedSet<&str> = if all {
             image.topics().map(|t| t.name.as_str()).filter(|name| may(name)).collect()
         } else {
             request.topics.iter().map(|t| t.name.as_str()).filter(|name| may(name)).collect()
@@ -107,7 +105,7 @@ impl Broker {
             }
         }
         // Unauthorized topics are listed last, on every page up to their name.
-        let named: BTreeSet<&str> = request.topics.iter().map(|t| t.name.as_str()).collect();
+        let named: SortedSet<&str> = request.topics.iter().map(|t| t.name.as_str()).collect();
         let denied = named.into_iter().filter(|&name| name >= from_topic && !may(name));
         response.topics.extend(denied.map(|name| DescribeTopicPartitionsResponseTopic {
             error_code: ErrorCode::TopicAuthorizationFailed.code(),

@@ -1,9 +1,10 @@
 //! DescribeLogDirs and AlterReplicaLogDirs (KIP-113, KIP-827; Kafka:
 //! `ReplicaManager.describeLogDirs`, `alterReplicaLogDirs`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -66,7 +67,7 @@ impl Api for AlterReplicaLogDirsRequest {
             return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         // If a replica is listed under two directories, the last one wins.
-        let mut requested: BTreeMap<String, BTreeMap<i32, Option<usize>>> = BTreeMap::new();
+        let mut requested: SortedMap<String, SortedMap<i32, Option<usize>>> = SortedMap::new();
         for dir in self.dirs {
             let to = broker.replicas.dirs.iter().position(|known| known.path == dir.path);
             for topic in dir.topics {
@@ -114,7 +115,7 @@ impl Broker {
             return DescribeLogDirsResult { error_code: ErrorCode::KafkaStorageError.code(), ..result };
         }
         let size = |bytes: u64| i64::try_from(bytes).unwrap_or(i64::MAX);
-        let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
+        let mut topics: SortedMap<&str, Vec<DescribeLogDirsPartition>> = SortedMap::new();
         for partition in described {
             let end = partition.log.log_end_offset();
             let (bytes, offset_lag, is_future_key) = match self.replicas.future_of(partition) {
@@ -142,7 +143,7 @@ impl Broker {
 
     /// Returns the requested partitions that this broker hosts, without duplicates.
     fn requested_partitions(&self, topics: &[DescribableLogDirTopic]) -> Vec<&Partition> {
-        let keys: BTreeSet<PartitionKey> = topics
+        let keys: SortedSet<PartitionKey> = topics
             .iter()
             .filter_map(|topic| Some((self.image.topic_id(&topic.topic)?, &topic.partitions)))
             .flat_map(|(topic_id, indexes)| indexes.iter().map(move |&partition| PartitionKey { topic_id, partition }))

@@ -1,8 +1,9 @@
 //! Metadata: lists the brokers, topics and partition leaders, and auto-creates missing topics (`KRaftMetadataCache`,
 //! `AutoTopicCreationManager`).
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::{
     authorize::{Operation, Resource},
     wire::{
@@ -220,7 +221,7 @@ fn requested_topics(
         return Err((ErrorCode::UnknownServerError, topics));
     }
     let topics = topics.into_iter().filter(|t| !by_id || !t.topic_id.is_zero());
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let by_one = topics.map(|t| MetadataRequestTopic { name: t.name.filter(|_| !by_id), ..t });
     Ok(by_one.filter(|t| seen.insert((t.name.clone(), t.topic_id))).collect())
 }

@@ -68,12 +68,12 @@ mod view;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
-use lab_common::id::Token;
+use lab_common::{
+    id::Token,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::config::NodeConfig;
 pub use lab_runtime::reply::Reply;
 use lab_runtime::{
@@ -139,9 +139,9 @@ pub struct Broker {
     /// Set with `remote.log.storage.system.enable`.
     remote: Option<Box<remote::Remote>>,
     /// The Produce requests whose records a background job is validating, keyed by the ID (token) of that job.
-    validating: BTreeMap<Token, PendingValidation>,
+    validating: SortedMap<Token, PendingValidation>,
     /// The config changes whose TLS stores a background job is checking, keyed by the token of that job.
-    checking_stores: BTreeMap<Token, alter_configs::PendingChange>,
+    checking_stores: SortedMap<Token, alter_configs::PendingChange>,
 
     producer_ids: ProducerIds,
     groups: GroupCoordinator,
@@ -151,7 +151,7 @@ pub struct Broker {
     lifecycle: Lifecycle,
     channels: ControllerChannels,
     /// Topics with an auto-creation request in flight.
-    creating: BTreeSet<String>,
+    creating: SortedSet<String>,
     shutdown: Option<Shutdown>,
 
     conns: Connections<Client>,
@@ -187,15 +187,15 @@ impl Broker {
             authorizer: Authorizer::new(&config),
             replicas,
             remote: remote::Remote::new(&config),
-            validating: BTreeMap::new(),
-            checking_stores: BTreeMap::new(),
+            validating: SortedMap::new(),
+            checking_stores: SortedMap::new(),
             producer_ids: ProducerIds::default(),
             groups: GroupCoordinator::new(Arc::clone(&config), now),
             transactions: Transactions::new(&config, now),
             shares: Shares::new(&config),
             lifecycle: Lifecycle::new(&config, previous_broker_epoch, now),
             channels: ControllerChannels::new(&config),
-            creating: BTreeSet::new(),
+            creating: SortedSet::new(),
             shutdown: None,
             conns: Connections::default(),
             quotas: AppliedQuotas::default(),

@@ -1,12 +1,11 @@
 //! Replays the metadata log on the broker and publishes the changes to its replicas (Kafka: `MetadataLoader`,
 //! `BrokerMetadataPublisher`).
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use lab_common::{
     bug,
     id::{ConnId, NodeId, Uuid},
+    sorted::SortedSet,
 };
 use lab_runtime::{
     seam::{Ctx, Input, Time},
@@ -65,10 +64,10 @@ impl Component for ObserverComponent {
 /// update only the affected replicas and coordinators.
 #[derive(Debug, Default)]
 pub(super) struct Delta {
-    partitions: BTreeSet<PartitionKey>,
-    brokers: BTreeSet<NodeId>,
+    partitions: SortedSet<PartitionKey>,
+    brokers: SortedSet<NodeId>,
     /// Topics whose configuration changed.
-    configured: BTreeSet<String>,
+    configured: SortedSet<String>,
     /// Whether a broker config changed, which may change the defaults that topics inherit.
     brokers_configured: bool,
     pub deleted: Vec<(String, Uuid)>,

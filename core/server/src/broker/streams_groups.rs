@@ -1,8 +1,7 @@
 //! The APIs of streams groups, and the creation of their internal topics (KIP-1071;
 //! `KafkaApis.handleStreamsGroupHeartbeat` and its siblings). The protocol logic is in `group::modern::streams`.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -100,7 +99,7 @@ impl Broker {
 
     fn check_streams_heartbeat(&self, reply: &Reply, request: &StreamsGroupHeartbeatRequest) -> Result<(), GroupError> {
         self.check_streams_group(reply, &request.group_id)?;
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let subtopologies = request.topology.iter().flat_map(|it| &it.subtopologies);
         let all = subtopologies.flat_map(|it| {
             topics(

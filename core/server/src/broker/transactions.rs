@@ -1,14 +1,12 @@
 //! Connects the transaction coordinator to the broker. Drives the coordinator, its marker channel and the verifier, and
 //! handles the transactional requests (`KafkaApis`).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use lab_common::{
     id::{ConnId, TopicPartition},
     pattern::Pattern,
+    sorted::SortedMap,
 };
 use lab_protocol::{
     authorize::Resource,
@@ -67,10 +65,10 @@ pub(super) struct Transactions {
     /// belongs to a producer's transaction.
     pub verifier: Verifier,
     /// The WriteTxnMarkers requests in progress on this broker, by the connection on which each arrived.
-    pub marking: BTreeMap<ConnId, PendingMarkers>,
+    pub marking: SortedMap<ConnId, PendingMarkers>,
     /// The AddPartitionsToTxn requests that are waiting for the transaction coordinator. The key is an ID generated
     /// from the counter `last_adding`.
-    pub adding: BTreeMap<u64, PendingAddPartitions>,
+    pub adding: SortedMap<u64, PendingAddPartitions>,
     pub last_adding: u64,
 }
 
@@ -80,8 +78,8 @@ impl Transactions {
             coordinator: TransactionCoordinator::new(Arc::clone(config), now),
             markers: MarkerChannel::new(config),
             verifier: Verifier::new(config),
-            marking: BTreeMap::new(),
-            adding: BTreeMap::new(),
+            marking: SortedMap::new(),
+            adding: SortedMap::new(),
             last_adding: 0,
         }
     }
@@ -276,7 +274,7 @@ impl Api for ListTransactionsRequest {
             let matches = |id: &str| pattern.as_ref().is_none_or(|pattern| pattern.matches(id)) && may_know(id);
             broker.transactions.coordinator.list(&self, ctx.now.wall_ms, matches)
         });
-        let mut seen = BTreeMap::new();
+        let mut seen = SortedMap::new();
         let unknown =
             |state: &String| state.parse::<TransactionState>().is_err() && seen.insert(state.clone(), ()).is_none();
         let response = match listed {

@@ -1,11 +1,12 @@
 //! Sends transaction markers to partition leaders (`TransactionMarkerChannelManager`,
 //! `TransactionMarkerRequestCompletionHandler`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use lab_common::{
     bug,
     id::{ConnId, NodeId, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -130,7 +131,7 @@ impl Broker {
         else {
             return false;
         };
-        let mut by_leader: BTreeMap<Option<NodeId>, BTreeSet<TopicPartition>> = BTreeMap::new();
+        let mut by_leader: SortedMap<Option<NodeId>, BTreeSet<TopicPartition>> = SortedMap::new();
         let mut gone = BTreeSet::new();
         for partition in &markers.partitions {
             let known = self.image.topic(&partition.topic).and_then(|topic| topic.partitions.get(&partition.partition));
@@ -195,7 +196,7 @@ impl Broker {
 
 fn request(all: &[LeaderMarkers]) -> WriteTxnMarkersRequest {
     let marker = |LeaderMarkers { markers, coordinator_epoch }: &LeaderMarkers| {
-        let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
         for partition in &markers.partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition);
         }
@@ -214,8 +215,8 @@ fn request(all: &[LeaderMarkers]) -> WriteTxnMarkersRequest {
 }
 
 /// Returns the error codes of a WriteTxnMarkers response, by (producer ID, partition).
-fn errors(response: WriteTxnMarkersResponse) -> BTreeMap<(i64, TopicPartition), ErrorCode> {
-    let mut errors = BTreeMap::new();
+fn errors(response: WriteTxnMarkersResponse) -> SortedMap<(i64, TopicPartition), ErrorCode> {
+    let mut errors = SortedMap::new();
     for marker in response.markers {
         for topic in marker.topics {
             for part in topic.partitions {

@@ -2,11 +2,10 @@
 //! appending a transaction's first batch to a partition, the leader checks with the coordinator that the partition is
 //! in the transaction. For clients that do not add partitions themselves, the leader adds it.
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     bug,
     id::{ConnId, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -99,7 +98,7 @@ impl Verifier {
     }
 }
 
-type Errors = BTreeMap<TopicPartition, ErrorCode>;
+type Errors = SortedMap<TopicPartition, ErrorCode>;
 
 impl Broker {
     /// Appends a Produce request's batches, verifying their transaction first if needed. On a transaction's first write
@@ -276,8 +275,8 @@ fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
 
 /// Returns the producer with the highest epoch for each transactional ID in `items`. Only that producer needs
 /// verification, because older epochs are fenced.
-fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
-    let mut newest: BTreeMap<String, Producer> = BTreeMap::new();
+fn newest(items: &[Verification]) -> SortedMap<String, Producer> {
+    let mut newest: SortedMap<String, Producer> = SortedMap::new();
     for Verification { transactional_id, producer, .. } in items {
         let known = newest.entry(transactional_id.clone()).or_insert(*producer);
         if known.epoch < producer.epoch {
@@ -293,7 +292,7 @@ fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
 fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
         let of_it = items.iter().filter(|item| item.transactional_id == transactional_id && item.producer == producer);
-        let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
         let mut verify_only = true;
         for item in of_it {
             verify_only &= item.supports != SupportedOperation::ImplicitPartitions;
@@ -319,7 +318,7 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
 
 /// Decodes a coordinator's AddPartitionsToTxn response into each partition's error code, by transactional ID. Returns
 /// `Err` if the whole request failed or no response arrived.
-fn read(outcome: &BrokerResponse<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
+fn read(outcome: &BrokerResponse<Verification>) -> Result<SortedMap<String, Errors>, ErrorCode> {
     let response = outcome.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(response.error_code) {
         ErrorCode::None => {}

@@ -1,9 +1,10 @@
 //! WriteTxnMarkers: appends a commit or abort marker to partitions that this broker leads. For `__consumer_offsets`,
 //! the group coordinator writes the marker (`KafkaApis.handleWriteTxnMarkersRequest`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{ConnId, TopicPartition};
+use lab_common::{
+    id::{ConnId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -127,7 +128,7 @@ impl Guarded for WriteTxnMarkersRequest {
     fn reject(&self, _version: i16, error: ErrorCode) -> WriteTxnMarkersResponse {
         // The response covers the last marker of each producer, even one without partitions
         // (`WriteTxnMarkersRequest.getErrorResponse`).
-        let last: BTreeMap<_, _> = self.markers.iter().map(|marker| (marker.producer_id, marker)).collect();
+        let last: SortedMap<_, _> = self.markers.iter().map(|marker| (marker.producer_id, marker)).collect();
         let markers = last.into_iter().map(|(producer_id, marker)| {
             let parts = marker.topics.iter().flat_map(|topic| {
                 let partitions =

@@ -1,9 +1,7 @@
 //! The ACL APIs on a controller, and the initial load of its authorizer (KIP-801; Kafka: `AclApis`, `AclControlManager`).
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedSet};
 use lab_protocol::{
     acl::{AclBinding, AclFilter, AclOperation, Cidr, PatternType, Permission, ResourceKind},
     wire::{
@@ -64,7 +62,7 @@ impl Command for CreateAclsRequest {
             return self.reject(ErrorCode::UnknownServerError).into();
         }
         let mut batch = Batch::default();
-        let mut created = BTreeSet::new();
+        let mut created = SortedSet::new();
         let mut results = Vec::new();
         for acl in &requested {
             let error = acl.validate().map_err(|why| (ErrorCode::InvalidRequest, why));
@@ -89,7 +87,7 @@ impl Command for CreateAclsRequest {
 
 impl Command for DeleteAclsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
-        let mut removed = BTreeSet::new();
+        let mut removed = SortedSet::new();
         let mut filter_results = Vec::new();
         for filter in self.filters.iter().map(AclFilter::from) {
             if let Some(why) = unknown_part(&filter) {

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     alter_client_quotas::{
         AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData, ResponseEntityData,
@@ -40,7 +41,7 @@ impl Command for AlterClientQuotasRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let mut batch = Batch::default();
         let mut responses: Vec<(RequestedEntity, Result<(), ApiError>)> = Vec::new();
-        let mut places: BTreeMap<RequestedEntity, usize> = BTreeMap::new();
+        let mut places: SortedMap<RequestedEntity, usize> = SortedMap::new();
         for entry in &self.entries {
             let requested = normalize_entity(&entry.entity);
             let keys_repeat = repeats(&entry.ops);
@@ -78,7 +79,7 @@ impl Command for AlterClientQuotasRequest {
 /// If a type appears twice, the last one wins.
 fn normalize_entity(entity: &[EntityData]) -> RequestedEntity {
     let rank = |name: &str| EntityType::from_name(name).map_or((1, None), |kind| (0, Some(kind)));
-    let parts: BTreeMap<_, _> =
+    let parts: SortedMap<_, _> =
         entity.iter().map(|e| ((rank(&e.entity_type), e.entity_type.as_str()), e.entity_name.clone())).collect();
     parts.into_iter().map(|((_, kind), name)| (kind.to_owned(), name)).collect()
 }

@@ -2,9 +2,13 @@
 //! `ConfigurationControlManager`, `ControllerConfigurationValidator`). Broker-specific validation has already happened
 //! on the forwarding broker.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use lab_common::{hash::hash_map_slot, id::NodeId};
+use lab_common::{
+    hash::hash_map_slot,
+    id::NodeId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::{Operation, Resource},
     config::{
@@ -86,7 +90,7 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
         return error_response(request, ErrorCode::UnknownServerError).into();
     }
     let repeated = repeated(&changes);
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let mut batch = Batch::default();
     let mut results = Vec::new();
     for change in &changes {
@@ -157,7 +161,7 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 }
 
 /// The changes to one resource's configuration, as a map from config key to new value. `None` deletes the key.
-type Changes = BTreeMap<String, Option<String>>;
+type Changes = SortedMap<String, Option<String>>;
 
 /// Returns the config keys that `change` modifies on `resource`, with their new values. If `whole` is set, as for
 /// AlterConfigs, keys that the request omits are returned as deletions.
@@ -179,7 +183,7 @@ fn changed(
         changes.retain(|key, value| current.get(key) != value.as_ref());
     }
     if whole {
-        let requested: BTreeSet<&str> = change.keys.iter().map(|key| key.name.as_str()).collect();
+        let requested: SortedSet<&str> = change.keys.iter().map(|key| key.name.as_str()).collect();
         let gone = current.keys().filter(|key| !requested.contains(key.as_str()));
         changes.extend(gone.map(|key| (key.clone(), None)));
     }
@@ -315,8 +319,8 @@ pub(super) fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,
     inherited: impl Fn(&ConfigKey) -> Option<String>,
-) -> Result<BTreeMap<&'static str, String>, ApiError> {
-    let mut values = BTreeMap::new();
+) -> Result<SortedMap<&'static str, String>, ApiError> {
+    let mut values = SortedMap::new();
     for key in table::keys(scope) {
         let value = match all.get(key.name) {
             Some(value) => Some(key.parse(value).or_else(|message| error(ErrorCode::InvalidConfig, message))?),

@@ -1,8 +1,9 @@
 //! DeleteTopics (key 20): deletes topics by name or, since version 6, by ID (Kafka: `ControllerApis.deleteTopics`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::Uuid;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::{Operation, Resource},
     wire::{
@@ -66,12 +67,12 @@ fn find_deletable<'a>(
     names: &Provided<&str>,
     ids: Provided<Uuid>,
     responses: &mut Vec<DeletableTopicResult>,
-) -> BTreeMap<Uuid, &'a TopicImage> {
+) -> SortedMap<Uuid, &'a TopicImage> {
     let has_cluster_access = state.allows_quietly(Operation::Delete, Resource::Cluster);
     let may = |operation, name: &str| has_cluster_access || state.allows(operation, Resource::Topic(name));
     let denied = ErrorCode::TopicAuthorizationFailed;
     // Resolve IDs first, then names. A topic given by both its name and its ID is rejected.
-    let mut found = BTreeMap::new();
+    let mut found = SortedMap::new();
     for id in ids.once {
         match state.image.topic_by_id(id) {
             Some(topic) if may(Operation::Delete, &topic.name) => _ = found.insert(id, topic),
@@ -115,13 +116,13 @@ fn not_deleted(name: Option<&str>, topic_id: Uuid, code: ErrorCode, message: Opt
 /// The topic names, or the topic IDs, in a DeleteTopics request. `once` holds those listed exactly once, and `repeated`
 /// holds the duplicates, which are rejected.
 struct Provided<T> {
-    once: BTreeSet<T>,
-    repeated: BTreeSet<T>,
+    once: SortedSet<T>,
+    repeated: SortedSet<T>,
 }
 
 impl<T: Ord + Copy> Provided<T> {
     fn new() -> Self {
-        Self { once: BTreeSet::new(), repeated: BTreeSet::new() }
+        Self { once: SortedSet::new(), repeated: SortedSet::new() }
     }
 
     fn add(&mut self, item: T) {

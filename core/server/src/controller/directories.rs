@@ -5,9 +5,10 @@
 //! a replica to the reserved directory `LOST` instead, because a broker with one directory reports no assignments, not
 //! even after its disk was replaced.
 
-use std::collections::BTreeSet;
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedSet,
+};
 use lab_protocol::wire::{
     assign_replicas_to_dirs::{
         AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ResponseDirectoryData, ResponsePartitionData,
@@ -37,7 +38,7 @@ impl Command for AssignReplicasToDirsRequest {
             Err(error) => return self.reject(error).into(),
         };
         let mut batch = Batch::default();
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut decide = |directory: Uuid, topic_id: Uuid, index: i32| {
             let topic = state.image.topic_by_id(topic_id).ok_or(ErrorCode::UnknownTopicId)?;
             let partition = topic.partitions.get(&index).ok_or(ErrorCode::UnknownTopicOrPartition)?;

@@ -1,7 +1,8 @@
 //! Validates the configs of a consumer group, share group or streams group (Kafka: `GroupConfig.validate`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::{
     config::{
         table::{self, Scope},
@@ -35,7 +36,7 @@ pub(super) fn check(all: &BTreeMap<String, String>, state: &State<'_>) -> Result
         return reject(format!("Unknown group config name: {unknown}"));
     }
     let tags = all.get(TAGS).map(|tags| value::items(tags)).unwrap_or_default();
-    if tags.iter().collect::<BTreeSet<_>>().len() < tags.len() {
+    if tags.iter().collect::<SortedSet<_>>().len() < tags.len() {
         return reject(format!("{TAGS} must not contain duplicate tag keys."));
     }
     let values = values_of(Scope::Group, all, |key| configs::inherited(state.image, key, state.config))?;

@@ -4,11 +4,10 @@
 //! eighth of that time, so fencing happens slightly after the timeout (Kafka: `BrokerHeartbeatTracker`,
 //! `QuorumController.maybeFenceStaleBroker`).
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     bug,
     id::{EventId, NodeId, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
@@ -48,7 +47,7 @@ pub(super) struct Session {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    brokers: BTreeMap<NodeId, Session>,
+    brokers: SortedMap<NodeId, Session>,
 }
 
 impl Sessions {

@@ -3,9 +3,10 @@
 //!
 //! It is derived from the active controller's image and updated with each record.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 
 use crate::metadata::{
     image::{Change, MetadataImage, TopicImage},
@@ -18,15 +19,15 @@ pub(super) type Key = (Uuid, i32);
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Index {
     /// For each broker, the partitions whose ISR or eligible leader replicas (ELR) include that broker.
-    members: BTreeMap<NodeId, BTreeSet<Key>>,
+    members: SortedMap<NodeId, SortedSet<Key>>,
     /// For each broker ID, the partitions that the broker leads. Leaderless partitions are stored under the key
     /// [`NO_LEADER`].
-    led: BTreeMap<i32, BTreeSet<Key>>,
+    led: SortedMap<i32, SortedSet<Key>>,
     /// The partitions that are not led by their preferred replica, including leaderless ones.
-    imbalanced: BTreeSet<Key>,
+    imbalanced: SortedSet<Key>,
     /// Topic names that contain `.` or `_`, grouped to detect collisions. Metric names treat the two characters alike,
     /// so the key is the topic name with each `.` replaced by `_`.
-    alike: BTreeMap<String, BTreeSet<String>>,
+    alike: SortedMap<String, SortedSet<String>>,
 }
 
 impl Index {
@@ -136,7 +137,7 @@ impl Index {
     }
 }
 
-fn take<K: Ord>(sets: &mut BTreeMap<K, BTreeSet<Key>>, of: &K, key: Key) {
+fn take<K: Ord>(sets: &mut SortedMap<K, SortedSet<Key>>, of: &K, key: Key) {
     if let Some(set) = sets.get_mut(of) {
         set.remove(&key);
         if set.is_empty() {

@@ -1,8 +1,7 @@
 //! ListPartitionReassignments (key 46): lists the ongoing reassignments of all or selected partitions (KIP-455; Kafka:
 //! `ReplicationControlManager.listPartitionReassignments`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     error::ErrorCode,
     list_partition_reassignments::{
@@ -19,7 +18,7 @@ impl Command for ListPartitionReassignmentsRequest {
         let image = state.image;
         let topics: Vec<OngoingTopicReassignment> = match &self.topics {
             None => {
-                let mut partitions: BTreeMap<_, Vec<i32>> = BTreeMap::new();
+                let mut partitions: SortedMap<_, Vec<i32>> = SortedMap::new();
                 image.reassigning().for_each(|(id, partition)| partitions.entry(id).or_default().push(partition));
                 let known = partitions.iter().filter_map(|(&id, chosen)| Some((image.topic_by_id(id)?, chosen)));
                 known.filter_map(|(topic, chosen)| ongoing(topic, chosen)).collect()

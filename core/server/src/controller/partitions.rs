@@ -1,9 +1,10 @@
 //! Helpers for creating partitions: assignment validation, and the initial leader and ISR (Kafka:
 //! `ReplicationControlManager.buildPartitionRegistration`, `validateManualPartitionAssignment`).
 
-use std::collections::BTreeSet;
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedSet,
+};
 use lab_protocol::release::Release;
 use lab_protocol::wire::error::ErrorCode;
 
@@ -109,7 +110,7 @@ pub(super) fn new_partition(replicas: Vec<NodeId>, state: &State<'_>) -> Option<
 }
 
 /// Returns the items that appear more than once.
-pub(super) fn repeated<'a, T: Ord + Copy + 'a>(items: impl IntoIterator<Item = &'a T>) -> BTreeSet<T> {
-    let mut seen = BTreeSet::new();
+pub(super) fn repeated<'a, T: Ord + Copy + 'a>(items: impl IntoIterator<Item = &'a T>) -> SortedSet<T> {
+    let mut seen = SortedSet::new();
     items.into_iter().copied().filter(|item| !seen.insert(*item)).collect()
 }

@@ -4,9 +4,7 @@
 //! broker further on, so that leaders spread evenly. The first replica is never on a fenced broker; the others may be,
 //! if the unfenced brokers run out.
 
-use std::collections::BTreeMap;
-
-use lab_common::{id::NodeId, random};
+use lab_common::{id::NodeId, random, sorted::SortedMap};
 use lab_protocol::wire::error::ErrorCode;
 
 use super::api::{ApiError, State, error};
@@ -86,7 +84,7 @@ impl Ring {
 
 impl Racks {
     fn new(state: &mut State<'_>) -> Self {
-        let mut by_name: BTreeMap<Option<String>, Rack> = BTreeMap::new();
+        let mut by_name: SortedMap<Option<String>, Rack> = SortedMap::new();
         let mut total = 0;
         let mut unfenced = 0;
         // Brokers are iterated in ID order, so the rings are sorted.

@@ -1,11 +1,10 @@
 //! BrokerRegistration (key 62): registers a broker and assigns its broker epoch (KIP-631; Kafka:
 //! `ClusterControlManager.registerBroker`).
 
-use std::collections::BTreeSet;
-
 use lab_common::{
     bug,
     id::{NodeId, Uuid},
+    sorted::SortedSet,
 };
 use lab_protocol::wire::{
     broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse},
@@ -79,7 +78,7 @@ fn check(
     if request.is_migrating_zk_broker {
         return Err(ErrorCode::BrokerIdNotRegistered);
     }
-    let dirs: BTreeSet<Uuid> = request.log_dirs.iter().copied().collect();
+    let dirs: SortedSet<Uuid> = request.log_dirs.iter().copied().collect();
     let of_another =
         |b: &BrokerRegistration| b.id.0 != request.broker_id && b.log_dirs.iter().any(|d| dirs.contains(d));
     if dirs.is_empty()

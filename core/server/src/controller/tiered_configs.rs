@@ -1,10 +1,14 @@
 //! Validates a topic's settings for tiered storage (KIP-405, KIP-950; `LogConfig.validateTopicLogConfigValues`).
 
-use std::collections::BTreeMap;
+use lab_common::sorted::SortedMap;
 
 /// Checks a topic's effective `values`, and returns Kafka's message if they conflict. `was_tiered` is the topic's
 /// current `remote.storage.enable`.
-pub(super) fn check(values: &BTreeMap<&str, String>, was_tiered: bool, has_remote_storage: bool) -> Result<(), String> {
+pub(super) fn check(
+    values: &SortedMap<&str, String>,
+    was_tiered: bool,
+    has_remote_storage: bool,
+) -> Result<(), String> {
     let text = |key: &str| values.get(key).map_or("", String::as_str);
     let number = |key: &str| text(key).parse::<i64>().unwrap_or_default();
     if text("remote.storage.enable") != "true" {

@@ -2,8 +2,9 @@
 //! `FeatureControlManager.updateFeatures`). A level is finalized only if every broker and controller supports it. Kafka
 //! Lab supports only the levels that it implements: see `metadata::features`.
 
-use std::{collections::BTreeMap, ops::RangeInclusive};
+use std::ops::RangeInclusive;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     error::ErrorCode,
     metadata_records::{FeatureLevelRecord, NoOpRecord},
@@ -37,7 +38,7 @@ const DISABLED: RangeInclusive<i16> = 0..=0;
 impl Command for UpdateFeaturesRequest {
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         // If a feature is listed twice, the last entry wins.
-        let updates: BTreeMap<&str, (i16, i8)> = self
+        let updates: SortedMap<&str, (i16, i8)> = self
             .feature_updates
             .iter()
             .map(|u| (u.feature.as_str(), (u.max_version_level, if version == 0 { UPGRADE } else { u.upgrade_type })))

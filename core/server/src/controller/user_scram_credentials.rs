@@ -1,7 +1,6 @@
 //! AlterUserScramCredentials (key 51, KIP-554, KIP-900; Kafka: `ScramControlManager`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::security::{
     Mechanism,
     scram::{MAX_ITERATIONS, MIN_ITERATIONS, keys},
@@ -33,7 +32,7 @@ impl Command for AlterUserScramCredentialsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let deletions = self.deletions.iter().map(|d| (&d.name, Change::Delete(d.mechanism)));
         let upsertions = self.upsertions.iter().map(|u| (&u.name, Change::Upsert(u)));
-        let mut changes: BTreeMap<&String, Result<Change<'_>, ApiError>> = BTreeMap::new();
+        let mut changes: SortedMap<&String, Result<Change<'_>, ApiError>> = SortedMap::new();
         for (name, change) in deletions.chain(upsertions) {
             let result = match changes.get(name) {
                 // Keep the first error for each user.

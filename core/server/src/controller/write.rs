@@ -1,8 +1,9 @@
 //! The batch of records that a decision produces, and the trace events that explain it.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{EventId, NodeId, TopicPartition, Uuid};
+use lab_common::{
+    id::{EventId, NodeId, TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     seam::Outbox,
     trace::{Elected, EventKind, SecurityEvent},
@@ -130,7 +131,7 @@ impl Batch {
     /// Emits trace events for the `changes` to topics, partitions, configs, features and quotas, and for brokers that
     /// were unregistered. Other changes to brokers are traced by `trace_broker`.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
-        let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
+        let mut new_partitions: SortedMap<Uuid, i32> = SortedMap::new();
         for change in changes {
             if let Change::Partition { topic_id, before: None, .. } = change {
                 *new_partitions.entry(*topic_id).or_default() += 1;

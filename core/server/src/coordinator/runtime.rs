@@ -2,8 +2,9 @@
 //! and log events, and the service (such as `GroupCoordinator`) submits operations. Each partition's loading and
 //! pending writes are in `context.rs`.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode},
@@ -17,14 +18,14 @@ use crate::metadata::image::MetadataImage;
 pub struct CoordinatorRuntime<S: CoordinatorShard> {
     config: Arc<NodeConfig>,
     rng: fastrand::Rng,
-    contexts: BTreeMap<i32, CoordinatorContext<S>>,
+    contexts: SortedMap<i32, CoordinatorContext<S>>,
     timers: Timers<S::Timer>,
     effects: Vec<Effect<S>>,
 }
 
 impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     pub fn new(config: Arc<NodeConfig>, rng: fastrand::Rng) -> Self {
-        Self { config, rng, contexts: BTreeMap::new(), timers: Timers::default(), effects: Vec::new() }
+        Self { config, rng, contexts: SortedMap::new(), timers: Timers::default(), effects: Vec::new() }
     }
 
     // --- Operations from the service ---

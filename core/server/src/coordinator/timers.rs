@@ -1,19 +1,20 @@
 //! Coordinator timers, keyed by partition and name. Setting a timer again reschedules it (`CoordinatorTimer`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::EventId;
+use lab_common::{
+    id::EventId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::seam::Time;
 
 #[derive(Clone, Debug)]
 pub struct Timers<Name> {
-    by_name: BTreeMap<(i32, Name), (Time, Option<EventId>)>,
-    due: BTreeSet<(Time, (i32, Name))>,
+    by_name: SortedMap<(i32, Name), (Time, Option<EventId>)>,
+    due: SortedSet<(Time, (i32, Name))>,
 }
 
 impl<Name> Default for Timers<Name> {
     fn default() -> Self {
-        Self { by_name: BTreeMap::new(), due: BTreeSet::new() }
+        Self { by_name: SortedMap::new(), due: SortedSet::new() }
     }
 }
 

@@ -1,9 +1,7 @@
 //! Expires offsets that have been unused for `offsets.retention.minutes`, and groups with neither members nor offsets
 //! (KIP-211; `OffsetMetadataManager.cleanupExpiredOffsets`, `ClassicGroup.offsetExpirationCondition`).
 
-use std::collections::BTreeSet;
-
-use lab_common::{bug, id::Uuid};
+use lab_common::{bug, id::Uuid, sorted::SortedSet};
 
 use super::{
     Continuation, Env,
@@ -73,7 +71,7 @@ impl Shard {
             "cannot delete the offsets of {topic}: the topic still exists"
         );
         let gone = self.offsets.deletable().filter(|(_, p, id)| p.topic == topic && (id.is_zero() || *id == topic_id));
-        let gone: BTreeSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
+        let gone: SortedSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
         let records: Vec<_> = gone.into_iter().map(|(group, partition)| tombstone(group, partition)).collect();
         if !records.is_empty() {
             env.append(records, Continuation::Nothing);

@@ -1,9 +1,12 @@
 //! Requests that cover several groups, possibly in different `__consumer_offsets` partitions. Each partition
 //! contributes a part, and the response is sent when the last part arrives.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::EventId;
+use lab_common::{
+    id::EventId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -96,10 +99,10 @@ impl GroupCoordinator {
         mut groups: Vec<String>,
         mut denied: Vec<String>,
     ) {
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         denied.retain(|group| seen.insert(group.clone()));
         groups.retain(|group| seen.insert(group.clone()));
-        let mut by_partition: BTreeMap<i32, Vec<String>> = BTreeMap::new();
+        let mut by_partition: SortedMap<i32, Vec<String>> = SortedMap::new();
         for group in &groups {
             by_partition.entry(self.runtime.partition_for(image, group)).or_default().push(group.clone());
         }
@@ -165,7 +168,7 @@ impl GroupCoordinator {
         let PendingResponse { mut reply, groups, parts } = self.gathers.remove(&id)?;
         reply.cause = cause;
         // A group that was requested twice has two positions, which its parts fill in order.
-        let mut places: BTreeMap<&String, VecDeque<usize>> = BTreeMap::new();
+        let mut places: SortedMap<&String, VecDeque<usize>> = SortedMap::new();
         groups.iter().enumerate().for_each(|(at, group)| places.entry(group).or_default().push_back(at));
         let mut place = |id: &String| places.get_mut(id).and_then(VecDeque::pop_front);
         let mut deleted = None;

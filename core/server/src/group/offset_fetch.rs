@@ -1,10 +1,9 @@
 //! OffsetFetch: returns a group's committed offsets (`OffsetMetadataManager.fetchOffsets`, `fetchAllOffsets`).
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     bug,
     id::{TopicPartition, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     authorize::Resource,
@@ -79,7 +78,7 @@ impl Shard {
     }
 
     fn fetch_all(&self, group: &str, latest: bool) -> Vec<OffsetFetchResponseTopics> {
-        let mut requested: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+        let mut requested: SortedMap<&str, Vec<i32>> = SortedMap::new();
         self.offsets.of(group, latest).for_each(|(p, _)| requested.entry(&p.topic).or_default().push(p.partition));
         let topic = |(name, partition_indexes): (&str, _)| OffsetFetchRequestTopics {
             name: name.to_owned(),

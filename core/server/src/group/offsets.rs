@@ -1,11 +1,12 @@
 //! The offsets that groups have committed (`OffsetMetadataManager.Offsets`). Writers see the latest appended state.
 //! Readers see only what all in-sync replicas have, so an offset that a failover could lose is never returned.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use lab_common::{
     bug,
     id::{TopicPartition, Uuid},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::group_records::{OffsetCommitKey, OffsetCommitValue};
 
@@ -27,17 +28,17 @@ pub struct OffsetAndMetadata {
     pub at: i64,
 }
 
-type GroupOffsets = BTreeMap<TopicPartition, OffsetAndMetadata>;
+type GroupOffsets = SortedMap<TopicPartition, OffsetAndMetadata>;
 
 #[derive(Clone, Debug, Default)]
 pub struct Offsets {
-    latest: BTreeMap<String, GroupOffsets>,
-    committed: BTreeMap<String, GroupOffsets>,
+    latest: SortedMap<String, GroupOffsets>,
+    committed: SortedMap<String, GroupOffsets>,
     /// The offset commits and deletions that are in the log but not yet replicated to all in-sync replicas, in log
     /// order. Each moves to `committed` once the high watermark passes its record.
     pending: VecDeque<Pending>,
     /// The offset commits of each open transaction, by producer id. They take effect only if the transaction commits.
-    transactional: BTreeMap<i64, PendingOffsets>,
+    transactional: SortedMap<i64, PendingOffsets>,
 }
 
 #[derive(Clone, Debug)]
@@ -110,7 +111,7 @@ impl Offsets {
 
     /// Whether an open transaction has any pending offset for this group.
     pub fn has_unstable(&self, group: &str) -> bool {
-        self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
+        self.transactional.values().flat_map(SortedMap::keys).any(|(of, _)| of == group)
     }
 
     /// Returns (group id, partition, topic id) for every offset commit, including those in open transactions. The
@@ -124,9 +125,9 @@ impl Offsets {
 
     /// Returns the partitions for which `group` has committed an offset. Includes commits that are not yet replicated
     /// or are in an open transaction.
-    pub(super) fn partitions_of(&self, group: &str) -> BTreeSet<&TopicPartition> {
+    pub(super) fn partitions_of(&self, group: &str) -> SortedSet<&TopicPartition> {
         let pending = self.in_transactions().filter(|(of, ..)| *of == group).map(|(_, partition, _)| partition);
-        self.latest.get(group).into_iter().flat_map(BTreeMap::keys).chain(pending).collect()
+        self.latest.get(group).into_iter().flat_map(SortedMap::keys).chain(pending).collect()
     }
 
     fn in_transactions(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
@@ -163,7 +164,7 @@ impl Offsets {
 }
 
 fn set(
-    offsets: &mut BTreeMap<String, GroupOffsets>,
+    offsets: &mut SortedMap<String, GroupOffsets>,
     group: &str,
     partition: TopicPartition,
     value: Option<OffsetAndMetadata>,

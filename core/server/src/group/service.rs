@@ -1,9 +1,9 @@
 //! The group coordinator (`GroupCoordinatorService`). It routes each request to its group's partition, where the
 //! [`Shard`] handles it. The coordinator runtime handles loading, writes and timers.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedMap};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     reply::Reply,
@@ -24,11 +24,11 @@ use crate::{
 pub struct GroupCoordinator {
     pub(super) config: Arc<NodeConfig>,
     pub(crate) runtime: CoordinatorRuntime<Shard>,
-    pub(super) gathers: BTreeMap<u64, PendingResponse>,
+    pub(super) gathers: SortedMap<u64, PendingResponse>,
     pub(super) last_gather: u64,
     next_expiry: Time,
     /// The internal topics of streams groups whose creation failed, each with the time of the next attempt and the error.
-    pub(crate) creation_errors: BTreeMap<String, (Time, String)>,
+    pub(crate) creation_errors: SortedMap<String, (Time, String)>,
 }
 
 impl GroupCoordinator {
@@ -37,9 +37,9 @@ impl GroupCoordinator {
         let rng = fastrand::Rng::with_seed(config.seed ^ start ^ 0x6709);
         Self {
             runtime: CoordinatorRuntime::new(Arc::clone(&config), rng),
-            gathers: BTreeMap::new(),
+            gathers: SortedMap::new(),
             last_gather: 0,
-            creation_errors: BTreeMap::new(),
+            creation_errors: SortedMap::new(),
             next_expiry: now.plus_ms(config.offsets_retention_check_interval_ms),
             config,
         }

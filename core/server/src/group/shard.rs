@@ -3,9 +3,7 @@
 //! After a failover, `coordinator/context.rs` loads the partition: `replay` applies each record, and `loaded` resumes
 //! the groups.
 
-use std::collections::BTreeMap;
-
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 use lab_protocol::{
     config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode},
@@ -25,9 +23,9 @@ use crate::coordinator::{self, CoordinatorShard};
 
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
-    pub(super) groups: BTreeMap<String, ClassicGroup>,
+    pub(super) groups: SortedMap<String, ClassicGroup>,
     /// The consumer, share and streams groups. A group ID is in at most one of the two maps.
-    pub(super) modern: BTreeMap<String, ModernGroup>,
+    pub(super) modern: SortedMap<String, ModernGroup>,
     pub(super) offsets: Offsets,
 }
 

@@ -5,7 +5,10 @@ mod script;
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode, offset_fetch::OffsetFetchResponseGroup},
@@ -37,7 +40,7 @@ struct World {
     fail: Option<ErrorCode>,
     /// The member id and generation that each scripted client last received in a JoinGroup response, by client name.
     /// The client's later requests use them by default.
-    members: BTreeMap<String, (String, i32)>,
+    members: SortedMap<String, (String, i32)>,
     names: BTreeMap<String, String>,
     printed: String,
 }
@@ -56,8 +59,8 @@ impl World {
             high_watermark: 0,
             held: false,
             fail: None,
-            members: BTreeMap::new(),
-            names: BTreeMap::new(),
+            members: SortedMap::new(),
+            names: SortedMap::new(),
             printed: String::new(),
         };
         world.load();

@@ -2,7 +2,10 @@
 //! committed offsets, until their transaction commits (KIP-98, KIP-447;
 //! `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
 
-use lab_common::id::{ConnId, TopicPartition, Uuid};
+use lab_common::{
+    id::{ConnId, TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::release::Release;
 use lab_protocol::wire::{
     batch::EndMarker,
@@ -161,4 +164,4 @@ impl ClassicGroup {
 
 /// The offset commits of one open transaction, keyed by (group id, partition). Each value is the log offset of the
 /// record in `__consumer_offsets`, paired with the offset commit that the record stores.
-pub(super) type PendingOffsets = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;
+pub(super) type PendingOffsets = SortedMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

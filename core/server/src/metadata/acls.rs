@@ -1,12 +1,14 @@
 //! The ACLs in the metadata image, indexed for authorization (KIP-801; Kafka: `AclsImage`, `AclCache`).
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
     ops::Bound::{Included, Unbounded},
     sync::Arc,
 };
 
-use lab_common::id::Uuid;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     acl::{AclBinding, AclOperation, Cidr, PatternType, Permission, ResourceKind, WILDCARD, WILDCARD_PRINCIPAL},
     wire::metadata_records::AccessControlEntryRecord,
@@ -17,21 +19,21 @@ use super::record::MetadataRecord;
 /// Returns the records that create `acls` in a new cluster, for its bootstrap metadata. Repeated ACLs are written once.
 pub fn records(acls: &[AclBinding]) -> Vec<MetadataRecord> {
     let mut rng = fastrand::Rng::with_seed(0xac1);
-    let distinct: BTreeSet<&AclBinding> = acls.iter().collect();
+    let distinct: SortedSet<&AclBinding> = acls.iter().collect();
     distinct.into_iter().map(|acl| to_record(Uuid::random(&mut rng), acl).into()).collect()
 }
 
 /// All ACLs of the cluster. The cost of a lookup grows with the logarithm of their number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Acls {
-    by_id: BTreeMap<Uuid, Arc<AclBinding>>,
+    by_id: SortedMap<Uuid, Arc<AclBinding>>,
     /// For each resource type and pattern type, the ACLs by name. No inner collection is empty.
-    by_pattern: BTreeMap<(ResourceKind, PatternType), BTreeMap<String, PatternAcls>>,
+    by_pattern: SortedMap<(ResourceKind, PatternType), SortedMap<String, PatternAcls>>,
 }
 
 /// The ACLs of one resource pattern, by principal. Each list is sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct PatternAcls(BTreeMap<String, Vec<(Arc<AclBinding>, Uuid)>>);
+pub(crate) struct PatternAcls(SortedMap<String, Vec<(Arc<AclBinding>, Uuid)>>);
 
 impl PatternAcls {
     /// Returns the ACLs that apply to `principal` when it connects from `host`.
@@ -60,7 +62,7 @@ impl Acls {
     }
 
     pub(crate) fn with_ids(&self) -> impl Iterator<Item = (Uuid, &AclBinding)> {
-        let patterns = self.by_pattern.values().flat_map(BTreeMap::values);
+        let patterns = self.by_pattern.values().flat_map(SortedMap::values);
         patterns.flat_map(|pattern| pattern.0.values().flatten()).map(|(acl, id)| (*id, &**acl))
     }
 
@@ -77,7 +79,7 @@ impl Acls {
     /// Returns every pattern of one resource type.
     pub(crate) fn patterns(&self, kind: ResourceKind) -> impl Iterator<Item = &PatternAcls> {
         let types = [PatternType::Literal, PatternType::Prefixed].into_iter();
-        types.filter_map(move |pattern_type| self.by_pattern.get(&(kind, pattern_type))).flat_map(BTreeMap::values)
+        types.filter_map(move |pattern_type| self.by_pattern.get(&(kind, pattern_type))).flat_map(SortedMap::values)
     }
 
     /// Returns the patterns that match a resource: its literal name, the wildcard, and each prefix of its name.

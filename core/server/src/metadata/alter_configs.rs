@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::{
     alter_configs as whole, api::Request, error::ErrorCode, incremental_alter_configs as incremental,
 };
@@ -136,7 +137,7 @@ fn fail_all_if_message_too_long(results: &mut [ResourceResult]) {
 
 /// Returns the (resource type code, name) of each resource that occurs more than once in `changes`.
 pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     changes.iter().map(|c| (c.kind, c.name.as_str())).filter(|key| !seen.insert(*key)).collect()
 }
 
@@ -148,7 +149,7 @@ pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
 /// A key is duplicated, or has no value although its operation is not DELETE.
 pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     let reject = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     if !change.keys.iter().all(|key| seen.insert(key.name.as_str())) {
         return reject("Error due to duplicate config keys".into());
     }

@@ -1,8 +1,9 @@
 //! Validation of dynamic broker config changes (Kafka: `DynamicBrokerConfig.validate`), and the constraints between
 //! keys that also apply to a node's properties file (Kafka: `KafkaConfig.validateValues`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::{
     config::{
         table::{self, Scope, Update},
@@ -40,7 +41,7 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
         if let Some(key) = key.filter(|key| key.update != Update::ReadOnly) {
             // Only here does Kafka validate a list before it has removed the duplicates (`DynamicConfig.Broker.validate`).
             let items = items(&proposed[name]);
-            if matches!(key.limit, Limit::List { .. }) && items.iter().collect::<BTreeSet<_>>().len() < items.len() {
+            if matches!(key.limit, Limit::List { .. }) && items.iter().collect::<SortedSet<_>>().len() < items.len() {
                 return Err(format!("Configuration '{}' values must not be duplicated.", key.name));
             }
             key.parse(&proposed[name])?;
@@ -152,7 +153,7 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
 /// Validates `text`, the value of `max.connections.per.ip.overrides`, and returns the number of distinct addresses in
 /// it (Kafka: `KafkaConfig.maxConnectionsPerIpOverrides`).
 fn connection_overrides(text: &str) -> Result<usize, String> {
-    let mut addresses = BTreeSet::new();
+    let mut addresses = SortedSet::new();
     for (address, number) in dynamic_listeners::pairs("max.connections.per.ip.overrides", text)? {
         if value::int(number).is_none() {
             return Err(format!("For input string: \"{number}\""));

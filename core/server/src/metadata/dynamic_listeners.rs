@@ -2,8 +2,9 @@
 //! `SocketServerConfigs.listenerListToEndPoints`, `DynamicListenerConfig`). The lab validates them as Kafka does, and
 //! then rejects any change, because a running node neither opens nor closes listeners.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::config::value::{items, trim};
 
 use super::{
@@ -108,7 +109,7 @@ fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     let all = format!("[{}]", listeners.join(", "));
     let wrong = |why: String| Err(format!("Error creating broker listeners from '{all}': {why}"));
     let mut found = BTreeMap::new();
-    let mut ports = BTreeSet::new();
+    let mut ports = SortedSet::new();
     let mut shared_port = false;
     for listener in &listeners {
         let Some((name, port)) = parse_listener(listener) else {
@@ -194,13 +195,14 @@ pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &
 
 #[cfg(test)]
 mod tests {
+    use lab_common::sorted::SortedMap;
     use lab_protocol::config::NodeConfig;
 
     use super::*;
 
     #[test]
     fn listeners_that_would_not_be_applied_are_rejected() {
-        let (node, unset) = (NodeConfig::default(), BTreeMap::new());
+        let (node, unset) = (NodeConfig::default(), SortedMap::new());
         let change = |pairs: &[(&str, &str)]| {
             let set = pairs.iter().map(|&(key, value)| (key.to_owned(), value.to_owned())).collect();
             let old = Layers { broker: &unset, cluster: &unset, node: &node };

@@ -1,12 +1,11 @@
 //! The metadata image: cluster state as of a metadata log offset. Cloning is cheap, because the maps are copy-on-write.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     acl::AclBinding,
     authorize::Resource,
@@ -172,17 +171,17 @@ pub enum Change {
 pub struct MetadataImage {
     /// Offset of the last record applied, or -1 if there is none.
     pub(super) offset: i64,
-    pub(super) brokers: Arc<BTreeMap<NodeId, Arc<BrokerRegistration>>>,
-    pub(super) controllers: Arc<BTreeMap<NodeId, ControllerRegistration>>,
-    pub(super) topics: Arc<BTreeMap<Uuid, Arc<TopicImage>>>,
-    pub(super) topics_by_name: Arc<BTreeMap<String, Uuid>>,
+    pub(super) brokers: Arc<SortedMap<NodeId, Arc<BrokerRegistration>>>,
+    pub(super) controllers: Arc<SortedMap<NodeId, ControllerRegistration>>,
+    pub(super) topics: Arc<SortedMap<Uuid, Arc<TopicImage>>>,
+    pub(super) topics_by_name: Arc<SortedMap<String, Uuid>>,
     /// Partitions with a reassignment in progress, so that listing them needs no full scan.
-    pub(super) reassigning: Arc<BTreeSet<(Uuid, i32)>>,
-    pub(super) configs: Arc<BTreeMap<ConfigResource, BTreeMap<String, String>>>,
+    pub(super) reassigning: Arc<SortedSet<(Uuid, i32)>>,
+    pub(super) configs: Arc<SortedMap<ConfigResource, BTreeMap<String, String>>>,
     pub(super) quotas: Arc<Quotas>,
     pub(super) scram_credentials: Arc<ScramCredentials>,
     pub(super) acls: Arc<Acls>,
-    pub(super) features: Arc<BTreeMap<String, i16>>,
+    pub(super) features: Arc<SortedMap<String, i16>>,
     pub(super) features_offset: i64,
     pub(super) next_producer_id: i64,
 }

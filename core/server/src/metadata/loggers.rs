@@ -1,9 +1,7 @@
 //! A node's loggers (Kafka: `LoggingController`, `RuntimeLoggerManager`). The lab has only `root`. Its level is stored
 //! until the node stops and can be described, but does not affect logging.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::{config::value, wire::error::ErrorCode};
 use lab_runtime::trace::EventKind;
 
@@ -16,13 +14,13 @@ const LEVELS: [&str; 6] = ["DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"];
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Loggers {
-    levels: BTreeMap<&'static str, String>,
+    levels: SortedMap<&'static str, String>,
     news: Vec<EventKind>,
 }
 
 impl Default for Loggers {
     fn default() -> Self {
-        Self { levels: BTreeMap::from([(ROOT, "INFO".to_owned())]), news: Vec::new() }
+        Self { levels: SortedMap::from([(ROOT, "INFO".to_owned())]), news: Vec::new() }
     }
 }
 

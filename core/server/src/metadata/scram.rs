@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     describe_user_scram_credentials::{
         CredentialInfo, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
@@ -64,7 +65,7 @@ pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<Describ
     if users.is_empty() {
         return credentials.keys().map(|user| describe_user(credentials, user)).collect();
     }
-    let mut times: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut times: SortedMap<&str, usize> = SortedMap::new();
     for user in users {
         *times.entry(user).or_default() += 1;
     }

@@ -1,12 +1,11 @@
 //! The quorum leader: starts its epoch, appends, tracks the voters' progress, and detects when a majority stops
 //! fetching (Kafka's `LeaderState`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
 use lab_common::{
     bug,
     id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -47,14 +46,14 @@ pub(super) struct Leader {
     /// epoch's first record.
     pub(super) high_watermark: Option<i64>,
     /// The replication progress of each other voter, by node id.
-    pub(super) voters: BTreeMap<NodeId, Progress>,
-    pub(super) observers: BTreeMap<ReplicaKey, Progress>,
+    pub(super) voters: SortedMap<NodeId, Progress>,
+    pub(super) observers: SortedMap<ReplicaKey, Progress>,
     /// The other voters of a static quorum, as described by their UpdateRaftVoter requests in this epoch.
-    pub(super) reported: BTreeMap<NodeId, VoterNode>,
+    pub(super) reported: SortedMap<NodeId, VoterNode>,
     pub(super) check_quorum_deadline: Time,
     /// The voters that have fetched during the current check-quorum period. Once they and the leader form a majority,
     /// the set is cleared and a new period starts.
-    pub(super) fetched: BTreeSet<NodeId>,
+    pub(super) fetched: SortedSet<NodeId>,
 }
 
 /// The leader's record of another replica's progress in fetching the metadata log.
@@ -87,8 +86,8 @@ impl Leader {
             epoch_start_offset,
             high_watermark: None,
             voters: others.map(|voter| (voter.key.id, Progress::of(voter.key))).collect(),
-            reported: BTreeMap::new(),
-            observers: BTreeMap::new(),
+            reported: SortedMap::new(),
+            observers: SortedMap::new(),
             check_quorum_deadline: check_quorum_deadline(config, now),
             fetched: Default::default(),
         }

@@ -1,9 +1,13 @@
 //! The replicated metadata log, with the quorum's additions: the durable offset and snapshots.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::{bug, id::Token};
+use lab_common::{
+    bug,
+    id::Token,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -49,11 +53,11 @@ pub(super) struct MetadataLog {
     is_full: bool,
     /// The log flush in progress, with the IDs (tokens) of the disk syncs that it is still waiting for. Records
     /// appended meanwhile wait for the next flush.
-    flush: Option<(Flush, BTreeSet<Token>)>,
+    flush: Option<(Flush, SortedSet<Token>)>,
     /// The ids of the snapshots on disk, oldest first, excluding the bootstrap checkpoint. There is never a gap between
     /// the newest snapshot and the start of the log.
     snapshots: Vec<SnapshotKey>,
-    writing: BTreeMap<Token, Written>,
+    writing: SortedMap<Token, Written>,
     written: Vec<Written>,
     serving: Option<(SnapshotKey, FileId)>,
 }
@@ -108,7 +112,7 @@ impl MetadataLog {
         let dir = dir.into();
         let flush = None;
         let serving = None;
-        let writing = BTreeMap::new();
+        let writing = SortedMap::new();
         let written = Vec::new();
         let backlog = VecDeque::new();
         let is_full = false;
@@ -236,7 +240,7 @@ impl MetadataLog {
             return;
         }
         let flush = self.log.flush();
-        let tokens: BTreeSet<Token> = flush.targets.iter().map(|target| out.sync(target.clone())).collect();
+        let tokens: SortedSet<Token> = flush.targets.iter().map(|target| out.sync(target.clone())).collect();
         if tokens.is_empty() {
             self.log.flushed(&flush);
         } else {

@@ -42,13 +42,16 @@ mod voters;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use bytes::Bytes;
 pub use event::{NotLeader, RaftEvent};
 use fetch::ParkedFetch;
 use follower::SnapshotDownload;
-use lab_common::id::{ConnId, Endpoint, NodeId, Token, TopicPartition};
+use lab_common::{
+    id::{ConnId, Endpoint, NodeId, Token, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{api::ApiKey, batch::Batch, error::ErrorCode, frame::decode_body, message::Message},
@@ -104,7 +107,7 @@ pub struct Raft {
 
     /// The address and retry backoff of each other voter and of the leader, by node id. Bootstrap servers have ids
     /// below -1.
-    peers: BTreeMap<NodeId, Peer>,
+    peers: SortedMap<NodeId, Peer>,
     network: NetworkClient<InFlight>,
     parked: Vec<ParkedFetch>,
     held: Vec<HeldResponse>,

@@ -4,11 +4,10 @@
 //! A vote must survive a power loss, so the node sends nothing until the newest content is durable. [`Store`] numbers
 //! the writes and tracks the newest durable one. Responses are held in `respond`, requests in `drive`.
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     bug,
     id::{NodeId, Token, Uuid},
+    sorted::SortedMap,
 };
 use lab_runtime::seam::{Outbox, Time};
 use lab_storage::disk::{Disk, DiskError, DiskResult, SyncTarget};
@@ -113,7 +112,7 @@ pub(super) struct Store {
     /// The sequence number of the latest `quorum-state` write that has been synced to disk. Equals `written` when no
     /// sync is pending.
     durable: u64,
-    in_flight: BTreeMap<Token, u64>,
+    in_flight: SortedMap<Token, u64>,
     /// The time at which to retry a failed write of the `quorum-state` file. The node sends nothing until the write
     /// succeeds.
     retry_at: Option<Time>,
@@ -139,7 +138,7 @@ impl Store {
                 voters: Some(voters),
                 written: 0,
                 durable: 0,
-                in_flight: BTreeMap::new(),
+                in_flight: SortedMap::new(),
                 retry_at: None,
                 is_full: false,
             },

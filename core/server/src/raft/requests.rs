@@ -3,10 +3,11 @@
 //! As in Kafka's `RequestManager`, each voter has at most one request of the current round in flight, and an error
 //! starts a backoff. A response from an earlier round is used only for its epoch and leader.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -74,7 +75,7 @@ impl Peer {
 }
 
 /// Returns the configured voters and bootstrap servers. As in Kafka, the latter get the ids -2, -3 and so on.
-pub(super) fn peers(config: &NodeConfig) -> BTreeMap<NodeId, Peer> {
+pub(super) fn peers(config: &NodeConfig) -> SortedMap<NodeId, Peer> {
     let others = config.voters.iter().filter(|voter| voter.id != config.node_id);
     let servers = (2..).zip(&config.quorum_bootstrap_servers).map(|(n, endpoint)| (NodeId(-n), endpoint));
     let all = others.map(|voter| (voter.id, &voter.endpoint)).chain(servers);

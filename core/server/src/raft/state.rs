@@ -9,9 +9,10 @@
 //! ```
 //! A higher epoch from any node moves every role to Unattached, or to Follower if the leader is known.
 
-use std::collections::BTreeSet;
-
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedSet,
+};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     seam::{Ctx, Time},
@@ -55,15 +56,15 @@ pub(super) enum Role {
     Resigned {
         deadline: Time,
         successors: Vec<ReplicaKey>,
-        unacked: BTreeSet<NodeId>,
+        unacked: SortedSet<NodeId>,
     },
 }
 
 /// The voters that granted or rejected a vote or pre-vote.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ballots {
-    pub(super) granted: BTreeSet<NodeId>,
-    pub(super) rejected: BTreeSet<NodeId>,
+    pub(super) granted: SortedSet<NodeId>,
+    pub(super) rejected: SortedSet<NodeId>,
 }
 
 impl Role {
@@ -253,7 +254,7 @@ impl Raft {
     fn own_ballot(&self) -> Ballots {
         Ballots {
             granted: self.counts_itself().then_some(self.config.node_id).into_iter().collect(),
-            rejected: BTreeSet::new(),
+            rejected: SortedSet::new(),
         }
     }
 

@@ -5,10 +5,13 @@
 //!
 //! A consumer that continues where it stopped gets the following blocks read ahead, and those behind it are released.
 
-use std::{collections::BTreeMap, ops::Range};
+use std::ops::Range;
 
 use bytes::Bytes;
-use lab_common::id::{Token, Uuid};
+use lab_common::{
+    id::{Token, Uuid},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     remote::{RemoteRequest, RemoteResult},
     seam::{Ctx, Time},
@@ -43,7 +46,7 @@ type EntryId = (Uuid, u32);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ObjectCache {
-    entries: BTreeMap<EntryId, Entry>,
+    entries: SortedMap<EntryId, Entry>,
     bytes: usize,
     /// The reads in progress, oldest first.
     loading: Vec<(Token, Time, Missing)>,

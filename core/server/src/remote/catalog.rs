@@ -1,12 +1,11 @@
 //! The remote segments of all partitions, as replayed from `__remote_log_metadata` (`RemoteLogMetadataCache`), and the
 //! records of that topic (`RemoteLogMetadataSerde`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
 use lab_common::{
     hash::murmur2,
     id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::{
     batch::Record,
@@ -35,15 +34,15 @@ pub(super) const STORE_PARTITION: i32 = 0;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Catalog {
     /// Each list is in the order of start offsets, and is not empty.
-    segments: BTreeMap<PartitionKey, Vec<RemoteSegment>>,
+    segments: SortedMap<PartitionKey, Vec<RemoteSegment>>,
     /// For each partition, the offset after the highest finished segment whose deletion was recorded.
-    deleted_to: BTreeMap<PartitionKey, i64>,
+    deleted_to: SortedMap<PartitionKey, i64>,
     /// The ID of the cluster's object store, once a broker has recorded one.
     pub store_id: Option<Uuid>,
     /// For each partition of the topic, whether it has been read up to the end that it had at startup.
     pub is_loaded: Vec<bool>,
     /// The partitions whose segments have changed since the replicas were last updated.
-    pub changed: BTreeSet<PartitionKey>,
+    pub changed: SortedSet<PartitionKey>,
 }
 
 impl Catalog {

@@ -25,11 +25,10 @@ pub(crate) mod tasks;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     hash::child_seed,
     id::{TopicPartition, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
@@ -64,7 +63,7 @@ pub(crate) struct RemoteLogManager {
     pub tasks: Tasks,
     pub store: StoreIdentity,
     /// The replicas that wait for a check of the store before they delete copied segments, and since when.
-    pub to_offload: BTreeMap<PartitionKey, Time>,
+    pub to_offload: SortedMap<PartitionKey, Time>,
     pub fetch_quota: ReplicationQuota,
     /// The time at which the replicas are next checked for segments to copy or delete.
     pub next_scan: Time,
@@ -123,7 +122,7 @@ impl RemoteLogManager {
             cache: ObjectCache::default(),
             tasks: Tasks::new(config, seed),
             store: StoreIdentity::new(config.node_id, proposal),
-            to_offload: BTreeMap::new(),
+            to_offload: SortedMap::new(),
             fetch_quota: ReplicationQuota::with_window(config, "remote.log.manager.fetch"),
             next_scan: Time::ZERO,
         };

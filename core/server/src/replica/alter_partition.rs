@@ -1,9 +1,10 @@
 //! Proposes ISR changes to the controller (KIP-497). All pending changes go in one AlterPartition request, with one
 //! request in flight at a time (Kafka: `DefaultAlterPartitionManager`, `Partition.submitAlterPartition`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     alter_partition::{
         AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData, TopicData,
@@ -31,10 +32,10 @@ const RETRY_MS: u64 = 50;
 #[derive(Clone, Debug, Default)]
 pub struct AlterPartitionManager {
     /// Partitions with an ISR change that has not been sent yet.
-    waiting: BTreeSet<PartitionKey>,
+    waiting: SortedSet<PartitionKey>,
     /// The ISR change proposed for each partition in the AlterPartition request in flight. `None` if no request is in
     /// flight.
-    proposed: Option<BTreeMap<PartitionKey, IsrProposal>>,
+    proposed: Option<SortedMap<PartitionKey, IsrProposal>>,
     /// The earliest time at which the next AlterPartition request may be sent, if backing off after an error.
     not_before: Option<Time>,
 }
@@ -109,8 +110,8 @@ impl ReplicaManager {
             return None;
         }
         questions.not_before = None;
-        let mut topics: BTreeMap<Uuid, Vec<PartitionData>> = BTreeMap::new();
-        let mut proposed = BTreeMap::new();
+        let mut topics: SortedMap<Uuid, Vec<PartitionData>> = SortedMap::new();
+        let mut proposed = SortedMap::new();
         for key in std::mem::take(&mut self.alter_partition.waiting) {
             let Some(partition) = self.partitions.get(&key) else { continue };
             let Some(leadership) = partition.leadership() else { continue };

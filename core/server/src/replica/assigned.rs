@@ -1,9 +1,10 @@
 //! Applies the controller's replica assignments: creates replicas, claims logs found on disk, and deletes replicas
 //! (`ReplicaManager.applyDelta`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{EventId, TopicPartition, Uuid};
+use lab_common::{
+    id::{EventId, TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
 use lab_storage::{disk::DiskError, log::Log};
 
@@ -21,7 +22,7 @@ use crate::metadata::{image::MetadataImage, registration::PartitionRegistration}
 /// The partitions whose metadata changes this broker has yet to apply, each with the trace event that caused the
 /// change. Deletions sort first, so that a deleted partition frees its directory name before a new replica needs the
 /// same name.
-pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
+pub(super) type PendingChanges = SortedMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ChangeKind {
@@ -240,7 +241,7 @@ impl ReplicaManager {
             let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
             strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
             // A failure costs only disk space.
-            for (_, path) in dir.futures.extract_if(.., |key, _| is_stray(key)) {
+            for (_, path) in dir.futures.take_if(|key, _| is_stray(key)) {
                 let _ = ctx.disk.remove(&path);
             }
         }

@@ -1,11 +1,12 @@
 //! Selects the dirtiest log and compacts it step by step (`LogCleaner.CleanerThread`, `LogCleanerManager`). There is
 //! one cleaner, matching Kafka's default for `log.cleaner.threads`.
 
-use std::{collections::BTreeSet, ops::Bound};
+use std::ops::Bound;
 
 use lab_common::{
     bug,
     id::{EventId, Token},
+    sorted::SortedSet,
 };
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
@@ -32,9 +33,9 @@ use crate::metadata::{configs::Layers, image::MetadataImage};
 #[derive(Clone, Debug)]
 pub(super) struct LogCleaner {
     /// The partitions of compacted topics. Only these are considered for cleaning.
-    compacted: BTreeSet<PartitionKey>,
+    compacted: SortedSet<PartitionKey>,
     /// The compacted partitions with a damaged segment, which are skipped until the next start.
-    uncleanable: BTreeSet<PartitionKey>,
+    uncleanable: SortedSet<PartitionKey>,
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
@@ -53,7 +54,7 @@ struct Running {
     key: PartitionKey,
     cleaning: Cleaning,
     job: Option<Token>,
-    syncs: BTreeSet<Token>,
+    syncs: SortedSet<Token>,
     cause: Option<EventId>,
 }
 
@@ -61,8 +62,8 @@ impl LogCleaner {
     pub(super) fn new(config: &NodeConfig, now: Time) -> Self {
         let first = if config.log_cleaner_enable { now.plus_ms(config.log_cleaner_backoff_ms) } else { Time::MAX };
         Self {
-            compacted: BTreeSet::new(),
-            uncleanable: BTreeSet::new(),
+            compacted: SortedSet::new(),
+            uncleanable: SortedSet::new(),
             walk: Walk::new(first),
             dirtiest: None,
             awaited: None,
@@ -197,7 +198,7 @@ impl ReplicaManager {
         );
         let cleaning = Cleaning::new(&partition.log, cleanable, map, ctx.now.wall_ms);
         let cause = ctx.out.cause();
-        self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
+        self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: SortedSet::new(), cause });
     }
 
     /// Performs the next step of a log compaction that is in progress: submits a background job, starts syncing the new

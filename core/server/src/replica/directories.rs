@@ -1,9 +1,10 @@
 //! Names of partition directories, and the rules that protect directories which this broker did not create
 //! (Kafka: `LocalLog.parseTopicPartitionName`, `LocalLog.logDeleteDirName`, `LogManager.loadLog`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_storage::{
     disk::{Disk, DiskResult, mount_of},
     log::checkpoint,
@@ -25,7 +26,7 @@ const NAME_MAX: usize = 255;
 /// partition to this broker.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
-    pub dirs: BTreeMap<String, PartitionKey>,
+    pub dirs: SortedMap<String, PartitionKey>,
     /// Whether the previous shutdown was clean.
     pub clean_shutdown: bool,
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use lab_common::{
     bug,
     id::{Token, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_runtime::seam::Ctx;
 use lab_storage::{
@@ -21,8 +22,8 @@ use super::{PartitionKey, log_dir::LogDir, manager::ReplicaManager, partition::P
 /// to its partition.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
-    tokens: BTreeMap<Token, PartitionKey>,
-    open: BTreeMap<PartitionKey, PendingFlush>,
+    tokens: SortedMap<Token, PartitionKey>,
+    open: SortedMap<PartitionKey, PendingFlush>,
 }
 
 #[derive(Clone, Debug)]

@@ -5,9 +5,7 @@
 //! would follow the append waits instead: the leader's high watermark, the response to `acks=1`, and a follower's next
 //! fetch, which acknowledges its records. Nothing waits for `flush.ms`.
 
-use std::collections::BTreeSet;
-
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedSet};
 use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
 use lab_runtime::seam::{Ctx, Time};
 
@@ -17,7 +15,7 @@ use crate::metadata::image::MetadataImage;
 #[derive(Clone, Debug)]
 pub(super) struct FlushPolicy {
     /// The partitions that wait for a flush, because they have reached `flush.messages`.
-    awaited: BTreeSet<PartitionKey>,
+    awaited: SortedSet<PartitionKey>,
     /// The awaited partitions whose flush has completed during the current input.
     completed: Vec<PartitionKey>,
     /// The `acks=1` requests that wait for a flush. As in Kafka, they never time out.
@@ -31,7 +29,7 @@ impl FlushPolicy {
         let interval_ms = config.static_value("log.flush.scheduler.interval.ms").and_then(|ms| ms.trim().parse().ok());
         let interval_ms = interval_ms.filter(|ms| (1..i64::MAX as u64).contains(ms));
         Self {
-            awaited: BTreeSet::new(),
+            awaited: SortedSet::new(),
             completed: Vec::new(),
             produces: Purgatory::default(),
             scheduler: interval_ms.map(|ms| (ms, Walk::new(now.plus_ms(ms)))),

@@ -1,9 +1,7 @@
 //! The leader's view of its followers, and the rules for advancing the high watermark and changing the ISR
 //! (`kafka.cluster.Partition`, `kafka.cluster.Replica`; KIP-497 for AlterPartition).
 
-use std::collections::BTreeMap;
-
-use lab_common::{bug, id::NodeId};
+use lab_common::{bug, id::NodeId, sorted::SortedMap};
 use lab_runtime::seam::Time;
 
 use super::mutations;
@@ -80,7 +78,7 @@ pub struct Leadership {
     /// The ISR as confirmed by the controller.
     pub isr: Vec<NodeId>,
     pub pending: Option<PendingIsr>,
-    followers: BTreeMap<NodeId, Follower>,
+    followers: SortedMap<NodeId, Follower>,
 }
 
 /// A function that returns a broker's epoch if the broker may be in an ISR: it is registered, not fenced and not

@@ -3,7 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     seam::Ctx,
@@ -46,12 +49,12 @@ pub(crate) struct LogDir {
     pub(super) high_watermarks_changed: bool,
     pub(super) logs_changed: bool,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
-    pub(super) unclaimed: BTreeMap<PartitionKey, Log>,
+    pub(super) unclaimed: SortedMap<PartitionKey, Log>,
     /// The partition of each log in `unclaimed`, by the log's path.
-    pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
+    pub(super) unclaimed_dirs: SortedMap<String, PartitionKey>,
     pub(super) deferred: Deferred,
     /// The paths of the future replicas found at startup, until their moves resume.
-    pub(super) futures: BTreeMap<PartitionKey, String>,
+    pub(super) futures: SortedMap<PartitionKey, String>,
     /// The partitions that had records here according to the checkpoints, but no directory at startup.
     pub(super) vanished: BTreeSet<TopicPartition>,
     /// The partitions whose log here had been flushed, but had no readable topic ID at startup.
@@ -69,7 +72,7 @@ pub(super) struct Checkpoints {
 }
 
 /// The partition directories in a log directory, each with the key from its `partition.metadata`.
-pub(super) type Found = BTreeMap<PartitionKey, Vec<TopicPartition>>;
+pub(super) type Found = SortedMap<PartitionKey, Vec<TopicPartition>>;
 
 /// Returns the event for a `change` in the directory at index `at`.
 pub(crate) fn event(at: usize, partition: Option<&TopicPartition>, change: DirectoryChange) -> EventKind {
@@ -86,16 +89,16 @@ impl LogDir {
             failure: None,
             is_registered: false,
             logs: 0,
-            futures: BTreeMap::new(),
+            futures: SortedMap::new(),
             vanished: BTreeSet::new(),
             unidentified: BTreeSet::new(),
             clean_epoch: clean_shutdown.then_some(-1),
             checkpointed: Checkpoints::default(),
             high_watermarks_changed: true,
             logs_changed: true,
-            unclaimed: BTreeMap::new(),
-            unclaimed_dirs: BTreeMap::new(),
-            deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },
+            unclaimed: SortedMap::new(),
+            unclaimed_dirs: SortedMap::new(),
+            deferred: Deferred { dirs: SortedMap::new(), clean_shutdown },
         };
         node::log_dirs(config).into_iter().map(new).collect()
     }
@@ -244,7 +247,7 @@ impl LogDir {
         config: &NodeConfig,
         found: Found,
     ) -> Vec<(PartitionKey, TopicPartition, DiskError)> {
-        let mut own = BTreeMap::new();
+        let mut own = SortedMap::new();
         for (key, names) in found {
             match names.as_slice() {
                 [name] if self.checkpointed.lists(name) => {

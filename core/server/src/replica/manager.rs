@@ -1,15 +1,12 @@
 //! Manages this broker's replicas: opens their logs at startup, makes them leaders or followers as the controller
 //! decides, and runs periodic tasks (Kafka: `ReplicaManager`, `LogManager`).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Bound,
-    sync::Arc,
-};
+use std::{ops::Bound, sync::Arc};
 
 use lab_common::{
     bug,
     id::{ConnId, EventId, NodeId, TopicPartition, Uuid},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -64,15 +61,15 @@ pub struct ReplicaManager {
     pub(super) fatal: Option<String>,
     pub(super) moves: Moves,
     /// The replicas whose directory may differ from the controller's.
-    pub(super) unreported: BTreeSet<PartitionKey>,
+    pub(super) unreported: SortedSet<PartitionKey>,
     /// The replicas that have no log, because it may be in an offline directory, each with its partition's name.
-    pub(crate) missing: BTreeMap<PartitionKey, TopicPartition>,
+    pub(crate) missing: SortedMap<PartitionKey, TopicPartition>,
     /// Replicas whose log could not be opened, with the reason. Requests for them get KAFKA_STORAGE_ERROR.
-    pub(super) broken: BTreeMap<PartitionKey, String>,
+    pub(super) broken: SortedMap<PartitionKey, String>,
     /// Replicas taken offline by a disk failure after they were opened, unless their directory is offline too.
-    pub(super) offline: BTreeSet<PartitionKey>,
+    pub(super) offline: SortedSet<PartitionKey>,
     /// Replicas that are offline because of their own files, on a disk that works (`damage.rs`).
-    pub(super) damaged: BTreeSet<PartitionKey>,
+    pub(super) damaged: SortedSet<PartitionKey>,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
     pub(super) full_disk: Option<FullDisk>,
@@ -83,19 +80,19 @@ pub struct ReplicaManager {
     pub(crate) fetch_quota: QuotaManager,
     pub(super) leader_quota: ReplicationQuota,
     pub(super) follower_quota: ReplicationQuota,
-    pub(crate) fetchers: BTreeMap<NodeId, Fetcher>,
+    pub(crate) fetchers: SortedMap<NodeId, Fetcher>,
     pub(super) alter_partition: AlterPartitionManager,
     /// This broker's epoch, sent in Fetch and AlterPartition requests.
     pub broker_epoch: i64,
 
     /// The partitions that the current input, such as a request, has changed, each with the trace event that caused the
     /// change. Their delayed requests are checked once, after the input has been handled.
-    dirty: BTreeMap<PartitionKey, Option<EventId>>,
+    dirty: SortedMap<PartitionKey, Option<EventId>>,
     pub(super) responses: Vec<CompletedResponse>,
 
     /// The partitions that have changed since the last periodic log checkpoint. At the next checkpoint, only these are
     /// checked for a rolled segment that must be synced to disk.
-    pub(super) changed: BTreeSet<PartitionKey>,
+    pub(super) changed: SortedSet<PartitionKey>,
 
     isr_check: Walk,
     next_high_watermark_checkpoint: Time,
@@ -138,25 +135,25 @@ impl ReplicaManager {
             next_dir_check: (!config.log_dirs.is_empty()).then(|| now.plus_ms(CHECK_INTERVAL_MS)),
             fatal: None,
             moves: Moves::default(),
-            unreported: BTreeSet::new(),
-            missing: BTreeMap::new(),
-            broken: BTreeMap::new(),
-            offline: BTreeSet::new(),
-            damaged: BTreeSet::new(),
+            unreported: SortedSet::new(),
+            missing: SortedMap::new(),
+            broken: SortedMap::new(),
+            offline: SortedSet::new(),
+            damaged: SortedSet::new(),
             flushes: Flushes::default(),
             flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
             purgatory: Purgatory::default(),
             sessions: Sessions::new(config.seed ^ 0x5e55),
-            fetchers: BTreeMap::new(),
+            fetchers: SortedMap::new(),
             alter_partition: AlterPartitionManager::default(),
             broker_epoch: -1,
-            dirty: BTreeMap::new(),
+            dirty: SortedMap::new(),
             responses: Vec::new(),
             fetch_quota: QuotaManager::default(),
             leader_quota: ReplicationQuota::new(&config),
             follower_quota: ReplicationQuota::new(&config),
-            changed: BTreeSet::new(),
+            changed: SortedSet::new(),
             isr_check: Walk::new(now.plus_ms(config.replica_lag_time_max_ms / 2)),
             next_high_watermark_checkpoint: now.plus_ms(config.replica_high_watermark_checkpoint_interval_ms),
             next_log_checkpoint: now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS),

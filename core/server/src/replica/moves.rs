@@ -9,11 +9,12 @@
 //!
 //! Two volumes order their writes independently, so the source is deleted only once the destination has been flushed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use lab_common::{
     bug,
     id::{Token, TopicPartition},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
@@ -41,7 +42,7 @@ const MAX_PREFERRED: usize = 100_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Moves {
-    active: BTreeMap<PartitionKey, Move>,
+    active: SortedMap<PartitionKey, Move>,
     /// The directories requested for replicas that could not move yet (`LogManager.preferredLogDirs`).
     preferred: BTreeMap<TopicPartition, i64>,
     pub(super) next_step: Time,
@@ -54,7 +55,7 @@ pub(super) struct Move {
     copy: LogCopy,
     phase: Phase,
     /// The pending syncs of the copy. They outlast a return to `Copying`, because a failure is reported only once.
-    syncs: BTreeSet<Token>,
+    syncs: SortedSet<Token>,
 }
 
 #[derive(Clone, Debug)]
@@ -166,7 +167,7 @@ impl ReplicaManager {
                 if self.moves.active.is_empty() {
                     self.moves.next_step = ctx.now.mono;
                 }
-                self.moves.active.insert(key, Move { from, to, copy, phase: Phase::Copying, syncs: BTreeSet::new() });
+                self.moves.active.insert(key, Move { from, to, copy, phase: Phase::Copying, syncs: SortedSet::new() });
                 self.dirs[to].logs += 1;
                 true
             }

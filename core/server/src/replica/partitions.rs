@@ -1,15 +1,14 @@
 //! This broker's replicas, keyed by topic and partition. Debug builds count accesses, so that tests can detect work
 //! that wrongly grows with the number of partitions.
 
-use std::{
-    collections::BTreeMap,
-    ops::{Index, RangeBounds},
-};
+use std::ops::{Index, RangeBounds};
+
+use lab_common::sorted::SortedMap;
 
 use super::{PartitionKey, partition::Partition};
 
 #[derive(Clone, Debug, Default)]
-pub struct Partitions(BTreeMap<PartitionKey, Partition>);
+pub struct Partitions(SortedMap<PartitionKey, Partition>);
 
 impl Partitions {
     pub fn get(&self, key: &PartitionKey) -> Option<&Partition> {

@@ -1,11 +1,10 @@
 //! The choice of a replica's log directory, and its report to the controller (KIP-858, KIP-1066; Kafka:
 //! `LogManager.getOrCreateLog`, `AssignmentsManager`).
 
-use std::collections::BTreeMap;
-
 use lab_common::{
     bug,
     id::{TopicPartition, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     config::value::items,
@@ -188,7 +187,7 @@ impl ReplicaManager {
     /// Returns a request with the directories that differ from the controller's. Each change of a partition in the
     /// metadata compares them again, so a lost or late request is corrected.
     pub(crate) fn next_assignments(&mut self, image: &MetadataImage) -> Option<AssignReplicasToDirsRequest> {
-        let mut directories = BTreeMap::<Uuid, Vec<TopicData>>::new();
+        let mut directories = SortedMap::<Uuid, Vec<TopicData>>::new();
         let mut count = 0;
         while count < MAX_ASSIGNMENTS
             && let Some(key) = self.unreported.pop_first()

@@ -8,9 +8,10 @@
 //! (`fetch_is_ready`) and `delete_records.rs` (`try_complete_deletions`), which `complete_delayed_requests` in
 //! `manager.rs` calls when a partition changes.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{ConnId, TopicPartition};
+use lab_common::{
+    id::{ConnId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse};
 use lab_runtime::{reply::Reply, seam::Time};
 
@@ -82,22 +83,22 @@ pub enum Expired {
 #[derive(Clone, Debug, Default)]
 pub struct Purgatory {
     last_id: u64,
-    produces: BTreeMap<u64, ParkedProduce>,
-    fetches: BTreeMap<u64, ParkedFetch>,
+    produces: SortedMap<u64, ParkedProduce>,
+    fetches: SortedMap<u64, ParkedFetch>,
     /// The delayed DeleteRecords requests, by request id. They are rare, so a partition change scans all of them
     /// instead of using an index.
-    deletions: BTreeMap<u64, ParkedDeletion>,
-    deadlines: BTreeSet<(Time, u64)>,
-    by_conn: BTreeMap<ConnId, u64>,
+    deletions: SortedMap<u64, ParkedDeletion>,
+    deadlines: SortedSet<(Time, u64)>,
+    by_conn: SortedMap<ConnId, u64>,
     /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
     /// cheap to find those that a new high watermark completes.
-    until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
+    until_high_watermark: SortedSet<(PartitionKey, i64, u64)>,
     /// Finds the delayed fetches to check when a partition changes. The key is (partition, id of the delayed fetch),
     /// and the value is the partition's index within that fetch.
-    until_data: BTreeMap<(PartitionKey, u64), usize>,
+    until_data: SortedMap<(PartitionKey, u64), usize>,
     /// The request id of each fetch session's delayed fetch, by session id. When a partition that the session was
     /// skipping changes, it is added to that fetch.
-    by_session: BTreeMap<i32, u64>,
+    by_session: SortedMap<i32, u64>,
 }
 
 impl Purgatory {

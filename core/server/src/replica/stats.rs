@@ -1,8 +1,6 @@
 //! Counts each topic's traffic, for the broker's metrics (Kafka: `BrokerTopicStats`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedMap};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::stats::{BrokerStats, ReplicationStats, TopicStats, TopicTraffic};
 
@@ -22,7 +20,7 @@ const EXPECTED: [ErrorCode; 7] = [
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stats {
-    topics: BTreeMap<Uuid, TopicTraffic>,
+    topics: SortedMap<Uuid, TopicTraffic>,
     /// The size of `topics` at which deleted topics are next evicted.
     evict_at: usize,
     pub(super) replication: ReplicationStats,

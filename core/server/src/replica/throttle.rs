@@ -4,9 +4,12 @@
 //! All traffic of a throttled replica counts towards the quota, but only replicas that are out of sync are held back,
 //! so that a throttle does not delay acknowledgements.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::config::{NodeConfig, value};
 use lab_runtime::{quota::Window, seam::Time};
 
@@ -27,7 +30,7 @@ pub(super) enum Side {
 #[derive(Clone, Debug, PartialEq)]
 enum Throttled {
     All,
-    Partitions(BTreeSet<i32>),
+    Partitions(SortedSet<i32>),
 }
 
 impl Throttled {
@@ -41,7 +44,7 @@ impl Throttled {
             let (partition, broker) = pair.split_once(':')?;
             partition.parse().ok().filter(|_| broker.parse() == Ok(local.0))
         };
-        let partitions: BTreeSet<i32> = value::items(list).into_iter().filter_map(own).collect();
+        let partitions: SortedSet<i32> = value::items(list).into_iter().filter_map(own).collect();
         (!partitions.is_empty()).then_some(Self::Partitions(partitions))
     }
 }
@@ -59,7 +62,7 @@ struct Sample {
 pub(crate) struct ReplicationQuota {
     /// The limit in bytes per second, if one is set.
     limit: Option<u64>,
-    topics: BTreeMap<Uuid, Throttled>,
+    topics: SortedMap<Uuid, Throttled>,
     window: Window,
     /// The oldest sample first.
     samples: VecDeque<Sample>,

@@ -3,9 +3,10 @@
 
 mod status;
 
-use std::collections::BTreeSet;
-
-use lab_common::id::{Token, Uuid};
+use lab_common::{
+    id::{Token, Uuid},
+    sorted::SortedSet,
+};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{remote::RemoteResult, seam::Ctx, trace::TieredChange};
 use lab_storage::{
@@ -78,7 +79,7 @@ impl ReplicaManager {
                 (&mut remote.tasks.to_delete, remote.catalog.keys().collect()),
             ];
             for (queue, keys) in due {
-                let queued: BTreeSet<PartitionKey> = queue.iter().copied().collect();
+                let queued: SortedSet<PartitionKey> = queue.iter().copied().collect();
                 queue.extend(keys.into_iter().filter(|key| !queued.contains(key)));
             }
         }

@@ -4,11 +4,12 @@
 //! The topic is not compacted. Instead, the coordinator writes a snapshot of each share-partition from time to time,
 //! and deletes the records that precede all latest snapshots.
 
-use std::{cmp::Ordering, collections::BTreeMap};
+use std::cmp::Ordering;
 
 use lab_common::{
     bug,
     id::{TopicPartition, Uuid},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -30,7 +31,7 @@ type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shard {
-    states: BTreeMap<ShareKey, Entry>,
+    states: SortedMap<ShareKey, Entry>,
     /// The offset after the last record that was applied.
     end_offset: i64,
     /// Whether a share-partition has changed since idle ones last got a new snapshot.

@@ -1,6 +1,7 @@
 //! Converts the share coordinator's five APIs to and from [`StateOperation`]s, for the broker that sends a request and
 //! for the one that serves it.
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     api::{ApiKey, Request},
     delete_share_group_state as delete,
@@ -38,7 +39,7 @@ pub(crate) trait StateApi: Request {
 /// Groups items by topic, in the order of each topic's first item.
 pub(crate) fn grouped<T>(items: impl IntoIterator<Item = (PartitionKey, T)>) -> Vec<(lab_common::id::Uuid, Vec<T>)> {
     let mut topics = Vec::new();
-    let mut places = std::collections::BTreeMap::new();
+    let mut places = SortedMap::new();
     for (key, item) in items {
         let at = *places.entry(key.topic_id).or_insert(topics.len());
         if at == topics.len() {

@@ -4,11 +4,12 @@
 //! The records from the start offset to the end offset are in flight. Those below are complete, and those above have
 //! never been delivered. Acquisitions are not stored, so a new leader delivers such records again.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use lab_common::{
     bug,
     id::{ConnId, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_protocol::wire::{
     read_share_group_state::StateBatch,
@@ -35,7 +36,7 @@ pub(crate) struct SharePartition {
     /// The offset after the last record in flight.
     pub(super) end_offset: i64,
     /// The records in flight, by first offset, without gaps.
-    pub(super) ranges: BTreeMap<i64, Range>,
+    pub(super) ranges: SortedMap<i64, Range>,
     /// The changes for the next write. One write is in flight at a time, so that they are stored in order.
     pub(super) queued: Write,
     in_flight: Option<Write>,
@@ -117,7 +118,7 @@ impl SharePartition {
             state_epoch: stored.state_epoch,
             start_offset: stored.start_offset,
             end_offset: stored.start_offset,
-            ranges: BTreeMap::new(),
+            ranges: SortedMap::new(),
             queued: Write::default(),
             in_flight: None,
             archiving: Vec::new(),
@@ -154,8 +155,8 @@ impl SharePartition {
 
     /// Makes `offset` the first offset of a range, if it is in flight.
     pub(super) fn split_at(&mut self, offset: i64) {
-        if let Some((_, range)) = self.ranges.range_mut(..offset).next_back().filter(|(_, range)| range.last >= offset)
-        {
+        let before = self.ranges.range_mut(..offset).next_back();
+        if let Some((_, range)) = before.filter(|(_, range)| range.last >= offset) {
             let rest = range.clone();
             range.last = offset - 1;
             self.ranges.insert(offset, rest);

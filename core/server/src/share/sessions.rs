@@ -1,9 +1,7 @@
 //! Share sessions: the partitions that a member fetches from this broker, and the epoch of its next request (KIP-932;
 //! `ShareSessionCache`, `SharePartitionManager.newContext`). A session ends with its connection.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::ConnId;
+use lab_common::{id::ConnId, sorted::SortedMap};
 use lab_protocol::wire::{error::ErrorCode, share_fetch::FINAL_EPOCH};
 
 use crate::replica::PartitionKey;
@@ -12,14 +10,14 @@ use crate::replica::PartitionKey;
 pub(crate) type SessionKey = (String, String);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ShareSessions(BTreeMap<SessionKey, ShareSession>);
+pub(crate) struct ShareSessions(SortedMap<SessionKey, ShareSession>);
 
 #[derive(Clone, Debug)]
 pub(crate) struct ShareSession {
     conn: ConnId,
     next_epoch: i32,
     /// The session's partitions, each with whether the next response must list it even if it has no records.
-    pub partitions: BTreeMap<PartitionKey, bool>,
+    pub partitions: SortedMap<PartitionKey, bool>,
 }
 
 impl ShareSessions {
@@ -34,7 +32,7 @@ impl ShareSessions {
         if self.0.len() >= max_sessions {
             return Err(ErrorCode::ShareSessionLimitReached);
         }
-        Ok(self.0.entry(key.clone()).or_insert(ShareSession { conn, next_epoch: 1, partitions: BTreeMap::new() }))
+        Ok(self.0.entry(key.clone()).or_insert(ShareSession { conn, next_epoch: 1, partitions: SortedMap::new() }))
     }
 
     /// Checks the epoch of a request in an existing session, and advances it.
@@ -58,7 +56,7 @@ impl ShareSessions {
 
     /// Ends the sessions that were opened on `conn`, and returns their keys.
     pub fn close_connection(&mut self, conn: ConnId) -> Vec<SessionKey> {
-        self.0.extract_if(.., |_, session| session.conn == conn).map(|(key, _)| key).collect()
+        self.0.take_if(|_, session| session.conn == conn).into_iter().map(|(key, _)| key).collect()
     }
 
     pub fn has_group(&self, group: &str) -> bool {

@@ -1,9 +1,8 @@
 //! The stored state of a share-partition, the operations on it, and its records (`ShareGroupOffset`,
 //! `PersisterStateBatchCombiner`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     message::Message,
     primitive::{DecodeError, Reader},
@@ -103,7 +102,7 @@ pub(super) fn combine<'a>(batches: impl IntoIterator<Item = &'a StateBatch>, sta
             .extend([(batch.first_offset.max(start_offset), rank, 1), (batch.last_offset.saturating_add(1), rank, -1)]);
     }
     edges.sort_unstable();
-    let mut open = BTreeMap::<(i16, i8), i32>::new();
+    let mut open = SortedMap::<(i16, i8), i32>::new();
     let mut combined = Vec::<StateBatch>::new();
     for pair in edges.windows(2) {
         let (first_offset, rank, step) = pair[0];

@@ -1,6 +1,8 @@
 //! InitProducerId with a transactional ID: makes the caller its only producer and fences earlier ones
 //! (`handleInitProducerId`).
 
+use std::collections::BTreeSet;
+
 use lab_protocol::wire::error::ErrorCode;
 
 use super::{
@@ -99,7 +101,7 @@ fn next_producer(current: &Transaction, init: &Init, now_ms: i64, ids: ProducerI
         last_epoch,
         timeout_ms: init.timeout_ms,
         state: TransactionState::Empty,
-        partitions: std::collections::BTreeSet::new(),
+        partitions: BTreeSet::new(),
         start_ms: -1,
         last_update_ms: now_ms,
         ..current.clone()

@@ -1,8 +1,9 @@
 //! DescribeTransactions and ListTransactions (KIP-664, KIP-994; `handleDescribeTransactions`, `listTransactionStates`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     describe_transactions::{TopicData, TransactionState as Described},
     error::ErrorCode,
@@ -59,7 +60,7 @@ impl TransactionCoordinator {
         now_ms: i64,
         matches: impl Fn(&str) -> bool,
     ) -> Result<Vec<Listed>, ErrorCode> {
-        let states: BTreeSet<TransactionState> =
+        let states: SortedSet<TransactionState> =
             request.state_filters.iter().filter_map(|name| name.parse().ok()).collect();
         let is_selected = |id: &str, transaction: &Transaction| {
             let producers = &request.producer_id_filters;
@@ -85,7 +86,7 @@ impl TransactionCoordinator {
 }
 
 fn describe_transaction(transactional_id: String, transaction: &Transaction) -> Described {
-    let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
     for partition in &transaction.partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);
     }

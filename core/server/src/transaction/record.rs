@@ -1,9 +1,7 @@
 //! Encodes and decodes `__transaction_state` records: keys, values and tombstones (`TransactionLog`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     message::Message,
     primitive::{DecodeError, Reader, Writer},
@@ -64,7 +62,7 @@ impl CoordinatorRecord for TransactionRecord {
 }
 
 fn to_value(transaction: &Transaction) -> TransactionLogValue {
-    let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
     for partition in &transaction.partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);
     }

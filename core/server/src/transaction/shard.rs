@@ -2,9 +2,9 @@
 //! A transition first writes a record. Once that is replicated, it updates the state and responds to the requester
 //! (`appendTransactionToLog`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
 use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
 use lab_runtime::trace::TransactionEvent;
 
@@ -19,7 +19,7 @@ const RETRY_MS: u64 = 100;
 
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
-    pub(super) entries: BTreeMap<String, Entry>,
+    pub(super) entries: SortedMap<String, Entry>,
 }
 
 /// The coordinator's in-memory state for one transactional ID: its metadata and any state change in progress.

@@ -1,13 +1,12 @@
 //! Data-driven tests in `core/testdata/transaction/*.txt`, which drive a coordinator and its log directly. The first
 //! word after a command names the client, which uses the producer ID and epoch that it last received.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Write as _,
-    sync::Arc,
-};
+use std::{collections::BTreeSet, fmt::Write as _, sync::Arc};
 
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -46,7 +45,7 @@ struct World {
     held: bool,
     fail: Option<ErrorCode>,
     next_producer_id: i64,
-    producers: BTreeMap<String, Producer>,
+    producers: SortedMap<String, Producer>,
     markers: Vec<Markers>,
     printed: String,
 }
@@ -66,7 +65,7 @@ impl World {
             held: false,
             fail: None,
             next_producer_id: 1000,
-            producers: BTreeMap::new(),
+            producers: SortedMap::new(),
             markers: Vec::new(),
             printed: String::new(),
         };
@@ -124,7 +123,7 @@ impl World {
                 for markers in std::mem::take(&mut self.markers) {
                     let known = if partitions.is_empty() { &markers.partitions } else { &partitions };
                     self.with(|c, ctx, image, _| c.handle_markers_written(ctx, image, &markers, known));
-                    let left: BTreeSet<_> = markers.partitions.difference(known).cloned().collect();
+                    let left: SortedSet<_> = markers.partitions.difference(known).cloned().collect();
                     self.markers.extend((!left.is_empty()).then_some(Markers { partitions: left, ..markers }));
                 }
             }

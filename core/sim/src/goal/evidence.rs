@@ -5,7 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
@@ -29,7 +32,7 @@ pub struct Learner {
 #[derive(Clone, Debug, Default)]
 pub struct Evidence {
     pub(super) view: ClusterView,
-    pub(super) marks: BTreeMap<String, ClusterView>,
+    pub(super) marks: SortedMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
     pub(super) stored: StoredRecords,
     pub learner: Learner,
@@ -37,7 +40,7 @@ pub struct Evidence {
     seen: u64,
     /// Tracks how long each condition in a goal's `held(condition, duration)` has been true. Maps the condition's text
     /// to the condition and its changes, each as (time, new value).
-    held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
+    held: SortedMap<String, (Expr, Vec<(Time, bool)>)>,
     /// The `client.id` of each group member seen so far, by member id. Views no longer have it once the member has left.
     client_ids: BTreeMap<String, String>,
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     seam::Time,
     view::{ClusterView, GroupType, GroupView, MemberView, ProcessState},
@@ -103,7 +103,7 @@ pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
         let read = consumer.positions.iter().map(|p| p.name.to_string());
         readers.extend(read.map(|p| (p, consumer.name.as_str().into())));
     }
-    let mut unread: BTreeMap<String, Time> = BTreeMap::new();
+    let mut unread: SortedMap<String, Time> = SortedMap::new();
     let mut total = 0;
     let ours = |fact: &Fact| fact.field("group") == Value::from(group);
     for fact in evidence.facts.iter().filter(|fact| fact.at <= until) {

@@ -1,9 +1,12 @@
 //! The goal functions about lost, duplicated and reordered records. Each translates facts into operations for the
 //! history checker, and counts its anomalies.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_history::{Checker, Kind, Log, Numbering, Operation, PartitionId, Position, RecordId, Records, Sink};
 use lab_runtime::view::{ClusterView, ConsumerView, ProcessState, ReplicaView};
 
@@ -190,7 +193,7 @@ pub(super) fn processing(view: &ClusterView, group: &str, evidence: &Evidence) -
             && fact.at <= view.at
             && fact.field("group") == name
     };
-    let mut pending = BTreeSet::new();
+    let mut pending = SortedSet::new();
     for (fact, at) in topics.locate(&evidence.facts, matches) {
         let (reader, record) = (0, id(at));
         if fact.name == "Processed" {
@@ -240,9 +243,9 @@ fn record_location(fact: &Fact) -> RecordLocation {
 /// Returns the send order of each acknowledged record, keyed by topic, partition and offset. Records are numbered in
 /// the order in which they were passed to any producer. Assumes that a producer's records for one partition are
 /// acknowledged in the order sent.
-fn sending_order(evidence: &Evidence) -> BTreeMap<RecordLocation, usize> {
-    let mut waiting: BTreeMap<(String, String, Option<i64>), VecDeque<usize>> = BTreeMap::new();
-    let mut sent = BTreeMap::new();
+fn sending_order(evidence: &Evidence) -> SortedMap<RecordLocation, usize> {
+    let mut waiting: SortedMap<(String, String, Option<i64>), VecDeque<usize>> = SortedMap::new();
+    let mut sent = SortedMap::new();
     let mut count = 0;
     for fact in &evidence.facts {
         let of =

@@ -1,9 +1,9 @@
 //! The records that views have shown in leaders' logs. A view has only each log's newest records, so they are collected
 //! here.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_history::shared_map::SharedMap;
 use lab_runtime::{
     seam::Time,
@@ -15,7 +15,7 @@ use super::paths;
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredRecords {
     /// The records of each partition, by offset.
-    partitions: BTreeMap<TopicPartition, SharedMap<i64, Stored>>,
+    partitions: SortedMap<TopicPartition, SharedMap<i64, Stored>>,
 }
 
 /// A record's (producer ID, key, value).

@@ -1,9 +1,7 @@
 //! Replays a recording.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::Token;
+use lab_common::{id::Token, sorted::SortedMap};
 use lab_runtime::{
     job::Job,
     seam::{Ctx, Input, Machine, Now, Outbox, Output, Time},
@@ -82,7 +80,7 @@ impl Recording {
             out,
             watch: Watch::for_replay_of(&self.header),
             process: None,
-            jobs: BTreeMap::new(),
+            jobs: SortedMap::new(),
             done: Replayed { hash: 0, inputs: 0, outputs: 0, at: Time::ZERO, ended: false },
         };
         let mut entry = first;
@@ -124,7 +122,7 @@ struct Replay<'a> {
     process: Option<Process>,
     /// The unfinished background jobs, by operation ID, kept so that a job can be rerun if its recorded result cannot
     /// be decoded. Empty unless a different version of Kafka Lab made the recording.
-    jobs: BTreeMap<Token, Job>,
+    jobs: SortedMap<Token, Job>,
     done: Replayed,
 }
 

@@ -3,11 +3,11 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::{BTreeMap, VecDeque},
+    collections::VecDeque,
 };
 
 use bytes::Bytes;
-use lab_common::hash::Fold;
+use lab_common::{hash::Fold, sorted::SortedMap};
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
@@ -20,7 +20,7 @@ pub(super) struct Watch {
     fold: Fold,
     /// Numbers the open files in the order in which they were opened. The hash that verifies a replay's disk changes
     /// uses these numbers, because file ids differ between disk implementations.
-    files: BTreeMap<FileId, u64>,
+    files: SortedMap<FileId, u64>,
     opened: u64,
     /// The number of fallible disk calls made so far for the current input. A recording uses this count to identify
     /// which call failed.

@@ -1,9 +1,7 @@
 //! Compares two branches of a timeline: the differences in their final states, and the events that occurred in only
 //! one.
 
-use std::collections::BTreeSet;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedSet};
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, Names},
@@ -121,7 +119,7 @@ fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
 pub fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
     let mut found = Differences(Vec::new());
     found.partitions(left, right);
-    let ids: BTreeSet<NodeId> = left.nodes.iter().chain(&right.nodes).map(|node| node.id).collect();
+    let ids: SortedSet<NodeId> = left.nodes.iter().chain(&right.nodes).map(|node| node.id).collect();
     for id in ids {
         let state = |view: &ClusterView| view.node(id).map_or("absent", |node| node.process.name()).to_owned();
         let there = if left.node(id).is_some() { left } else { right };
@@ -147,7 +145,7 @@ impl Differences {
 
     fn partitions(&mut self, left: &ClusterView, right: &ClusterView) {
         let (ours, theirs) = (left.headline(), right.headline());
-        let names: BTreeSet<_> = ours.iter().chain(&theirs).map(|h| &h.partition.name).collect();
+        let names: SortedSet<_> = ours.iter().chain(&theirs).map(|h| &h.partition.name).collect();
         for name in names {
             let find = |of: &[Headline]| of.iter().find(|h| h.partition.name == *name).cloned();
             let subject = name.to_string();

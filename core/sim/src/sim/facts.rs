@@ -10,7 +10,10 @@ mod security;
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     batch::{self, Batch},
@@ -42,7 +45,7 @@ pub struct ConnFacts {
     ///
     /// A Fetch response that only advances the high watermark is normally background traffic. These offsets tell
     /// whether it commits records that the user has seen, in which case it is shown.
-    progress: BTreeMap<(Uuid, i32), FetchProgress>,
+    progress: SortedMap<(Uuid, i32), FetchProgress>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]

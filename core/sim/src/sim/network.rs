@@ -2,10 +2,13 @@
 //! not at all after a reset. A live connection never drops, duplicates or reorders frames. `world/connections.rs` holds
 //! back frames on a cut link.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, EventId};
+use lab_common::{
+    id::{ConnId, EventId},
+    sorted::SortedMap,
+};
 use lab_runtime::seam::Time;
 
 use super::{facts::ConnFacts, interface::Interface};
@@ -87,17 +90,17 @@ pub(super) struct Link {
 
 #[derive(Clone, Debug)]
 pub(super) struct Network {
-    pub(super) conns: BTreeMap<ConnKey, Conn>,
+    pub(super) conns: SortedMap<ConnKey, Conn>,
     next_conn: ConnKey,
     /// The faults on each directed link, keyed by (sending node, receiving node). A link with no entry is healthy.
-    links: BTreeMap<(NodeIndex, NodeIndex), Link>,
+    links: SortedMap<(NodeIndex, NodeIndex), Link>,
     /// The interfaces of the nodes with limited bandwidth.
-    interfaces: BTreeMap<NodeIndex, Interface>,
+    interfaces: SortedMap<NodeIndex, Interface>,
 }
 
 impl Network {
     pub(super) fn new() -> Self {
-        Self { conns: BTreeMap::new(), next_conn: 1, links: BTreeMap::new(), interfaces: BTreeMap::new() }
+        Self { conns: SortedMap::new(), next_conn: 1, links: SortedMap::new(), interfaces: SortedMap::new() }
     }
 
     pub(super) fn interface(&self, node: NodeIndex) -> Interface {

@@ -1,9 +1,12 @@
 //! A simulated node: its process, if running, and the state that survives restarts (the disk and the event counters).
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
+use lab_common::{
+    id::{ConnId, Endpoint, EventId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     seam::{Input, Outbox, Time},
@@ -58,7 +61,7 @@ pub(super) struct Node {
     /// Whether the disk has failed, so that the node cannot start.
     pub(super) has_failed_disk: bool,
     /// For each withheld log directory, by number, the disk as it was when that directory was last mounted.
-    pub(super) withheld: BTreeMap<usize, MemDisk>,
+    pub(super) withheld: SortedMap<usize, MemDisk>,
     pub(super) out: Outbox,
     /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
     /// earlier start are dropped.
@@ -71,11 +74,11 @@ pub(super) struct Node {
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
     /// The most recent request frames that the node received, by API key. A fault can deliver one of them again.
-    pub(super) heard: BTreeMap<i16, VecDeque<Bytes>>,
+    pub(super) heard: SortedMap<i16, VecDeque<Bytes>>,
     /// The inputs that arrived while the node's process was paused, oldest first. They are delivered when the process
     /// resumes.
     pub(super) parked: VecDeque<Input>,
-    pub(super) conns: BTreeMap<ConnId, ConnKey>,
+    pub(super) conns: SortedMap<ConnId, ConnKey>,
     /// The counter for the ids of the simulator's own events about this node, such as a kill or a pause.
     world_events: u64,
     /// The id of the last event that started, stopped or paused the node's process. The simulator records this id as
@@ -112,14 +115,14 @@ impl Node {
             disk: MemDisk::new(),
             out: Outbox::new(id, 0, tracing),
             has_failed_disk: false,
-            withheld: BTreeMap::new(),
+            withheld: SortedMap::new(),
             incarnation: 0,
             wake_at: None,
             idle_wakes: 0,
             sync_extra_us: 0,
-            heard: BTreeMap::new(),
+            heard: SortedMap::new(),
             parked: VecDeque::new(),
-            conns: BTreeMap::new(),
+            conns: SortedMap::new(),
             world_events: 2 << 36,
             ended_by: None,
             last_view: LastView::default(),

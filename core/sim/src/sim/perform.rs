@@ -1,15 +1,15 @@
 //! Applies user actions to the world: injected faults and commands to its clients.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use lab_client::{
     client::{ClientConfig, is_secret_setting},
     external::Compatibility,
 };
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::config::table::{self, Scope};
 use lab_runtime::{
     command::{AdminCommand, Command, ConsumerCommand},
@@ -250,7 +250,7 @@ impl World {
             return Err(format!("the simulated cluster already has {MAX_BROKERS} brokers, which is the limit"));
         }
         let id = NodeId(brokers.iter().map(|id| id.0).max().unwrap_or_default() + 1);
-        let mut sizes: BTreeMap<String, usize> = BTreeMap::new();
+        let mut sizes: SortedMap<String, usize> = SortedMap::new();
         brokers.iter().filter_map(|id| self.scenario.rack(*id)).for_each(|rack| *sizes.entry(rack).or_default() += 1);
         let rack = match rack {
             None => sizes.iter().min_by_key(|(_, size)| **size).map(|(rack, _)| rack.clone()),
@@ -295,7 +295,7 @@ impl World {
         let ids = || scenario.brokers.iter().chain(&scenario.controllers).copied();
         let inside: Vec<NodeId> = ids().filter(|id| scenario.rack(*id).as_deref() == Some(rack)).collect();
         if inside.is_empty() {
-            let racks: BTreeSet<String> = ids().filter_map(|id| scenario.rack(id)).collect();
+            let racks: SortedSet<String> = ids().filter_map(|id| scenario.rack(id)).collect();
             let racks = racks.into_iter().collect::<Vec<_>>().join(", ");
             return Err(match racks.is_empty() {
                 true => "no broker has a rack: set broker.rack".into(),

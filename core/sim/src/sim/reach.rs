@@ -9,7 +9,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     annotate::{FrameKind, annotate},
     api::ApiKey,
@@ -27,7 +30,7 @@ pub struct Reach {
     events: Vec<(Discriminant<EventKind>, &'static str, String, u64)>,
     /// Maps each (server, connection) to its requests that have no response yet. Needed to decode each response, which
     /// does not name its API or version.
-    requests: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
+    requests: SortedMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
 /// A pending request, as (correlation id, API key, API version).
@@ -102,7 +105,7 @@ impl Reach {
     /// case that was reached or is listed in `expected.txt`.
     pub fn table(&self) -> Vec<Row> {
         let rows = EXPECTED.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-        let expected: BTreeMap<&str, Option<&'static str>> =
+        let expected: SortedMap<&str, Option<&'static str>> =
             rows.map(|row| row.split_once(" | ").map_or((row, None), |(name, why)| (name, Some(why)))).collect();
         let row = |name: &str| Row {
             name: name.to_owned(),
@@ -111,7 +114,7 @@ impl Reach {
             known: expected.contains_key(name),
         };
         let names = expected.keys().copied().chain(self.times.keys().map(String::as_str));
-        let names: std::collections::BTreeSet<&str> = names.collect();
+        let names: SortedSet<&str> = names.collect();
         names.into_iter().map(row).collect()
     }
 }

@@ -38,13 +38,14 @@ mod text;
 mod topologies;
 mod totals;
 
-use std::collections::BTreeMap;
-
 use lab_client::{
     client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig},
     external::{Compatibility, TableSpec},
 };
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::config::{
     NodeConfig, Voter,
     fields::{FIELDS, Field, default_of_field},
@@ -224,7 +225,7 @@ impl Scenario {
         } else {
             Self::cluster("", 3, 3)
         };
-        let last: BTreeMap<_, _> =
+        let last: SortedMap<_, _> =
             parsed.iter().enumerate().map(|(i, statement)| (statement.replaceable(), i)).collect();
         // Totals are enforced at the end, since a later statement may lower them. The error names the statement that
         // exceeded them.

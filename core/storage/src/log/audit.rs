@@ -1,8 +1,7 @@
 //! Compares a log's indexes and caches with the batches in its files. The simulator runs this after recovery, truncation
 //! and compaction. It shares only the batch scanner with the code that maintains those structures.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::batch::{BatchHeader, EndMarker, HEADER_LEN};
 
 use super::{
@@ -44,7 +43,7 @@ macro_rules! require {
 }
 
 /// The batch headers of one segment, keyed by each batch's byte position in the segment file.
-type Batches = BTreeMap<u64, BatchHeader>;
+type Batches = SortedMap<u64, BatchHeader>;
 
 impl Log {
     /// Returns the offset range, size and largest timestamp of each segment, oldest first.
@@ -73,7 +72,7 @@ impl Log {
     }
 
     fn audit_all(&self, disk: &dyn Disk) -> Result<(), Mismatch> {
-        let mut open = BTreeMap::new();
+        let mut open = SortedMap::new();
         let mut all = Vec::new();
         for segment in self.segments.iter().filter(|_| self.has_files) {
             let batches = scan(segment, disk)?;
@@ -153,9 +152,9 @@ impl Log {
         segment: &Segment,
         disk: &dyn Disk,
         batches: &Batches,
-        open: &mut BTreeMap<i64, i64>,
+        open: &mut SortedMap<i64, i64>,
     ) -> Result<(), Mismatch> {
-        let mut entries: BTreeMap<_, _> = segment.aborted.entries().iter().map(|it| (it.last_offset, it)).collect();
+        let mut entries: SortedMap<_, _> = segment.aborted.entries().iter().map(|it| (it.last_offset, it)).collect();
         for (position, batch) in batches.iter().filter(|(_, batch)| batch.is_transactional()) {
             let at = batch.base_offset;
             let id = batch.producer_id;
@@ -212,7 +211,7 @@ fn audit_offset_index(segment: &Segment, disk: &dyn Disk, batches: &Batches) -> 
 
 fn audit_time_index(segment: &Segment, disk: &dyn Disk, batches: &Batches) -> Result<(), Mismatch> {
     // Each new maximum, by the last offset of the batch that set it.
-    let mut maxima = BTreeMap::new();
+    let mut maxima = SortedMap::new();
     let mut max = -1;
     for batch in batches.values() {
         if batch.max_timestamp > max {

@@ -3,10 +3,10 @@
 //! Each producer's last five batches are cached, so that a retry is detected and acknowledged with the original
 //! offsets. Followers keep the same state, so the guarantee survives a failover.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 use lab_protocol::wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE};
 
 use super::{
@@ -108,7 +108,7 @@ impl ProducerEntry {
 /// partition's open transactions.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerStates {
-    entries: BTreeMap<i64, ProducerEntry>,
+    entries: SortedMap<i64, ProducerEntry>,
     pub(super) transactions: Transactions,
 }
 

@@ -1,7 +1,7 @@
 //! Property tests: log invariants checked on random sequences of operations.
 
 use bytes::Bytes;
-use lab_common::{id::Uuid, part::Part};
+use lab_common::{id::Uuid, part::Part, sorted::SortedSet};
 use lab_protocol::wire::batch::{Batch, BatchBuilder, BatchError, Codec, batches};
 
 use super::{AppendError, Log, LogConfig, OpenFrom, RecordRules, checkpoint, validator::validate};
@@ -362,7 +362,7 @@ fn segments_roll_by_every_rule() {
             log.validate_and_append(&mut disk, &batch.build(), 0, 0).unwrap();
         }
         let bases: Vec<i64> = log.segment_base_offsets().collect();
-        bases.windows(2).map(|pair| pair[1] - pair[0]).collect::<std::collections::BTreeSet<_>>()
+        bases.windows(2).map(|pair| pair[1] - pair[0]).collect::<SortedSet<_>>()
     };
     let plain = || LogConfig { segment_ms: 10_000, ..LogConfig::default() };
     assert_eq!(lengths(plain()), [11].into());

@@ -2,7 +2,7 @@
 //! indexes, snapshots, epochs and aborted transactions can be rebuilt. The property tests cover the `.log` files.
 
 use bytes::Bytes;
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedSet};
 use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 use super::{Log, LogConfig, OpenFrom, aborted::AbortedTxn};
@@ -79,7 +79,7 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     assert!(expected.aborted.len() > 2 && expected.last_stable_offset < log.log_end_offset());
     let files: Vec<(String, u64)> = disk.files().map(|(path, len)| (path.into(), len)).collect();
     disk.process_crash();
-    let mut kinds = std::collections::BTreeSet::new();
+    let mut kinds = SortedSet::new();
     for (path, len) in files.iter().filter(|(path, _)| !path.ends_with(".log")) {
         // Earlier releases did not sync `aborted-checkpoint`, so their file may end anywhere.
         let synced = disk.synced(path, 0).filter(|_| !path.ends_with("aborted-checkpoint"));

@@ -1,9 +1,7 @@
 //! The transactions of a partition: open ones, completed ones whose marker is not yet replicated, and those being
 //! verified with the coordinator (`ProducerStateManager.ongoingTxns`, `unreplicatedTxns`, `VerificationStateEntry`).
 
-use std::collections::BTreeMap;
-
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 
 /// A transaction that has been committed or aborted in this partition, with its producer and its offset range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,11 +32,11 @@ pub(super) struct Verification {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     /// The open transactions of the partition. Maps the offset of each one's first record to its producer id.
-    ongoing: BTreeMap<i64, i64>,
+    ongoing: SortedMap<i64, i64>,
     /// The completed transactions whose commit or abort marker is not yet below the high watermark. Maps each one's
     /// first offset to its marker's offset.
-    unreplicated: BTreeMap<i64, i64>,
-    verifications: BTreeMap<i64, Verification>,
+    unreplicated: SortedMap<i64, i64>,
+    verifications: SortedMap<i64, Verification>,
     last_guard: u64,
 }
 

@@ -1,9 +1,7 @@
 //! Log truncation, which a follower performs when its log has diverged from the leader's.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 use lab_protocol::wire::batch::HEADER_LEN;
 
 use super::{
@@ -164,7 +162,7 @@ impl Segment {
     /// not know where a transaction began in remote storage, so it must not replace the index's entries.
     fn with_indexed_aborts(&self, replayed: Vec<AbortedTxn>) -> Vec<AbortedTxn> {
         let indexed = self.aborted.entries().iter().copied().filter(|txn| txn.last_offset < self.next_offset);
-        let by_marker: BTreeMap<i64, AbortedTxn> =
+        let by_marker: SortedMap<i64, AbortedTxn> =
             replayed.into_iter().chain(indexed).map(|txn| (txn.last_offset, txn)).collect();
         by_marker.into_values().collect()
     }

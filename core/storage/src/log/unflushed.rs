@@ -4,7 +4,7 @@
 //! looks like one that compaction has left, so only a marker lets recovery tell them apart. A marker is the empty file
 //! `BASE_OFFSET.SIZE.unflushed`. It needs no sync, because the file system journals its name before the next segment's.
 
-use std::collections::BTreeSet;
+use lab_common::sorted::SortedSet;
 
 use super::{files, partition_log::Log, segment::Segment};
 use crate::disk::{Disk, DiskResult};
@@ -13,7 +13,7 @@ const SUFFIX: &str = ".unflushed";
 
 /// The markers in a log's directory, each as the base offset of a segment and the size at which it was closed.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Unflushed(BTreeSet<(i64, u64)>);
+pub(super) struct Unflushed(SortedSet<(i64, u64)>);
 
 impl Unflushed {
     /// Returns the markers among the file `names` of a log's directory.

@@ -1,7 +1,8 @@
 //! The page of one exercise: its brief, the form for a design, and the result of the last run.
 
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc};
+use std::{cell::RefCell, rc::Rc};
 
+use lab_common::sorted::SortedMap;
 use lab_lessons::design::{Choice, Exercise, Listing, Report};
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -16,7 +17,7 @@ use crate::{base::hooks::use_heading, views::widgets::text::filled};
 thread_local! {
     /// The learner's last result for each system-design exercise, by exercise name. It is kept outside the UI
     /// component, so that it survives a visit to another page.
-    static LAST_RUNS: RefCell<BTreeMap<&'static str, LastRun>> = RefCell::default();
+    static LAST_RUNS: RefCell<SortedMap<&'static str, LastRun>> = RefCell::default();
 }
 
 /// The learner's last simulated design, and its result. The design is the index of the option chosen for each decision.

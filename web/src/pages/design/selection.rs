@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use lab_lessons::design::{Choice, Exercise};
 
 use crate::base::{
@@ -13,7 +14,7 @@ use crate::base::{
 
 /// The index of the option that the learner selected for each decision of a system design exercise, by decision index.
 /// Decisions not made yet have no entry.
-pub(super) type Selection = BTreeMap<usize, usize>;
+pub(super) type Selection = SortedMap<usize, usize>;
 
 /// Loads the selection for the exercise called `name`. Unreadable data, and unknown choices and options, are ignored.
 pub(super) fn load(name: &str, exercise: &Exercise) -> Selection {
@@ -27,7 +28,7 @@ pub(super) fn load(name: &str, exercise: &Exercise) -> Selection {
 }
 
 pub(super) fn save(name: &str, exercise: &Exercise, selection: &Selection) {
-    let mut labels = BTreeMap::new();
+    let mut labels = SortedMap::new();
     for (&index, &option) in selection {
         let choice = &exercise.choices[index];
         labels.insert(&choice.title, &choice.options[option].label);

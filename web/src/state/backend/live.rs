@@ -10,6 +10,7 @@ use std::{
 
 use bytes::Bytes;
 use gloo::timers::callback::Interval;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::EventId,
     live::{Assembly, ClientMessage, LiveRequest, add_clients},
@@ -60,10 +61,10 @@ struct Shared {
     /// Error messages of rejected actions, not yet shown.
     rejected: Vec<String>,
     /// Callbacks that await the response to an action, by request id.
-    waiting: BTreeMap<u64, ActionCallback>,
+    waiting: SortedMap<u64, ActionCallback>,
     /// The raw bytes of Kafka requests and responses, keyed by the ID of their `Sent` event. A value is `None` until
     /// the server supplies the bytes.
-    frames: BTreeMap<EventId, Option<Bytes>>,
+    frames: SortedMap<EventId, Option<Bytes>>,
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,

@@ -2,8 +2,7 @@
 //!
 //! A position is the index of an event, or the number of events for the end of the round.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_grader::report::{Event, EventKind, Lane, Place, RoundReport, Step, Violation};
 
 const MAX_STEPS: usize = 40;
@@ -87,7 +86,7 @@ impl<'a> Explanation<'a> {
     pub(crate) fn columns(&self, position: usize, capacity: usize) -> Vec<usize> {
         let mut steps: Vec<usize> = self.steps.iter().map(|step| step.event).collect();
         steps.sort_by_key(|event| event.abs_diff(position));
-        let mut columns = BTreeSet::from_iter((position < self.round.events.len()).then_some(position));
+        let mut columns = SortedSet::from_iter((position < self.round.events.len()).then_some(position));
         for event in steps.into_iter().chain(self.context()) {
             if columns.len() >= capacity {
                 break;
@@ -162,7 +161,7 @@ impl<'a> Explanation<'a> {
     /// Returns the followed record and its neighbours in the partition, as (offset, index of the record).
     pub(crate) fn strip(&self) -> Vec<(i64, usize)> {
         let records = &self.round.records;
-        let mut rows = BTreeSet::new();
+        let mut rows = SortedSet::new();
         if self.lost_write.is_some() {
             // Other records may have these offsets by now, so the neighbours are those that were lost with it.
             for write in self.round.events.iter().filter(|event| event.kind == EventKind::Produced) {

@@ -2,10 +2,10 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::BTreeMap,
     rc::Rc,
 };
 
+use lab_common::sorted::SortedMap;
 use lab_grader::report::{Report, RoundReport, Verdict, Violation};
 
 use super::{explanation::Explanation, listing};
@@ -15,7 +15,7 @@ use crate::state::{backend::Session, memory::Memory};
 pub(crate) const OTHER: &str = "";
 
 thread_local! {
-    static LATEST: RefCell<BTreeMap<String, Rc<Outcome>>> = const { RefCell::new(BTreeMap::new()) };
+    static LATEST: RefCell<SortedMap<String, Rc<Outcome>>> = const { RefCell::new(SortedMap::new()) };
 }
 
 pub(crate) enum Origin {

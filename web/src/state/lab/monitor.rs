@@ -1,7 +1,8 @@
 //! Samples of the displayed cluster over time: the groups' lag, and the metrics that the dashboard draws.
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::rc::Rc;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{
     metrics::{LagHistory, LagStatus},
     seam::Time,
@@ -23,7 +24,7 @@ const MAX_GAP_SECONDS: u64 = 3;
 pub(super) struct Monitor {
     pub lag: LagHistory,
     /// The dashboard's samples by second. They are taken only while it is shown.
-    samples: BTreeMap<u64, Rc<Sample>>,
+    samples: SortedMap<u64, Rc<Sample>>,
 }
 
 impl Monitor {

@@ -1,7 +1,8 @@
 //! The steps of a scene lesson: running a step's action, stopping time when its goal is met, and replaying it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
@@ -33,7 +34,7 @@ pub(super) struct Stepper {
     /// `SETTLE_MS` later.
     met_at: Option<Time>,
     /// The simulated time at which each lesson step was first opened, by step index. Replaying a step rewinds to it.
-    pub(super) starts: BTreeMap<usize, Time>,
+    pub(super) starts: SortedMap<usize, Time>,
 }
 
 impl Stepper {

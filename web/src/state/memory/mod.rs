@@ -10,12 +10,10 @@ mod recall;
 pub mod run;
 mod status;
 
-use std::{
-    cell::Cell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::{cell::Cell, collections::BTreeMap};
 
 use gloo::events::EventListener;
+use lab_common::sorted::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
@@ -40,20 +38,20 @@ const MAX_STORED_PLACES: usize = 12;
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Memory {
     /// Progress by lesson name.
-    pub lessons: BTreeMap<String, LessonProgress>,
+    pub lessons: SortedMap<String, LessonProgress>,
     /// The learner's answers to practice interview questions, oldest first. Reviews are scheduled from them.
     pub answers: Vec<Answer>,
     /// The saved position of each lesson, by lesson name.
-    pub places: BTreeMap<String, SavedPosition>,
+    pub places: SortedMap<String, SavedPosition>,
     /// Whether the learner's first answer to a question was right, by `LESSON/NAME`.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub first_answers: BTreeMap<String, bool>,
+    #[serde(skip_serializing_if = "SortedMap::is_empty")]
+    pub first_answers: SortedMap<String, bool>,
     /// The lessons whose test the learner has passed.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub tested_out: BTreeSet<String>,
+    #[serde(skip_serializing_if = "SortedSet::is_empty")]
+    pub tested_out: SortedSet<String>,
     /// The names of the challenges that the learner has solved.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub challenges: BTreeSet<String>,
+    #[serde(skip_serializing_if = "SortedSet::is_empty")]
+    pub challenges: SortedSet<String>,
     /// The name of the learning path that the learner chose.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,

@@ -1,7 +1,6 @@
 //! Reading progress entry by entry, within the limits of `docs/limits.md`. An unreadable entry affects no other.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use serde::de::DeserializeOwned;
 
 use super::{Answer, InterviewAttempt, LessonProgress, Memory, SavedPosition, Unreadable};
@@ -32,15 +31,15 @@ impl Memory {
                 ("answers", text) => memory.answers = reader.answers(text),
                 ("first_answers", text) => {
                     memory.first_answers =
-                        reader.whole(&name, text, |all: &BTreeMap<_, _>| all.len() <= MAX_ANSWERS).unwrap_or_default();
+                        reader.whole(&name, text, |all: &SortedMap<_, _>| all.len() <= MAX_ANSWERS).unwrap_or_default();
                 }
                 ("tested_out", text) => {
                     memory.tested_out =
-                        reader.whole(&name, text, |all: &BTreeSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
+                        reader.whole(&name, text, |all: &SortedSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
                 }
                 ("challenges", text) => {
                     memory.challenges =
-                        reader.whole(&name, text, |all: &BTreeSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
+                        reader.whole(&name, text, |all: &SortedSet<_>| all.len() <= MAX_COUNT).unwrap_or_default();
                 }
                 ("path", text) => memory.path = reader.whole(&name, text, |path: &String| path.len() <= MAX_COUNT),
                 ("began_on_core", text) => memory.began_on_core = reader.whole(&name, text, |_| true) == Some(true),
@@ -99,8 +98,8 @@ impl Reader {
         path: &str,
         text: &str,
         is_valid: fn(&T) -> bool,
-    ) -> BTreeMap<String, T> {
-        let mut entries = BTreeMap::new();
+    ) -> SortedMap<String, T> {
+        let mut entries = SortedMap::new();
         for (name, raw) in self.whole::<Object>(path, text, |all| all.len() <= MAX_COUNT).unwrap_or_default() {
             if let Some(entry) = self.fields(&format!("{path}.{name}"), raw.text(), is_valid) {
                 entries.insert(name, entry);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::DateTime;
+use lab_common::sorted::SortedMap;
 use rs_fsrs::{Card, FSRS, Rating};
 
 use super::{Answer, Memory};
@@ -12,7 +13,7 @@ impl Memory {
     /// The score is highest if the learner's last answer was confident but wrong. Next come other wrong answers, then
     /// correct answers that may have been forgotten.
     pub fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
-        let (fsrs, mut cards) = (FSRS::default(), BTreeMap::<&str, (Card, &Answer)>::new());
+        let (fsrs, mut cards) = (FSRS::default(), SortedMap::<&str, (Card, &Answer)>::new());
         // A clock that was set back leaves answers out of order, and the model expects time to advance.
         let mut answers: Vec<&Answer> = self.answers.iter().collect();
         answers.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
@@ -26,7 +27,7 @@ impl Memory {
             let before = cards.remove(&*answer.concept).map_or_else(Card::default, |(card, _)| card);
             cards.insert(&answer.concept, (fsrs.next(before, at, rating).card, answer));
         }
-        let Some(now) = DateTime::from_timestamp_millis(now_ms as i64) else { return BTreeMap::new() };
+        let Some(now) = DateTime::from_timestamp_millis(now_ms as i64) else { return SortedMap::new() };
         let is_due = |(card, last): &(Card, &Answer)| !last.right || card.due <= now;
         let weight = |(card, last): (Card, &Answer)| match (last.right, last.sure) {
             (true, _) => 1 + (100.0 * (1.0 - card.get_retrievability(now))) as u32,

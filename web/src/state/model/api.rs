@@ -122,9 +122,8 @@ pub enum Family {
 
 #[cfg(test)]
 mod tests {
+    use lab_common::sorted::SortedSet;
     use wasm_bindgen_test::wasm_bindgen_test as test;
-
-    use std::collections::BTreeSet;
 
     use lab_core::seam::Listener;
 
@@ -134,7 +133,7 @@ mod tests {
     fn every_api_that_is_served_has_a_mark_of_its_own() {
         let is_served =
             |api: &&ApiKey| [Listener::Broker, Listener::Controller].iter().any(|&l| api.served(l).is_some());
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         for &api in ApiKey::ALL.iter().filter(is_served) {
             let (letters, _) = mark(api).unwrap_or_else(|| panic!("{api:?} has no mark"));
             assert!(seen.insert(letters), "{api:?} has the mark of another: {letters}");

@@ -442,6 +442,7 @@ fn seconds(ms: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use lab_common::sorted::SortedSet;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
@@ -462,7 +463,7 @@ mod tests {
         for _ in 0..4 {
             sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).expect("one more");
         }
-        let (end, mut idle) = (sim.now().plus_ms(5000), BTreeSet::new());
+        let (end, mut idle) = (sim.now().plus_ms(5000), SortedSet::new());
         while sim.step(Step::Next, false).is_some_and(|event| event.at < end) {
             let members = groups(&sim.view(), &[]).remove(0).members.into_iter();
             idle.extend(members.filter(|member| member.words.starts_with("idle")).map(|member| member.name));

@@ -40,8 +40,8 @@ pub(crate) fn split_window(key: &str) -> (&str, Option<i64>) {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
 
+    use lab_common::sorted::SortedSet;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn six_keys_of_a_scenario_get_six_colours() {
         for keys in ["ana bob eve ida max zoe", "ana ben cho dev eve fay", "key-8 key-9 key-10 key-11 key-12 key-13"] {
-            let colours: BTreeSet<&str> = keys.split(' ').map(|key| KeyStyle::of(Some(key)).class).collect();
+            let colours: SortedSet<&str> = keys.split(' ').map(|key| KeyStyle::of(Some(key)).class).collect();
             assert_eq!(colours.len(), 6, "{keys}");
         }
     }

@@ -1,8 +1,7 @@
 //! The lifecycle of one record, derived from the recorded events: sent, appended, replicated, committed, acknowledged,
 //! read.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{
     id::{EventId, NodeId},
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
@@ -30,7 +29,8 @@ pub fn lifecycle(id: &RecordId, history: &[Event], event: impl Fn(EventId) -> Op
     let origin = &history[appended];
     let mut stations = sent(id, history, appended, event);
     stations.push(LifecycleStage { what: "appended", event: origin.clone() });
-    let mut fate = RecordTracker { id, holders: BTreeSet::from([origin.node]), replaced: false, seen: BTreeSet::new() };
+    let mut fate =
+        RecordTracker { id, holders: SortedSet::from([origin.node]), replaced: false, seen: SortedSet::new() };
     let later = history[appended + 1..].iter().filter(|event| event.kind.partition() == Some(&id.partition));
     stations.extend(later.filter_map(|event| Some(LifecycleStage { what: fate.of(event)?, event: event.clone() })));
     stations
@@ -104,13 +104,13 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
 /// lifecycle stages.
 struct RecordTracker<'a> {
     id: &'a RecordId,
-    holders: BTreeSet<NodeId>,
+    holders: SortedSet<NodeId>,
     /// Whether a later leader wrote a different record at the tracked record's offset. If so, further events for that
     /// offset are about the new record, not the tracked one.
     replaced: bool,
     /// The commits of this record that have already been reported. Each entry is the id of a consumer group that
     /// committed past the record, or the empty string if the high watermark passed it.
-    seen: BTreeSet<String>,
+    seen: SortedSet<String>,
 }
 
 impl RecordTracker<'_> {

@@ -1,7 +1,6 @@
 //! Brokers and controllers grouped by rack.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{
     id::NodeId,
     view::{ClusterView, NodeView, ProcessState},
@@ -28,7 +27,7 @@ impl Rack {
 /// Returns the cluster's nodes grouped by rack, in alphabetical order of rack name. Nodes without a rack form a last,
 /// unnamed group.
 pub(crate) fn racks(view: &ClusterView) -> Vec<Rack> {
-    let names: BTreeSet<_> = view.nodes.iter().map(|node| (node.rack.is_none(), &node.rack)).collect();
+    let names: SortedSet<_> = view.nodes.iter().map(|node| (node.rack.is_none(), &node.rack)).collect();
     let rack = |(_, name): (bool, &Option<String>)| {
         let nodes = || view.nodes.iter().filter(|node| node.rack == *name);
         let ids = |has_role: fn(&&NodeView) -> bool| nodes().filter(has_role).map(|node| node.id).collect();

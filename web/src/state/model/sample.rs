@@ -1,7 +1,6 @@
 //! The metrics that the dashboard samples.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     metrics::{ConsumerMetrics, Labels, Metric, ProducerMetrics, Source},
@@ -81,12 +80,12 @@ pub(crate) struct Sample {
     pub offline: Option<i64>,
     pub active_controllers: Option<i64>,
     pub fenced: Option<i64>,
-    pub leaders: BTreeMap<NodeId, i64>,
+    pub leaders: SortedMap<NodeId, i64>,
     /// Each broker's count of the records that were appended to topics other than the internal ones.
-    pub records: BTreeMap<NodeId, i64>,
-    pub lags: BTreeMap<String, i64>,
+    pub records: SortedMap<NodeId, i64>,
+    pub lags: SortedMap<String, i64>,
     /// The values of each of [`CLIENT_METRICS`], by the client's name.
-    pub clients: [BTreeMap<String, i64>; CLIENT_METRICS.len()],
+    pub clients: [SortedMap<String, i64>; CLIENT_METRICS.len()],
 }
 
 impl Sample {
@@ -121,8 +120,8 @@ impl Sample {
 }
 
 /// Sums a metric's series by `key`, omitting those that have none.
-fn sum_by<K: Ord>(sources: &[Source<'_>], name: &str, key: impl Fn(&Labels<'_>) -> Option<K>) -> BTreeMap<K, i64> {
-    let mut sums = BTreeMap::new();
+fn sum_by<K: Ord>(sources: &[Source<'_>], name: &str, key: impl Fn(&Labels<'_>) -> Option<K>) -> SortedMap<K, i64> {
+    let mut sums = SortedMap::new();
     Metric::named(name).expect("the dashboard's metrics exist").for_each(sources, &mut |labels, value| {
         key(&labels).into_iter().for_each(|key| *sums.entry(key).or_default() += value);
     });

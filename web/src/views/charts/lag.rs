@@ -1,7 +1,6 @@
 //! Consumer lag over time, computed in the same way as on the consumer cards in the cluster diagram.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::{NodeId, TopicPartition},
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
@@ -51,7 +50,7 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, P
 /// Returns a group's lag over time: high watermark minus committed offset, summed over its partitions, as in
 /// `kafka-consumer-groups --describe`.
 fn group_lag(events: &[Event], group: &Group) -> Points {
-    let (mut high_watermarks, mut committed) = (BTreeMap::new(), BTreeMap::new());
+    let (mut high_watermarks, mut committed) = (SortedMap::new(), SortedMap::new());
     // An offset that no retained event changes has had its current value throughout.
     let shares = group.members.iter().flat_map(|member| &member.shares).chain(&group.unread);
     for share in shares.filter(|share| share.committed >= 0) {
@@ -108,7 +107,7 @@ fn share_lag(events: &[Event], past: &ChartWindow<'_>, group: &Group) -> Points 
 /// Returns the total lag of `consumers` over time, as (seconds, records) points. Lag is measured at each fetch as the
 /// high watermark minus the consumer's position, like the client metric `records-lag`.
 fn fetch_lag(events: &[Event], consumers: &[NodeId]) -> Points {
-    let (mut high_watermarks, mut lags, mut points) = (BTreeMap::new(), BTreeMap::new(), Points::new());
+    let (mut high_watermarks, mut lags, mut points) = (SortedMap::new(), SortedMap::new(), Points::new());
     for event in events {
         high_watermarks.extend(high_watermark(event));
         if let EventKind::RecordsRead { partition, to, .. } = &event.kind

@@ -1,7 +1,6 @@
 //! Tab completion for the console.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_core::{
     client::{APPLICATION_SETTINGS, CONSUMER_SETTINGS, PRODUCER_SETTINGS, TOPOLOGY_SETTINGS},
     id::NodeKind,
@@ -22,7 +21,7 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
         let names = match kind {
             "topic" => view.headline().into_iter().map(|line| line.partition.name.topic).collect(),
             "group" => view.groups().into_iter().map(|group| group.id).collect(),
-            _ => BTreeSet::new(),
+            _ => SortedSet::new(),
         };
         names.into_iter().collect()
     };
@@ -45,7 +44,7 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
 
 /// Returns the tab completion candidates for the next argument of a Kafka Lab console command, such as `kill` or
 /// `produce`. `words` holds the command and the arguments typed so far.
-fn arguments(words: &[&str], view: &ClusterView) -> BTreeSet<String> {
+fn arguments(words: &[&str], view: &ClusterView) -> SortedSet<String> {
     let names = || model::client_names(view).into_iter();
     let registry = ExternalKind::SchemaRegistry.id();
     match words {
@@ -61,7 +60,7 @@ fn arguments(words: &[&str], view: &ClusterView) -> BTreeSet<String> {
             names().filter(|(id, _)| has_settings(*id)).map(|(_, name)| name).collect()
         }
         ["configure", name] => {
-            let Ok(id) = node_named(name, view) else { return BTreeSet::new() };
+            let Ok(id) = node_named(name, view) else { return SortedSet::new() };
             let settings = match view.known(id) {
                 Some((NodeKind::Producer, _)) => PRODUCER_SETTINGS.to_vec(),
                 Some((NodeKind::Consumer, _)) => CONSUMER_SETTINGS.to_vec(),
@@ -71,13 +70,13 @@ fn arguments(words: &[&str], view: &ClusterView) -> BTreeSet<String> {
             };
             settings.into_iter().map(String::from).collect()
         }
-        _ => BTreeSet::new(),
+        _ => SortedSet::new(),
     }
 }
 
 /// Returns the names of the destinations to which the console's `produce` command can send a record. These are
 /// non-internal topics, simulated database tables and message queues, and applications that serve requests.
-fn destinations(view: &ClusterView) -> BTreeSet<String> {
+fn destinations(view: &ClusterView) -> SortedSet<String> {
     let partitions = view.headline().into_iter().map(|line| line.partition).filter(|it| !model::is_internal(it));
     let tables = view.externals.iter().flat_map(|it| &it.tables).map(|table| &table.name);
     let queues = view.externals.iter().flat_map(|it| &it.queues).map(|queue| &queue.name);

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::sorted::SortedMap;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -139,7 +140,7 @@ fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).filter_map(|outcome| measure.value(outcome));
     let most = all.max().unwrap_or(0).max(1);
     let row = |side: usize, name: &str| {
-        let mut stacks = std::collections::BTreeMap::<usize, usize>::new();
+        let mut stacks = SortedMap::<usize, usize>::new();
         let dots = ended.iter().filter_map(|(seed, outcomes)| Some((seed, measure.value(&outcomes[side])?)));
         let dots = dots.map(|(seed, value)| {
             let column = (value as f64 / most as f64 * (WIDTH - RIGHT_MARGIN) / DOT) as usize;

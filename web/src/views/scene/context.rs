@@ -1,10 +1,8 @@
 //! The input of a scene: the view, the events up to now, the flights, and the parts to highlight.
 
-use std::{
-    cell::{OnceCell, RefCell},
-    collections::BTreeMap,
-};
+use std::cell::{OnceCell, RefCell};
 
+use lab_common::sorted::SortedMap;
 use lab_core::{
     goal::ProcessingAnomaly,
     id::{NodeId, TopicPartition},
@@ -56,7 +54,7 @@ pub(super) struct Cx<'a> {
     pub code: Option<&'a Snippet>,
     pub theme: Option<Theme>,
     pub history: &'a RefCell<History>,
-    pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
+    pub produced: OnceCell<SortedMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
 }
 
 /// The width, in CSS pixels, below which a diagram uses its narrow, vertical layout.
@@ -240,8 +238,8 @@ fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
 
 /// Returns the key and value of each successfully produced record in `events`, by partition and offset. The offsets
 /// come from pairing each Produce request with its response.
-fn produced(events: &[Event]) -> BTreeMap<(&TopicPartition, i64), &RecordPreview> {
-    let (mut requests, mut records) = (BTreeMap::new(), BTreeMap::new());
+fn produced(events: &[Event]) -> SortedMap<(&TopicPartition, i64), &RecordPreview> {
+    let (mut requests, mut records) = (SortedMap::new(), SortedMap::new());
     for event in events {
         let EventKind::Sent(frame) = &event.kind else { continue };
         if frame.payloads.is_empty() {

@@ -2,8 +2,9 @@
 //! about the cluster, so a lesson can ask for a diagnosis. A step that highlights a client's chart, or `chart:clients`,
 //! gets the clients' own metrics instead.
 
-use std::{collections::BTreeSet, rc::Rc};
+use std::rc::Rc;
 
+use lab_common::sorted::SortedSet;
 use lab_core::id::NodeId;
 use yew::prelude::*;
 
@@ -109,7 +110,7 @@ fn charts(PanelsProps { samples, brokers, groups, shows_clients, .. }: &PanelsPr
     });
     if *shows_clients {
         let of_clients = CLIENT_METRICS.iter().enumerate().map(|(index, metric)| {
-            let names: BTreeSet<&String> = samples.iter().flat_map(|sample| sample.clients[index].keys()).collect();
+            let names: SortedSet<&String> = samples.iter().flat_map(|sample| sample.clients[index].keys()).collect();
             let lines = names.into_iter().zip(INKS);
             let lines = lines.map(|(name, ink)| line(name, ink, &|it| it.clients[index].get(name).copied()));
             chart(&format!("{}{}", metric.name, metric.unit), lines.collect(), metric.least_top)

@@ -1,8 +1,7 @@
 //! The facts about applications that the pipeline scene collects from past events. They are kept between frames, so
 //! that each event is read only once.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::{NodeId, TopicPartition},
     trace::{DropReason, Event, EventKind, PipelineEvent},
@@ -20,9 +19,9 @@ pub(super) struct History {
     read: Option<(usize, Event)>,
     /// The labels to draw on records that an application failed to process or dropped, by partition and offset. A label
     /// is `failed`, `late` or `dropped`.
-    tags: BTreeMap<TopicPartition, BTreeMap<i64, &'static str>>,
+    tags: SortedMap<TopicPartition, SortedMap<i64, &'static str>>,
     /// The applications that dropped each late record, by partition and offset.
-    late: BTreeMap<TopicPartition, BTreeMap<i64, Vec<NodeId>>>,
+    late: SortedMap<TopicPartition, SortedMap<i64, Vec<NodeId>>>,
     /// The client that most recently processed, dropped or failed on a record. When no application is highlighted or
     /// busy, the diagram shows the details of this client's last record.
     pub last_active: Option<NodeId>,

@@ -1,8 +1,7 @@
 //! The log scene: a whole log in its segments, the records that retention and compaction removed, and the tables that
 //! consumers build from it.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     trace::EventKind,
@@ -44,7 +43,7 @@ struct Piece {
 struct SegmentLayout {
     pieces: Vec<Piece>,
     /// The rectangle in which each record is drawn, by offset. Includes an empty one at the log end offset.
-    slots: BTreeMap<i64, Rect>,
+    slots: SortedMap<i64, Rect>,
     bottom: f64,
 }
 
@@ -290,7 +289,7 @@ fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segmen
 /// Draws a consumer and the table that it would build: the latest value that it has received for each key.
 fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, log: &ReplicaView, view: &'a ConsumerView, card: Rect) {
     let received = cx.received(view, |name| *name == log.name, TABLE_RECORDS);
-    let table: BTreeMap<Option<String>, Chip> = received
+    let table: SortedMap<Option<String>, Chip> = received
         .iter()
         .filter_map(|(name, offset)| cx.chip_at(name, *offset))
         .map(|chip| (chip.key.clone(), chip))

@@ -1,7 +1,6 @@
 //! The quorum scene: the controllers with their votes and metadata logs, and below them the brokers that fetch that log.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     trace::{EventKind, FrameDetail, MetadataKind, QuorumRole},
@@ -34,7 +33,7 @@ const TINY: f64 = 95.0;
 
 /// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
 /// older records, of which only the type is known.
-type Records<'a> = BTreeMap<i64, (MetadataKind, &'a str, &'a str)>;
+type Records<'a> = SortedMap<i64, (MetadataKind, &'a str, &'a str)>;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let mut voters: Vec<(&NodeView, &ControllerView)> =

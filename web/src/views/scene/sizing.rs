@@ -4,8 +4,7 @@
 
 mod calculator;
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_core::view::{ConsumerView, NetworkUse, NodeView, ProcessState};
 use yew::prelude::*;
 
@@ -27,7 +26,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     if cx.view.network.is_empty() {
         return super::empty(cx, canvas, "This scene needs a scenario that limits the brokers' bandwidth.");
     }
-    let mut zones: BTreeMap<&str, Vec<&NodeView>> = BTreeMap::new();
+    let mut zones: SortedMap<&str, Vec<&NodeView>> = SortedMap::new();
     for (node, _) in model::brokers(cx.view) {
         zones.entry(node.rack.as_deref().unwrap_or_default()).or_default().push(node);
         canvas.nodes.push(node.id);
@@ -105,7 +104,7 @@ fn backlogs(cx: &Cx<'_>) -> Html {
         let positions = consumer.positions.iter().filter(|it| it.position >= 0);
         positions.filter_map(|it| Some((cx.log(&it.name)?.high_watermark - it.position).max(0))).sum()
     };
-    let mut groups: BTreeMap<&str, i64> = BTreeMap::new();
+    let mut groups: SortedMap<&str, i64> = SortedMap::new();
     for consumer in cx.view.consumers().filter(|consumer| widgets::has_run(consumer)) {
         *groups.entry(consumer.group_id.as_deref().unwrap_or(&consumer.name)).or_default() += behind(consumer);
     }

@@ -1,7 +1,8 @@
 //! A broker's card: its state, its replicas as log strips, and its waiting requests.
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::rc::Rc;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::{NodeId, TopicPartition},
     seam::Time,
@@ -146,7 +147,7 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
 /// Returns the text at the bottom of each unhealthy broker's card, by broker id. The text says what happened to the
 /// broker and when. For example, "killed 12.431, fenced 20.904" means that the broker was killed at 12.431 s and fenced
 /// at 20.904 s. Events after `now` are ignored.
-pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
+pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> SortedMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| view.state_of(node) != NodeState::Alive);
     lab.history(|history| {
         let words = |id: NodeId| {

@@ -1,7 +1,8 @@
 //! Messages in flight: real frames, animated between their send and arrival times.
 
-use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
+use std::{cmp::Reverse, rc::Rc};
 
+use lab_common::sorted::SortedSet;
 use lab_core::{
     id::EventId,
     trace::Names,
@@ -107,7 +108,7 @@ fn thinned(mut all: Vec<(&FrameView, Wire)>) -> (Vec<(&FrameView, Wire)>, usize)
     }
     let before = all.len();
     all.sort_by_key(|(frame, _)| Reverse((frame.sent_at, frame.event)));
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     all.retain(|(frame, _)| seen.insert((frame.facts.from, frame.facts.to, frame.facts.api_key, frame.facts.response)));
     all.truncate(MAX_FLIGHTS);
     let surplus = before - all.len();

@@ -27,8 +27,9 @@ mod scenes;
 mod share;
 mod status;
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::rc::Rc;
 
+use lab_common::sorted::SortedMap;
 use lab_core::{
     id::NodeId,
     view::{ClusterView, Headline},
@@ -201,7 +202,7 @@ fn broker_cards(
     headlines: &[Headline],
     geometry: &Geometry,
     ui: &Ui,
-    feet: &BTreeMap<NodeId, AttrValue>,
+    feet: &SortedMap<NodeId, AttrValue>,
 ) -> Html {
     let shown = broker::Shown::new(headlines, &ui.partition, geometry.density, ui.unfolded);
     let rack = |rack: Rack| {

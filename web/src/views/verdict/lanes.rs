@@ -2,8 +2,7 @@
 //!
 //! The elements of one CSS grid name their lanes and slots, so that the styles can let time run across or down.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_grader::report::{Event, EventKind, Lane};
 use yew::prelude::*;
 
@@ -39,9 +38,9 @@ pub(super) fn lanes(explanation: &Explanation, position: usize, width: f64, seek
     let has_result = explanation.violation.is_some_and(|violation| violation.record.is_some());
     let mut slots = explanation.columns(position, capacity - usize::from(has_result));
     let participants = |event: &Event| [Some(event.lane), event.to].into_iter().flatten();
-    let mut lanes: BTreeSet<Lane> = events.iter().flat_map(participants).collect();
+    let mut lanes: SortedSet<Lane> = events.iter().flat_map(participants).collect();
     if lanes.len() > MAX_LANES {
-        let drawn: BTreeSet<Lane> = slots.iter().flat_map(|slot| participants(&events[*slot])).collect();
+        let drawn: SortedSet<Lane> = slots.iter().flat_map(|slot| participants(&events[*slot])).collect();
         lanes.retain(|lane| drawn.contains(lane) || *lane == Lane::Endpoint);
     }
     lanes.insert(Lane::Kafka);

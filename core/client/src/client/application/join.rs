@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use lab_common::sorted::SortedMap;
 use lab_runtime::{
     command::OffsetReset,
     seam::Ctx,
@@ -144,7 +145,7 @@ impl Application {
     pub(super) fn copartitioning_error(&self) -> Option<String> {
         self.topology.joined_topic().filter(|_| self.topology.repartitions())?;
         let count = |topic| Some((topic, self.consumer.partition_count(topic)?));
-        let counts: BTreeMap<&str, usize> = self.stateful_topics.iter().map(|it| count(it)).collect::<Option<_>>()?;
+        let counts: SortedMap<&str, usize> = self.stateful_topics.iter().map(|it| count(it)).collect::<Option<_>>()?;
         (counts.values().min() != counts.values().max()).then(|| {
             let counts: Vec<_> = counts.iter().map(|(topic, count)| format!("{topic}={count}")).collect();
             format!("TopologyException: Invalid topology: Topics not co-partitioned: [{{{}}}]", counts.join(", "))
@@ -157,7 +158,7 @@ impl Application {
         if self.topology.join().is_none_or(|join| join.kind != JoinKind::Windowed) {
             return;
         }
-        let mut partition_times = BTreeMap::new();
+        let mut partition_times = SortedMap::new();
         let with_time = |record: FetchedRecord| {
             let run = Run::new(record, 1);
             let steps = self.topology.steps.iter().filter(|step| step.condition.holds(&|field| run.field(field)));

@@ -31,7 +31,7 @@ use std::{
     sync::Arc,
 };
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     command::{Command, ConsumerCommand},
     seam::{Ctx, Input, Machine, Time},
@@ -74,10 +74,10 @@ pub struct Application {
     /// processed again, the consumer seeks back to this offset.
     given_from: BTreeMap<TopicPartition, i64>,
     /// The consumer's positions right after the last poll that returned records. Kept only for exactly-once processing.
-    polled_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
+    polled_to: SortedMap<TopicPartition, OffsetAndEpoch>,
     /// The consumer offsets that were added to the current transaction. They become the group's committed offsets if it
     /// commits.
-    read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
+    read_to: SortedMap<TopicPartition, OffsetAndEpoch>,
     /// The producer's count of failed records at the last poll. A higher count after a flush means that some output for
     /// that poll was not delivered.
     failed_before: u64,
@@ -107,27 +107,27 @@ pub struct Application {
     /// The connections to the systems outside Kafka, in the order of `ExternalKind::ALL`.
     links: [Link; 3],
     /// The schema id that the registry returned for each `encode` processor, by the processor's index.
-    registered: BTreeMap<usize, u32>,
+    registered: SortedMap<usize, u32>,
     /// The schemas fetched from the schema registry so far, by schema id. They are the ones that the input records were
     /// written with.
-    schemas: BTreeMap<u32, Schema>,
+    schemas: SortedMap<u32, Schema>,
 
     /// The numbers of (successful, failed) attempts to process a record, by the topic that the record was read from.
-    counts: BTreeMap<String, (u64, u64)>,
+    counts: SortedMap<String, (u64, u64)>,
     /// The failed attempts so far for each input record that may be processed again, by (partition, offset). Used to
     /// decide whether to retry the record when it next fails.
-    failures: BTreeMap<(TopicPartition, i64), recovery::Failures>,
+    failures: SortedMap<(TopicPartition, i64), recovery::Failures>,
     /// The time at which the back-off after a failed attempt ends.
     poll_at_ms: u64,
     /// The retry-topic partitions that are paused, each with the time at which the application will resume consuming
     /// it.
-    paused_until: BTreeMap<TopicPartition, u64>,
+    paused_until: SortedMap<TopicPartition, u64>,
 
     /// The topics whose partitions have a state store.
     stateful_topics: Vec<String>,
     /// The application's state stores, keyed by input partition number. As in Kafka Streams, each such number is one
     /// task with its own store.
-    stores: BTreeMap<i32, Store>,
+    stores: SortedMap<i32, Store>,
     restore_config: Arc<ConsumerConfig>,
     /// The consumer that reads changelogs. It starts with the first restoration.
     restore_consumer: Option<Consumer>,
@@ -176,8 +176,8 @@ impl Application {
             doing: State::Polling,
             given: VecDeque::new(),
             given_from: BTreeMap::new(),
-            polled_to: BTreeMap::new(),
-            read_to: BTreeMap::new(),
+            polled_to: SortedMap::new(),
+            read_to: SortedMap::new(),
             failed_before: 0,
             effects: 0,
             effects_again: 0,
@@ -191,14 +191,14 @@ impl Application {
             has_waited: false,
             reply: None,
             links: ExternalKind::ALL.map(Link::new),
-            registered: BTreeMap::new(),
-            schemas: BTreeMap::new(),
-            counts: BTreeMap::new(),
-            failures: BTreeMap::new(),
+            registered: SortedMap::new(),
+            schemas: SortedMap::new(),
+            counts: SortedMap::new(),
+            failures: SortedMap::new(),
             poll_at_ms: 0,
-            paused_until: BTreeMap::new(),
+            paused_until: SortedMap::new(),
             stateful_topics: topology.stateful_topics(),
-            stores: BTreeMap::new(),
+            stores: SortedMap::new(),
             restore_consumer: None,
             restoration: None,
             standbys: Standbys::default(),

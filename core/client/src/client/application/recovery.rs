@@ -1,10 +1,8 @@
 //! Error handling: blocking retries, retry topics and the dead-letter topic, after Spring Kafka's `DefaultErrorHandler`
 //! and `@RetryableTopic`.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedSet};
 use lab_runtime::{
     command::OffsetReset,
     seam::Ctx,
@@ -151,7 +149,7 @@ impl Application {
             return;
         }
         self.poll_at_ms = retry_at;
-        let mut rewound = BTreeSet::new();
+        let mut rewound = SortedSet::new();
         for record in std::mem::take(&mut self.given) {
             if rewound.insert(record.partition.clone()) {
                 // The seek fails for a revoked partition, which another member will process.
@@ -166,7 +164,7 @@ impl Application {
     /// `records`, along with the later records of its partition. The partition is rewound to that record, and paused
     /// until the retry is due.
     pub(super) fn hold_back_retries(&mut self, ctx: &mut Ctx<'_>, records: &mut Vec<FetchedRecord>) {
-        let mut held = BTreeSet::new();
+        let mut held = SortedSet::new();
         records.retain(|record| {
             let name = &record.partition;
             if held.contains(name) || !self.topology.config.retry_topics.contains(&name.topic) {
@@ -187,7 +185,7 @@ impl Application {
     /// Resumes each paused retry-topic partition once the retry delay of its next record has elapsed.
     pub(super) fn resume_retries(&mut self, ctx: &mut Ctx<'_>) {
         let now_ms = ctx.ms();
-        for (name, _) in self.paused_until.extract_if(.., |_, at| *at <= now_ms) {
+        for (name, _) in self.paused_until.take_if(|_, at| *at <= now_ms) {
             let _ = self.consumer.pause(ctx, &name, false);
         }
     }

@@ -3,9 +3,9 @@
 //! With `wiring=direct`, a `to` processor calls each service in `calls` in turn and waits for its response, like a
 //! blocking HTTP client that retries and has no timeout. A service keeps its counts on its disk.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::ConnId;
+use lab_common::{id::ConnId, sorted::SortedMap};
 use lab_runtime::{
     seam::{Ctx, Input, Output, Part},
     view::{Row, ServiceView, Wiring},
@@ -39,7 +39,7 @@ pub(super) struct Service {
     /// The time at which the current call will count as blocked.
     pub(super) blocked_at_ms: Option<u64>,
     /// The connection that awaits the response to each queued call, by the offset of its record.
-    callers: BTreeMap<i64, ConnId>,
+    callers: SortedMap<i64, ConnId>,
     ledger: Ledger,
 }
 

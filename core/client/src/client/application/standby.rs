@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     command::OffsetReset,
     seam::Ctx,
@@ -16,7 +16,7 @@ use crate::client::{Consumer, ConsumerConfig};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Standbys {
     /// The replica of each standby task's store, by partition. Only one subtopology has a store.
-    pub(super) stores: BTreeMap<i32, Store>,
+    pub(super) stores: SortedMap<i32, Store>,
     /// The consumer that follows their changelog partitions. It starts with the first standby task.
     pub(super) consumer: Option<Consumer>,
 }

@@ -2,10 +2,14 @@
 //!
 //! Task N processes partition N of the input, and backs up its store in partition N of the changelog.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{
+    bug,
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::{
     command::OffsetReset,
     seam::Ctx,
@@ -111,7 +115,7 @@ impl Store {
 pub(super) struct Restoration {
     /// For each changelog partition that is being restored: (the end offset to read up to, the number of records read
     /// so far).
-    partitions: BTreeMap<TopicPartition, (i64, u64)>,
+    partitions: SortedMap<TopicPartition, (i64, u64)>,
     /// Whether the changelog topic's end offsets have been looked up, so that reading has begun.
     is_reading: bool,
 }
@@ -119,7 +123,7 @@ pub(super) struct Restoration {
 impl Application {
     /// Returns the numbers of the stateful tasks that the consumer group has assigned to this application instance.
     /// Task N processes partition N. An application that reads a database table has only task 0.
-    pub(super) fn tasks(&self) -> BTreeSet<i32> {
+    pub(super) fn tasks(&self) -> SortedSet<i32> {
         let assigned = self.consumer.assigned().filter(|name| self.stateful_topics.contains(&name.topic));
         assigned.map(|name| name.partition).filter(|task| *task == 0 || self.source_table().is_none()).collect()
     }
@@ -139,7 +143,7 @@ impl Application {
         let is_current = |since: i32| is_incremental || (0..=1).contains(&(generation - since));
         self.stores.retain(|task, store| tasks.contains(task) && is_current(store.generation));
         let new: Vec<i32> = tasks.iter().copied().filter(|task| !self.stores.contains_key(task)).collect();
-        self.stores.extend(self.standbys.stores.extract_if(.., |task, _| new.contains(task)));
+        self.stores.extend(self.standbys.stores.take_if(|task, _| new.contains(task)));
         bug!(StandbyPromotedAsIs => new = new.into_iter().filter(|task| !self.stores.contains_key(task)).collect::<Vec<_>>());
         tasks.into_iter().for_each(|task| self.stores.entry(task).or_default().generation = generation);
         let Some(changelog) = self.topology.config.changelog.as_ref().filter(|_| !new.is_empty()) else { return false };

@@ -1,8 +1,6 @@
 //! The consumer's assignment: all configured partitions, or those that its group assigns.
 
-use std::collections::BTreeMap;
-
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{command::OffsetReset, seam::Ctx};
 
 use super::{Consumer, application::Application, position::Position};
@@ -109,9 +107,9 @@ impl Consumer {
 
     /// Returns the offset to commit for each assigned partition whose position is known. The map is empty if the
     /// consumer has no group.
-    pub(super) fn positions(&self) -> BTreeMap<TopicPartition, OffsetAndEpoch> {
+    pub(super) fn positions(&self) -> SortedMap<TopicPartition, OffsetAndEpoch> {
         let position = |(p, position): (&TopicPartition, &Position)| Some((p.clone(), position.reached()?));
-        if self.membership.is_some() { self.positions.iter().filter_map(position).collect() } else { BTreeMap::new() }
+        if self.membership.is_some() { self.positions.iter().filter_map(position).collect() } else { SortedMap::new() }
     }
 
     /// Stops the consumer if there is an error that Java's `poll()` would throw: a partition with no position and no

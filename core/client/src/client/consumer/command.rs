@@ -1,9 +1,7 @@
 //! Consumer operations other than polling: seek, pause and resume. A simulated application runs them when it receives a
 //! `ConsumerCommand`.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     command::{ConsumerCommand, OffsetReset},
     seam::Ctx,
@@ -45,7 +43,7 @@ impl Consumer {
 
     /// Updates this consumer's cache of committed offsets with `offsets`, which came from [`Self::group_offsets`].
     /// Sends no request. Call this after the transaction that contained the offsets has committed.
-    pub(in crate::client) fn committed_in_transaction(&mut self, offsets: BTreeMap<TopicPartition, OffsetAndEpoch>) {
+    pub(in crate::client) fn committed_in_transaction(&mut self, offsets: SortedMap<TopicPartition, OffsetAndEpoch>) {
         if let Some(membership) = &mut self.membership {
             membership.committed_in_transaction(offsets);
         }

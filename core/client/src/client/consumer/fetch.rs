@@ -1,11 +1,10 @@
 //! Fetching: one request in flight per leader, covering all its assigned partitions (`Fetcher`).
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use lab_common::{
     bug,
     id::{Endpoint, TopicPartition},
+    sorted::SortedSet,
 };
 use lab_protocol::wire::{
     batch::{self, Batch, BatchError},
@@ -279,7 +278,7 @@ struct Aborted {
     /// The aborted transactions that the scan of the response has not reached yet, as (first offset, producer ID).
     /// Sorted in descending order, so that the next one is last.
     ahead: Vec<(i64, i64)>,
-    producers: BTreeSet<i64>,
+    producers: SortedSet<i64>,
 }
 
 impl Aborted {
@@ -287,7 +286,7 @@ impl Aborted {
         let transactions = response.aborted_transactions.iter().flatten();
         let mut ahead: Vec<(i64, i64)> = transactions.map(|of| (of.first_offset, of.producer_id)).collect();
         ahead.sort_unstable_by(|a, b| b.cmp(a));
-        Self { ahead, producers: BTreeSet::new() }
+        Self { ahead, producers: SortedSet::new() }
     }
 
     /// Whether `batch` is a data batch of an aborted transaction. Call this for every batch in offset order, because it

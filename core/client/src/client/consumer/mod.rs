@@ -14,10 +14,13 @@ pub(super) mod pool;
 mod position;
 mod read_replica;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::Command,
@@ -69,9 +72,9 @@ pub struct Consumer {
     metadata: Metadata,
     /// The consumer's state as a group member, or `None` if it has no `group.id`.
     membership: Option<Membership>,
-    positions: BTreeMap<TopicPartition, Position>,
+    positions: SortedMap<TopicPartition, Position>,
     /// Leaders with a fetch in flight.
-    fetching: BTreeSet<Peer>,
+    fetching: SortedSet<Peer>,
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
@@ -116,8 +119,8 @@ impl Consumer {
             application: config.application.clone().map(Application::new),
             sensors: Sensors::new(config.metrics_sample_window_ms),
             config,
-            positions: BTreeMap::new(),
-            fetching: BTreeSet::new(),
+            positions: SortedMap::new(),
+            fetching: SortedSet::new(),
             ready: VecDeque::new(),
             polling: false,
             polled_ms: ctx.ms(),
@@ -301,8 +304,8 @@ impl Consumer {
     /// Groups by leader, or by preferred read replica, the assigned partitions for which `matches` returns `true`. Omits
     /// partitions that have a request in flight, are backing off or have no known leader. An unknown leader also
     /// triggers a metadata refresh.
-    fn by_leader(&mut self, now_ms: u64, matches: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
-        let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
+    fn by_leader(&mut self, now_ms: u64, matches: fn(&Position) -> bool) -> SortedMap<Peer, Vec<TopicPartition>> {
+        let mut leaders: SortedMap<Peer, Vec<TopicPartition>> = SortedMap::new();
         for (partition, position) in &self.positions {
             if position.busy || position.not_before_ms > now_ms || !matches(position) {
                 continue;

@@ -2,9 +2,9 @@
 //!
 //! `KafkaConsumer`, "Multi-threaded Processing", describes this design and the offset bookkeeping that it needs.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 
 use super::{FetchedRecord, PollingConfig};
 use crate::client::OffsetAndEpoch;
@@ -12,7 +12,7 @@ use crate::client::OffsetAndEpoch;
 /// Processing a record whose value is `PollingConfig::slow_value` takes this many times as long as usual.
 const SLOW_FACTOR: u64 = 10;
 
-type Offsets = BTreeMap<TopicPartition, OffsetAndEpoch>;
+type Offsets = SortedMap<TopicPartition, OffsetAndEpoch>;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::client) struct Pool {

@@ -1,9 +1,7 @@
 //! Offset commits: periodic, manual, and before partitions are revoked (`ConsumerCoordinator`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
@@ -17,7 +15,7 @@ use crate::client::{OffsetAndEpoch, last_error::LastError, links::Peer, producer
 /// An offset commit that the application requested.
 #[derive(Clone, Debug)]
 pub(super) struct ManualCommit {
-    offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
+    offsets: SortedMap<TopicPartition, OffsetAndEpoch>,
     /// The deadline of a `commitSync`, or `None` for `commitAsync`.
     sync_until_ms: Option<u64>,
     sent: bool,
@@ -30,7 +28,7 @@ impl Membership {
     pub(in crate::client) fn commit_manually(
         &mut self,
         ctx: &Ctx<'_>,
-        offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
+        offsets: SortedMap<TopicPartition, OffsetAndEpoch>,
         sync: bool,
     ) {
         let sync_until_ms = sync.then_some(ctx.ms() + self.config.default_api_timeout_ms);
@@ -87,7 +85,7 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) {
         if self.can_auto_commit() && ctx.ms() >= self.next_commit_ms {
             self.next_commit_ms = ctx.ms() + self.config.auto_commit_interval_ms;
@@ -110,14 +108,14 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) -> bool {
         let mine =
             |(p, _): &(&TopicPartition, &OffsetAndEpoch)| self.owned.contains(*p) && !self.unpositioned.contains(*p);
         let new = |(p, reached): &(&TopicPartition, &OffsetAndEpoch)| {
             self.committed.get(*p).is_none_or(|known| known.offset != reached.offset)
         };
-        let offsets: BTreeMap<TopicPartition, OffsetAndEpoch> =
+        let offsets: SortedMap<TopicPartition, OffsetAndEpoch> =
             positions.iter().filter(mine).filter(new).map(|(p, &reached)| (p.clone(), reached)).collect();
         let version = self.links.negotiate::<OffsetCommitRequest>(coordinator, LAST_VERSION_BY_NAME);
         let (Some(version), false, false) = (version, offsets.is_empty(), self.committing) else { return false };
@@ -157,7 +155,7 @@ impl Membership {
     /// member ID and generation, so that the coordinator can fence a removed member (KIP-447).
     pub(in crate::client) fn offsets_for_transaction(
         &self,
-        mut offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
+        mut offsets: SortedMap<TopicPartition, OffsetAndEpoch>,
     ) -> GroupOffsets {
         offsets.retain(|partition, _| self.owned.contains(partition));
         let (member_id, generation_id) = self.owned_as.clone();
@@ -165,14 +163,14 @@ impl Membership {
         GroupOffsets { group_id: self.group_id.clone(), generation_id, member_id, group_instance_id, offsets }
     }
 
-    pub(in crate::client) fn committed_in_transaction(&mut self, offsets: BTreeMap<TopicPartition, OffsetAndEpoch>) {
+    pub(in crate::client) fn committed_in_transaction(&mut self, offsets: SortedMap<TopicPartition, OffsetAndEpoch>) {
         self.committed.extend(offsets.into_iter().filter(|(partition, _)| self.owned.contains(partition)));
     }
 
     pub(super) fn handle_commit_response(
         &mut self,
         ctx: &mut Ctx<'_>,
-        offsets: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        offsets: &SortedMap<TopicPartition, OffsetAndEpoch>,
         version: i16,
         bytes: &Bytes,
     ) {

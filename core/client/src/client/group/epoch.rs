@@ -2,10 +2,8 @@
 //! member joins, learns its member epoch and assignment, and leaves
 //! (`ConsumerHeartbeatRequestManager`, `ShareHeartbeatRequestManager`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     consumer_group_heartbeat::{
         ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, LEAVE_EPOCH, STATIC_LEAVE_EPOCH,
@@ -44,7 +42,7 @@ impl Membership {
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
         metadata: &mut Metadata,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
         poll: Poll,
     ) {
         if self.leaving != Leaving::No {

@@ -1,8 +1,6 @@
 //! Revoking partitions and leaving the group.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::leave_group::{LeaveGroupRequest, MemberIdentity};
 use lab_runtime::{seam::Ctx, trace::EventKind};
 
@@ -63,7 +61,7 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) {
         if self.committing {
             return;

@@ -23,7 +23,10 @@ mod streams;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::{
     assign::Assignor,
     wire::{error::ErrorCode, heartbeat::HeartbeatRequest},
@@ -84,7 +87,7 @@ enum Tag {
     Heartbeat,
     /// A ConsumerGroupHeartbeat, ShareGroupHeartbeat or StreamsGroupHeartbeat request.
     GroupHeartbeat,
-    Commit(BTreeMap<TopicPartition, OffsetAndEpoch>),
+    Commit(SortedMap<TopicPartition, OffsetAndEpoch>),
     FetchOffsets,
     Leave,
 }
@@ -155,7 +158,7 @@ pub(super) struct Membership {
     /// Owned partitions whose committed offsets have not been fetched yet.
     unpositioned: BTreeSet<TopicPartition>,
     fetching_offsets: bool,
-    committed: BTreeMap<TopicPartition, OffsetAndEpoch>,
+    committed: SortedMap<TopicPartition, OffsetAndEpoch>,
     committing: bool,
     /// The pending offset commit that the application requested with `commitSync` or `commitAsync`, if any.
     by_hand: Option<ManualCommit>,
@@ -201,7 +204,7 @@ impl Membership {
             assigned_racks: BTreeMap::new(),
             unpositioned: BTreeSet::new(),
             fetching_offsets: false,
-            committed: BTreeMap::new(),
+            committed: SortedMap::new(),
             committing: false,
             by_hand: None,
             commits: OffsetCommitCounts::default(),
@@ -312,7 +315,7 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         metadata: &mut Metadata,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
         poll: Poll,
     ) {
         self.links.expire(ctx);
@@ -363,7 +366,7 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         metadata: &Metadata,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) {
         if let Some((version, frame)) = self.join_response.take() {
             self.handle_join_response(ctx, version, &frame, metadata);

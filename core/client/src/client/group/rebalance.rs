@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::{
     assign::{self, Assignor},
     wire::{
@@ -42,7 +42,7 @@ impl Membership {
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) {
         if self.committing || self.heartbeat_sent || self.fetching_offsets || self.not_before_ms > ctx.ms() {
             return;
@@ -217,7 +217,7 @@ impl Membership {
     ///
     /// If `positions` must be committed before the revocation, only starts that commit. A later call then applies the
     /// assignment.
-    pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
+    pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &SortedMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();
         if !revoked.is_empty() && self.commits_on_revoke() && !self.prepared {

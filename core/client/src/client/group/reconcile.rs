@@ -1,9 +1,10 @@
 //! Moves a member to the assignment that a heartbeat response gave it: resolves topic IDs, commits, revokes, adds and
 //! acknowledges (KIP-848, `AbstractMembershipManager.maybeReconcile`). The other partitions are consumed throughout.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::consumer_group_heartbeat::{Assignment, TopicPartitions};
 use lab_runtime::{seam::Ctx, trace::EventKind, view::Tasks};
 
@@ -15,9 +16,9 @@ type PartitionId = (Uuid, i32);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reconciliation {
-    owned: BTreeMap<PartitionId, TopicPartition>,
+    owned: SortedMap<PartitionId, TopicPartition>,
     /// The assignment from the coordinator, until the member has applied all of it.
-    target: Option<BTreeSet<PartitionId>>,
+    target: Option<SortedSet<PartitionId>>,
     /// Whether the coordinator may be waiting for the owned partitions, even if they do not change.
     pub(super) must_acknowledge: bool,
     /// Whether the member has applied an assignment since it joined.
@@ -30,7 +31,7 @@ pub(super) struct Reconciliation {
 
 impl Reconciliation {
     pub(super) fn owned_by_topic(&self) -> Vec<TopicPartitions> {
-        let mut topics: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
         self.owned.keys().for_each(|&(id, index)| topics.entry(id).or_default().push(index));
         topics.into_iter().map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions }).collect()
     }
@@ -46,8 +47,8 @@ impl Reconciliation {
     }
 
     /// Returns the partitions of the target assignment whose names are known, and the IDs of the other topics.
-    fn resolve(&self, metadata: &Metadata) -> (BTreeMap<PartitionId, TopicPartition>, BTreeSet<Uuid>) {
-        let (mut resolved, mut unnamed) = (BTreeMap::new(), BTreeSet::new());
+    fn resolve(&self, metadata: &Metadata) -> (SortedMap<PartitionId, TopicPartition>, SortedSet<Uuid>) {
+        let (mut resolved, mut unnamed) = (SortedMap::new(), SortedSet::new());
         for &(topic_id, index) in self.target.iter().flatten() {
             let from_metadata = || Some(TopicPartition::new(metadata.name_of(topic_id)?, index));
             if let Some(partition) = self.owned.get(&(topic_id, index)).cloned().or_else(from_metadata) {
@@ -81,7 +82,7 @@ impl Membership {
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
         metadata: &mut Metadata,
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) {
         // A heartbeat in flight may report that the member lacks a partition, which the coordinator can then reassign.
         if self.heartbeat_sent && self.heartbeats.listed_partitions {
@@ -120,13 +121,13 @@ impl Membership {
     fn must_commit_before_revoking(
         &self,
         revoked: &[TopicPartition],
-        positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
+        positions: &SortedMap<TopicPartition, OffsetAndEpoch>,
     ) -> bool {
         let is_ahead = |p: &TopicPartition| positions.get(p).is_some_and(|at| self.committed(p) != Some(at.offset));
         self.commits_before_revocation() && !self.reconciliation.has_commit_failed && revoked.iter().any(is_ahead)
     }
 
-    fn own(&mut self, ctx: &mut Ctx<'_>, partitions: BTreeMap<PartitionId, TopicPartition>) {
+    fn own(&mut self, ctx: &mut Ctx<'_>, partitions: SortedMap<PartitionId, TopicPartition>) {
         for (_, added) in partitions.iter().filter(|(id, _)| !self.reconciliation.owned.contains_key(id)) {
             if self.config.share.enabled {
                 self.changes.push(Change::Assigned(added.clone(), None));

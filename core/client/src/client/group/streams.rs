@@ -1,13 +1,10 @@
 //! A member of a streams group (KIP-1071; `StreamsMembershipManager`, `StreamsGroupHeartbeatRequestManager`). It joins
 //! with its topology, and is assigned tasks. Its consumer reads the input partitions of the active ones.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse},
     frame,
@@ -153,7 +150,7 @@ impl Membership {
 }
 
 fn by_subtopology(tasks: &[TaskId]) -> Vec<TaskIds> {
-    let mut partitions: BTreeMap<String, Vec<i32>> = BTreeMap::new();
+    let mut partitions: SortedMap<String, Vec<i32>> = SortedMap::new();
     tasks.iter().for_each(|task| partitions.entry(task.subtopology.clone()).or_default().push(task.partition));
     partitions.into_iter().map(|(subtopology_id, partitions)| TaskIds { subtopology_id, partitions }).collect()
 }

@@ -7,9 +7,9 @@ mod config;
 mod groups;
 mod syncs;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     command::{Command, OffsetReset},
     seam::{Ctx, Input, Machine, Output, Time},
@@ -38,11 +38,11 @@ pub struct Mirror {
     admin: Admin,
     primary_groups: GroupAdmin,
     backup_groups: GroupAdmin,
-    partitions: BTreeMap<TopicPartition, Partition>,
+    partitions: SortedMap<TopicPartition, Partition>,
     /// Polled records that wait for space in the producer's buffer.
     polled: VecDeque<FetchedRecord>,
     /// The source of each unacknowledged record, by the producer's handle.
-    sent: BTreeMap<u64, (TopicPartition, i64)>,
+    sent: SortedMap<u64, (TopicPartition, i64)>,
     journal: Option<FileId>,
     flush_at_ms: u64,
     checkpoint_at_ms: u64,
@@ -55,7 +55,7 @@ struct Partition {
     store: SyncStore,
     copied_to: Option<i64>,
     copies: VecDeque<OffsetPair>,
-    checkpoints: BTreeMap<String, OffsetPair>,
+    checkpoints: SortedMap<String, OffsetPair>,
 }
 
 /// A durable change to one partition's state.
@@ -107,7 +107,7 @@ impl Mirror {
             backup_groups: GroupAdmin::new(&backup),
             partitions: names.map(|name| (name, Partition::new(&config))).collect(),
             polled: VecDeque::new(),
-            sent: BTreeMap::new(),
+            sent: SortedMap::new(),
             journal: ctx.disk.open(JOURNAL).ok(),
             flush_at_ms: ctx.ms() + config.flush_interval_ms,
             checkpoint_at_ms: ctx.ms() + 1000 * config.checkpoint_interval_seconds,
@@ -264,7 +264,7 @@ impl Partition {
             store: SyncStore::default(),
             copied_to: None,
             copies: VecDeque::new(),
-            checkpoints: BTreeMap::new(),
+            checkpoints: SortedMap::new(),
         }
     }
 

@@ -1,7 +1,8 @@
 //! Java's exception and its class for each failure, and the callbacks of a simulated application's records.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::Ctx,
@@ -51,7 +52,7 @@ pub(super) fn thrown(call: ProducerCall, exception: &str, class: ErrorClass) -> 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Callbacks {
     /// The callbacks of buffered records, by the record's handle.
-    buffered: BTreeMap<u64, Callback>,
+    buffered: SortedMap<u64, Callback>,
     newest: VecDeque<CallbackView>,
     count: u64,
 }

@@ -29,9 +29,8 @@ mod pool;
 mod metrics;
 mod view;
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::Command,
@@ -94,7 +93,7 @@ pub struct Producer {
     config: ProducerConfig,
     links: Links<Tag>,
     metadata: Metadata,
-    topics: BTreeMap<String, Topic>,
+    topics: SortedMap<String, Topic>,
     /// The producer ID and epoch, once a broker has assigned them.
     identity: Option<(i64, i16)>,
     is_init_in_flight: bool,
@@ -157,7 +156,7 @@ impl Producer {
             metadata: Metadata::new(metadata),
             sensors: Sensors::new(config.metrics_sample_window_ms),
             config,
-            topics: BTreeMap::new(),
+            topics: SortedMap::new(),
             identity: None,
             is_init_in_flight: false,
             identity_failures: 0,

@@ -5,10 +5,8 @@
 //! group's `__consumer_offsets` partition to the transaction. Clients older than KIP-890 add that partition themselves,
 //! with AddOffsetsToTxn.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
@@ -35,12 +33,12 @@ pub(in crate::client) struct GroupOffsets {
     pub(in crate::client) generation_id: i32,
     pub(in crate::client) member_id: String,
     pub(in crate::client) group_instance_id: Option<String>,
-    pub(in crate::client) offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
+    pub(in crate::client) offsets: SortedMap<TopicPartition, OffsetAndEpoch>,
 }
 
 impl GroupOffsets {
     fn topics(&self) -> Vec<TxnOffsetCommitRequestTopic> {
-        let mut topics: BTreeMap<&str, Vec<TxnOffsetCommitRequestPartition>> = BTreeMap::new();
+        let mut topics: SortedMap<&str, Vec<TxnOffsetCommitRequestPartition>> = SortedMap::new();
         for (partition, reached) in &self.offsets {
             topics.entry(&partition.topic).or_default().push(TxnOffsetCommitRequestPartition {
                 partition_index: partition.partition,

@@ -1,8 +1,6 @@
 //! Sends ready batches to the partition leaders, with at most five requests in flight per connection.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     records::Records,
@@ -38,8 +36,8 @@ impl Producer {
 
     /// Returns the (topic, partition) pairs that have a batch ready to send, grouped by leader. Requests a metadata
     /// refresh if such a partition has no leader.
-    fn due(&mut self, now_ms: u64) -> BTreeMap<Peer, Vec<(String, usize)>> {
-        let mut leaders: BTreeMap<Peer, Vec<(String, usize)>> = BTreeMap::new();
+    fn due(&mut self, now_ms: u64) -> SortedMap<Peer, Vec<(String, usize)>> {
+        let mut leaders: SortedMap<Peer, Vec<(String, usize)>> = SortedMap::new();
         let full = self.buffered_bytes * 2 > self.config.buffer_memory || self.pool.waiting_threads() > 0;
         // A limit of one in-flight request applies per partition, even across a leader change
         // (`RecordAccumulator.mutePartition`).

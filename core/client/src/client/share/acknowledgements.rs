@@ -1,7 +1,6 @@
 //! The acknowledgements for one broker, and their form in a request (`Acknowledgements`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     error::ErrorCode,
     share_fetch::{ACCEPT, AcknowledgementBatch, GAP, REJECT, RELEASE, RENEW},
@@ -36,7 +35,7 @@ impl AcknowledgeType {
 
 /// For each partition, maps the first offset of a range to (its last offset, its acknowledge type).
 #[derive(Clone, Debug, Default)]
-pub(super) struct Acknowledgements(BTreeMap<PartitionId, BTreeMap<i64, (i64, i8)>>);
+pub(super) struct Acknowledgements(SortedMap<PartitionId, SortedMap<i64, (i64, i8)>>);
 
 impl Acknowledgements {
     /// Adds a range of offsets. It replaces an unsent acknowledgement that starts at the same offset, such as a renewal.
@@ -53,7 +52,7 @@ impl Acknowledgements {
     }
 
     pub(super) fn has_renewal(&self) -> bool {
-        self.0.values().flat_map(BTreeMap::values).any(|&(_, code)| code == RENEW)
+        self.0.values().flat_map(SortedMap::values).any(|&(_, code)| code == RENEW)
     }
 
     /// Returns the batches for `partition`, in ascending order. Adjacent ranges of one type share a batch.

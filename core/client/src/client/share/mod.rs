@@ -9,9 +9,12 @@ mod config;
 mod requests;
 mod responses;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::{Command, ConsumerCommand},
@@ -76,7 +79,7 @@ pub struct ShareConsumer {
     metadata: Metadata,
     membership: Membership,
     assigned: BTreeSet<TopicPartition>,
-    sessions: BTreeMap<Peer, Session>,
+    sessions: SortedMap<Peer, Session>,
     /// The leader that got the last ShareFetch request.
     last_fetched: Peer,
     /// The acquired records that `poll` has not returned yet.
@@ -118,7 +121,7 @@ impl ShareConsumer {
             metadata,
             membership: Membership::start(group_id, &config, rng.fork(), ctx.ms()),
             assigned: BTreeSet::new(),
-            sessions: BTreeMap::new(),
+            sessions: SortedMap::new(),
             last_fetched: -1,
             buffered: VecDeque::new(),
             polled: VecDeque::new(),
@@ -303,7 +306,7 @@ impl ShareConsumer {
             self.membership.leave();
         }
         let poll = self.poll_state();
-        self.membership.drive(ctx, &mut self.metadata, &BTreeMap::new(), poll);
+        self.membership.drive(ctx, &mut self.metadata, &SortedMap::new(), poll);
         for change in self.membership.take_changes() {
             match change {
                 Change::Assigned(partition, _) => self.assigned.extend([partition]),

@@ -1,9 +1,10 @@
 //! The share session with each leader, and the ShareFetch and ShareAcknowledge requests in it
 //! (`ShareConsumeRequestManager`, `ShareSessionHandler`). A session has at most one request in flight.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::Uuid;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     share_acknowledge::{AcknowledgePartition, AcknowledgeTopic, ShareAcknowledgeRequest},
@@ -21,7 +22,7 @@ pub(super) struct Session {
     /// The share session epoch of the next request. It is `INITIAL_EPOCH` while there is no session.
     epoch: i32,
     /// The partitions that the broker has in the session.
-    partitions: BTreeSet<PartitionId>,
+    partitions: SortedSet<PartitionId>,
     pub(super) in_flight: Option<InFlight>,
     pub(super) pending: Acknowledgements,
     /// Whether `pending` must be sent without waiting for a fetch.
@@ -73,8 +74,8 @@ impl ShareConsumer {
         }
     }
 
-    fn partitions_by_leader(&mut self) -> BTreeMap<Peer, BTreeSet<PartitionId>> {
-        let mut leaders: BTreeMap<Peer, BTreeSet<PartitionId>> = BTreeMap::new();
+    fn partitions_by_leader(&mut self) -> SortedMap<Peer, SortedSet<PartitionId>> {
+        let mut leaders: SortedMap<Peer, SortedSet<PartitionId>> = SortedMap::new();
         for partition in &self.assigned {
             let topic_id = self.metadata.topic(&partition.topic).map(|topic| topic.id);
             match topic_id.zip(self.metadata.leader(&partition.topic, partition.partition)) {
@@ -93,7 +94,7 @@ impl ShareConsumer {
     }
 
     /// Sends the request that is due in the session with `leader`, which leads the assigned partitions `requested`.
-    fn send_request(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: BTreeSet<PartitionId>) {
+    fn send_request(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: SortedSet<PartitionId>) {
         let is_unused = || !self.polled.iter().chain(&self.buffered).any(|record| record.leader == leader);
         let closes = self.is_stopping() || (requested.is_empty() && is_unused());
         let may_fetch = self.may_fetch();
@@ -113,14 +114,15 @@ impl ShareConsumer {
     }
 
     /// Sends ShareFetch. It lists only the partitions that enter or leave the session or have acknowledgements.
-    fn send_fetch(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: BTreeSet<PartitionId>) {
+    fn send_fetch(&mut self, ctx: &mut Ctx<'_>, leader: Peer, requested: SortedSet<PartitionId>) {
         if !self.links.ready(ctx, leader) {
             return;
         }
         let Some(version) = self.links.negotiate::<ShareFetchRequest>(leader, i16::MAX) else { return };
         let session = self.sessions.entry(leader).or_default();
         let (share_session_epoch, sent) = session.begin_request(true);
-        let listed: BTreeSet<_> = requested.difference(&session.partitions).copied().chain(sent.partitions()).collect();
+        let listed: SortedSet<_> =
+            requested.difference(&session.partitions).copied().chain(sent.partitions()).collect();
         let topics = by_topic(listed, |id| FetchPartition {
             partition_index: id.1,
             acknowledgement_batches: sent.batches(id),
@@ -180,8 +182,8 @@ impl ShareConsumer {
 fn by_topic<T>(
     partitions: impl IntoIterator<Item = PartitionId>,
     entry: impl Fn(PartitionId) -> T,
-) -> BTreeMap<Uuid, Vec<T>> {
-    let mut topics: BTreeMap<Uuid, Vec<T>> = BTreeMap::new();
+) -> SortedMap<Uuid, Vec<T>> {
+    let mut topics: SortedMap<Uuid, Vec<T>> = SortedMap::new();
     partitions.into_iter().for_each(|id| topics.entry(id.0).or_default().push(entry(id)));
     topics
 }

@@ -1,11 +1,8 @@
 //! Lists, describes and deletes groups, and reads their committed offsets.
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::{cmp::Reverse, collections::BTreeMap};
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedSet};
 use lab_protocol::{
     assign,
     wire::{
@@ -97,7 +94,7 @@ impl GroupDescription {
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));
-        let assigned: BTreeSet<&TopicPartition> = self.members.iter().flat_map(|member| &member.partitions).collect();
+        let assigned: SortedSet<&TopicPartition> = self.members.iter().flat_map(|member| &member.partitions).collect();
         let unassigned = committed.keys().filter(|partition| !assigned.contains(partition));
         members
             .into_iter()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::{
     assign::by_topic,
     wire::{
@@ -53,7 +53,7 @@ pub fn list_offsets<C: Transport>(
     timestamp: i64,
     on_error: OnPartitionError,
 ) -> AdminResult<Offsets, C> {
-    let mut by_leader: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
+    let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
     for (partition, leader) in leaders {
         by_leader.entry(*leader).or_default().push(partition.clone());
     }

@@ -1,8 +1,6 @@
 //! The offsets file of `kafka-consumer-groups --export` and `--from-file` (Kafka: `CsvUtils`).
 
-use std::collections::BTreeMap;
-
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedMap};
 
 use super::Offsets;
 use crate::tool::json::decode;
@@ -16,7 +14,7 @@ const MAX_EXCERPT: usize = 60;
 /// `TOPIC,PARTITION,OFFSET` in a file for one group.
 #[derive(Clone, Debug)]
 pub struct OffsetsFile {
-    groups: BTreeMap<String, Offsets>,
+    groups: SortedMap<String, Offsets>,
 }
 
 impl OffsetsFile {
@@ -39,7 +37,7 @@ impl OffsetsFile {
         // A spreadsheet pads its rows with separators.
         let lines =
             text.trim_start_matches('\u{feff}').split(['\n', '\r']).map(|line| line.trim().trim_end_matches(','));
-        let (mut groups, mut names_groups) = (BTreeMap::<String, Offsets>::new(), None);
+        let (mut groups, mut names_groups) = (SortedMap::<String, Offsets>::new(), None);
         for (line, number) in lines.zip(1..).filter(|(line, _)| !line.is_empty()) {
             // Only the group can contain a comma, so the line is split from the right.
             let mut fields: Vec<String> = line.rsplitn(4, ',').map(unquoted).collect();

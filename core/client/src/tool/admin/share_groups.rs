@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     alter_share_group_offsets::{
         AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
@@ -121,7 +121,7 @@ pub fn alter_share_offsets<C: Transport>(
     coordinator: i32,
     offsets: &Offsets,
 ) -> AdminResult<(), C> {
-    let mut topics: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, Vec<_>> = SortedMap::new();
     for (name, &start_offset) in offsets {
         let partition = AlterShareGroupOffsetsRequestPartition { partition_index: name.partition, start_offset };
         topics.entry(&name.topic).or_default().push(partition);

@@ -1,9 +1,9 @@
 //! Starts, verifies and cancels the moves between log directories that a reassignment's `log_dirs` request (KIP-113;
 //! Kafka: `ReassignPartitionsCommand.executeMoves`, `findLogDirMoveStates`).
 
-use std::{collections::BTreeMap, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedMap};
 use lab_protocol::wire::{
     alter_replica_log_dirs::AlterReplicaLogDirsResponse, describe_log_dirs::DescribeLogDirsResult, error::ErrorCode,
 };
@@ -19,7 +19,7 @@ use crate::tool::{
 };
 
 /// A log directory for each (broker, partition).
-pub(super) type Targets = BTreeMap<(i32, TopicPartition), String>;
+pub(super) type Targets = SortedMap<(i32, TopicPartition), String>;
 
 pub(super) fn targets(moves: &[Move]) -> Targets {
     let mut targets = Targets::new();

@@ -1,11 +1,12 @@
 //! Sets and removes the replication throttles of a reassignment (KIP-73; Kafka: `ReassignPartitionsCommand`).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Write,
-};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{
+    id::TopicPartition,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{list_partition_reassignments::OngoingPartitionReassignment, metadata::MetadataResponse};
 
 use super::{Move, current_replicas};
@@ -36,7 +37,7 @@ pub(super) fn set(
 ) -> Result<(), Stop> {
     let without = |all: &[i32], others: &[i32]| all.iter().copied().filter(|id| !others.contains(id)).collect();
     // The sources and the destinations of each partition.
-    let mut plan: BTreeMap<TopicPartition, [Vec<i32>; 2]> = BTreeMap::new();
+    let mut plan: SortedMap<TopicPartition, [Vec<i32>; 2]> = SortedMap::new();
     for (partition, p) in ongoing {
         plan.insert(partition.clone(), [without(&p.replicas, &p.adding_replicas), p.adding_replicas.clone()]);
     }
@@ -45,7 +46,7 @@ pub(super) fn set(
         let [sources, destinations] = plan.entry(one.partition()).or_insert_with(current);
         *destinations = without(&one.replicas, sources);
     }
-    let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
+    let mut topics: SortedMap<&str, [SortedSet<String>; 2]> = SortedMap::new();
     for (partition, sides) in &plan {
         for (pairs, brokers) in topics.entry(&partition.topic).or_default().iter_mut().zip(sides) {
             pairs.extend(brokers.iter().map(|broker| format!("{}:{broker}", partition.partition)));
@@ -61,7 +62,7 @@ pub(super) fn set(
         )?;
     }
     let rate = rate.to_string();
-    for broker in plan.values().flatten().flatten().collect::<BTreeSet<_>>() {
+    for broker in plan.values().flatten().flatten().collect::<SortedSet<_>>() {
         let rates = BROKER_THROTTLES[..2].iter().map(|key| (*key, Some(rate.as_str())));
         alter_configs(cluster, BROKER, &broker.to_string(), rates)?;
     }
@@ -72,7 +73,7 @@ pub(super) fn set(
 /// Throttles the moves between the log directories of each of `brokers` (`modifyLogDirThrottle`).
 pub(super) fn set_for_dirs(
     rate: i64,
-    brokers: BTreeSet<i32>,
+    brokers: SortedSet<i32>,
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<(), Stop> {
@@ -93,7 +94,7 @@ pub(super) fn clear(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out
     for broker in brokers {
         alter_configs(cluster, BROKER, &broker.to_string(), BROKER_THROTTLES.map(|key| (key, None)))?;
     }
-    let topics = Vec::from_iter(moves.iter().map(|one| one.topic.as_str()).collect::<BTreeSet<_>>());
+    let topics = Vec::from_iter(moves.iter().map(|one| one.topic.as_str()).collect::<SortedSet<_>>());
     writeln!(out, "Clearing topic-level throttles on topic{} {}", plural(topics.len()), printable(&topics.join(",")))?;
     for topic in topics {
         alter_configs(cluster, TOPIC, topic, TOPIC_THROTTLES.map(|key| (key, None)))?;

@@ -1,8 +1,8 @@
 //! `--reset-offsets` and `--delete-offsets`: change the start offsets of a share group without members.
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedSet};
 use lab_protocol::wire::error::ErrorCode;
 
 use crate::tool::{
@@ -90,7 +90,7 @@ pub(super) fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out
     if !flags.has("group") || !flags.has("topic") {
         return misused("Option [delete-offsets] takes the following options: [group], [topic]");
     }
-    let (group, topics) = (only_group(flags)?, Vec::from_iter(BTreeSet::from_iter(flags.values("topic"))));
+    let (group, topics) = (only_group(flags)?, Vec::from_iter(SortedSet::from_iter(flags.values("topic"))));
     let coordinator = coordinator_of_group(group, cluster)?.node_id;
     let mut results: Vec<_> = match admin::delete_share_offsets(cluster, group, coordinator, &topics) {
         Ok(results) => {

@@ -1,8 +1,8 @@
 //! `--describe`: the offsets of a streams group's active tasks, its members, or its state.
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet};
 use lab_protocol::wire::{
     find_coordinator::Coordinator,
     streams_group_describe::{Assignment, DescribedGroup},
@@ -62,7 +62,7 @@ pub(super) fn describe(flags: &Flags, id: &str, cluster: &mut Cluster<'_, '_>, o
 }
 
 fn offsets(group: &DescribedGroup, cluster: &mut Cluster<'_, '_>) -> Result<Table, Stop> {
-    let mut partitions = BTreeSet::new();
+    let mut partitions = SortedSet::new();
     for tasks in group.members.iter().flat_map(|member| &member.assignment.active_tasks) {
         for part in subtopologies(group).iter().filter(|it| it.subtopology_id == tasks.subtopology_id) {
             for topic in part.source_topics.iter().chain(part.repartition_source_topics.iter().map(|it| &it.name)) {
@@ -73,7 +73,7 @@ fn offsets(group: &DescribedGroup, cluster: &mut Cluster<'_, '_>) -> Result<Tabl
     let id = &group.group_id;
     let committed =
         admin::with_group_coordinator(cluster, id, |cluster, at| admin::committed_offsets(cluster, id, at))?;
-    let topics = Vec::from_iter(partitions.iter().map(|it| it.topic.as_str()).collect::<BTreeSet<_>>());
+    let topics = Vec::from_iter(partitions.iter().map(|it| it.topic.as_str()).collect::<SortedSet<_>>());
     let leaders = admin::leaders(&cluster.metadata("listOffsets", Some(&topics))?, &partitions);
     let starts = admin::list_offsets(cluster, &leaders, EARLIEST, OnPartitionError::Fail)?;
     let ends = admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Fail)?;

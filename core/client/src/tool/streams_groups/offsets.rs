@@ -1,8 +1,8 @@
 //! `--reset-offsets` and `--delete-offsets`: change the committed offsets of a streams group without members.
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
-use lab_common::{id::TopicPartition, printable::printable};
+use lab_common::{id::TopicPartition, printable::printable, sorted::SortedSet};
 use lab_protocol::wire::{error::ErrorCode, streams_group_describe::DescribedGroup};
 
 use super::{description, internal_topics, subtopologies};
@@ -43,7 +43,7 @@ pub(super) fn check_reset_flags(flags: &Flags) -> Result<(), Stop> {
 
 pub(super) fn reset(
     flags: &Flags,
-    groups: &BTreeSet<String>,
+    groups: &SortedSet<String>,
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<(), Stop> {

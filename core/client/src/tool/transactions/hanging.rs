@@ -1,8 +1,11 @@
 //! `find-hanging`: finds transactions that are open in a partition but that no coordinator will complete.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest,
 };
@@ -105,9 +108,9 @@ fn partitions_to_search(
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
-) -> Result<BTreeMap<i64, BTreeSet<TopicPartition>>, Stop> {
-    let ids: BTreeSet<i64> = open.iter().map(|(_, producer)| producer.producer_id).collect();
-    let mut expected = BTreeMap::new();
+) -> Result<SortedMap<i64, BTreeSet<TopicPartition>>, Stop> {
+    let ids: SortedSet<i64> = open.iter().map(|(_, producer)| producer.producer_id).collect();
+    let mut expected = SortedMap::new();
     if ids.is_empty() {
         return Ok(expected);
     }

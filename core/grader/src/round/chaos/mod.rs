@@ -2,9 +2,8 @@
 
 mod traffic;
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_core::{
     random,
     view::Action,
@@ -131,7 +130,7 @@ pub(super) async fn run(lab: Lab, chaos: Chaos) -> Result<(), String> {
     lab.prepare().await?;
     let named = chaos.input.iter().chain(&chaos.outputs).map(|topic| (topic.clone(), None));
     for (topic, partitions) in chaos.topics.iter().cloned().chain(named) {
-        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &BTreeMap::new()).await?;
+        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &SortedMap::new()).await?;
     }
     if chaos.feeds() {
         feed(&lab, &chaos).await?;

@@ -1,11 +1,9 @@
 //! The writes, fetches and offset commits of an application during `chaos`, and the violations that they prove.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Range,
-};
+use std::ops::Range;
 
 use bytes::Bytes;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::{
     hash::Fold,
     history::{Checker, Kind, Operation, Position, RecordId, Sink},
@@ -34,18 +32,18 @@ const OPEN_TRANSACTION_MS: u64 = 15_000;
 pub(in crate::round) struct Traffic {
     pub identity: Identity,
     /// The input records of each identity, oldest first.
-    pub inputs: BTreeMap<Bytes, Vec<usize>>,
+    pub inputs: SortedMap<Bytes, Vec<usize>>,
     /// The number of output records that matched no input.
     pub unmatched: usize,
     pub fetched_at: u64,
     pub is_feeding: bool,
     /// When the grader last finished reading the topics, or why it could not.
     pub read: Option<Result<u64, String>>,
-    partitions: BTreeMap<Partition, PartitionTraffic>,
+    partitions: SortedMap<Partition, PartitionTraffic>,
     /// The digests of the records without a producer ID whose response was lost, each with the number of events then.
-    unanswered: BTreeMap<u64, usize>,
+    unanswered: SortedMap<u64, usize>,
     /// The events in which each run left each group since its last offset commit.
-    leaves: BTreeMap<(String, usize), Vec<Option<usize>>>,
+    leaves: SortedMap<(String, usize), Vec<Option<usize>>>,
     loops: Vec<(String, Vec<Option<usize>>)>,
     /// Whether the program has fetched records since it last left a group.
     has_fetched: bool,
@@ -58,7 +56,7 @@ pub(in crate::round) struct Traffic {
 struct PartitionTraffic {
     acknowledged: Vec<Ack>,
     /// The digest of each record in the log, by offset.
-    stored: BTreeMap<i64, u64>,
+    stored: SortedMap<i64, u64>,
     fetched: Vec<Range<i64>>,
     /// The offsets that each commit passed, with its event.
     commits: Vec<(Range<i64>, Option<usize>)>,
@@ -88,7 +86,7 @@ impl Traffic {
         Self { identity, ..Self::default() }
     }
 
-    pub fn topics(&self) -> BTreeSet<String> {
+    pub fn topics(&self) -> SortedSet<String> {
         self.partitions.keys().map(|(topic, _)| topic.clone()).collect()
     }
 
@@ -251,7 +249,7 @@ impl State {
     fn judge_acknowledged(&mut self, traffic: &Traffic) {
         let mut checker = Checker::default();
         let mut acks = Vec::new();
-        let mut retried = BTreeMap::new();
+        let mut retried = SortedMap::new();
         let store = |record, offset| Operation::Store {
             record,
             at: Position { offset, ..Position::UNKNOWN },
@@ -259,7 +257,7 @@ impl State {
         };
         // Equal content proves a retry only if the program sends that content once.
         let mut surplus = Vec::new();
-        let mut sends = BTreeMap::<u64, usize>::new();
+        let mut sends = SortedMap::<u64, usize>::new();
         let all = traffic.partitions.values().flat_map(|known| &known.acknowledged);
         all.filter(|ack| traffic.unanswered.contains_key(&ack.digest))
             .for_each(|ack| *sends.entry(ack.digest).or_default() += 1);
@@ -288,7 +286,7 @@ impl State {
             }
             surplus.extend(unclaimed.into_iter().map(|(offset, digest)| (Place::new(partition, offset), digest)));
         }
-        let mut copies = BTreeMap::new();
+        let mut copies = SortedMap::new();
         for (at, record) in surplus.into_iter().filter_map(|(at, digest)| Some((at, *retried.get(&digest)?))) {
             checker.apply(store(record, -1));
             copies.insert(record, at);

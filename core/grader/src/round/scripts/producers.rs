@@ -1,5 +1,6 @@
 //! Rounds in which the program writes its standard input to a topic.
 
+use lab_common::sorted::SortedSet;
 use lab_core::{id::NodeId, view::Action, wire::error::ErrorCode};
 
 use super::STALL_MS;
@@ -184,7 +185,7 @@ impl State {
 
     /// Returns how the producer ended. Until then, each append of a record that it has not sent before is progress.
     fn exit_of_producer(&mut self, run: usize) -> Option<Exit> {
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut last_new_at = 0;
         for event in self.events.iter().filter(|event| event.kind == EventKind::Produced) {
             for record in &event.records {

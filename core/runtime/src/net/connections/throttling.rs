@@ -1,9 +1,7 @@
 //! Applies quotas to responses. A client over its quota gets its response immediately, with `throttle_time_ms` set, and
 //! its connection stays muted for that long (KIP-219; Kafka: `RequestHandlerHelper`, `ThrottledChannel`).
 
-use std::collections::BTreeSet;
-
-use lab_common::id::ConnId;
+use lab_common::{id::ConnId, sorted::SortedSet};
 use lab_protocol::wire::{
     api::ApiKey,
     throttle::{throttle_time_ms, with_throttle_time_ms},
@@ -37,7 +35,7 @@ pub struct Throttling {
     /// `request_percentage`.
     pub request: QuotaManager,
     /// The muted connections, by the end of their throttle time.
-    pub(super) muted: BTreeSet<(Time, ConnId)>,
+    pub(super) muted: SortedSet<(Time, ConnId)>,
 }
 
 impl<C: Default> Connections<C> {

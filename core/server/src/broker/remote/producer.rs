@@ -1,7 +1,6 @@
 //! Writes records to `__remote_log_metadata` (`ProducerManager`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -54,7 +53,7 @@ impl Producer {
 }
 
 fn request(records: &[Outgoing], now_ms: i64) -> ProduceRequest {
-    let mut batches: BTreeMap<i32, Vec<&Outgoing>> = BTreeMap::new();
+    let mut batches: SortedMap<i32, Vec<&Outgoing>> = SortedMap::new();
     records.iter().for_each(|record| batches.entry(record.partition).or_default().push(record));
     let data = |(index, records): (i32, Vec<&Outgoing>)| {
         let mut batch = BatchBuilder::new();

@@ -1,8 +1,7 @@
 //! ShareAcknowledge, and the checks and acknowledgements that ShareFetch has in common with it (KIP-932;
 //! `KafkaApis.handleShareAcknowledgeRequest`).
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -45,7 +44,7 @@ impl Api for ShareAcknowledgeRequest {
                 );
             }
         };
-        let mut batches = BTreeMap::new();
+        let mut batches = SortedMap::new();
         for topic in self.topics {
             let key = |partition| PartitionKey { topic_id: topic.topic_id, partition };
             batches.extend(
@@ -90,7 +89,7 @@ impl Broker {
         &mut self,
         ctx: &mut Ctx,
         request: &mut PendingShare,
-        batches: BTreeMap<PartitionKey, Vec<AcknowledgementBatch>>,
+        batches: SortedMap<PartitionKey, Vec<AcknowledgementBatch>>,
         is_renew: bool,
     ) {
         let (group, member) = &request.session;

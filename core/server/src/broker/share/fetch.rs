@@ -1,9 +1,10 @@
 //! ShareFetch: updates the share session, applies acknowledgements, and acquires records (KIP-932;
 //! `KafkaApis.handleShareFetchRequest`, `DelayedShareFetch`).
 
-use std::collections::BTreeMap;
-
-use lab_common::part::{FileSlice, Part};
+use lab_common::{
+    part::{FileSlice, Part},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     batch::BatchHeader,
     error::ErrorCode,
@@ -79,7 +80,7 @@ impl Api for ShareFetchRequest {
             Err(error) => return reject(broker, ctx, &request.reply, error),
         }
         if has_acknowledgements {
-            let mut batches = BTreeMap::new();
+            let mut batches = SortedMap::new();
             for topic in self.topics {
                 let key = |partition| PartitionKey { topic_id: topic.topic_id, partition };
                 batches.extend(

@@ -10,9 +10,9 @@ mod pending;
 mod persister;
 mod remote;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use lab_common::id::ConnId;
+use lab_common::{id::ConnId, sorted::SortedMap};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     seam::{Ctx, Input, Time},
@@ -41,12 +41,12 @@ pub(super) struct Shares {
     coordinator: CoordinatorRuntime<Shard>,
     pub persister: Persister,
     /// The share-partitions that this broker leads, by group.
-    partitions: BTreeMap<String, BTreeMap<PartitionKey, Slot>>,
+    partitions: SortedMap<String, SortedMap<PartitionKey, Slot>>,
     sessions: ShareSessions,
     /// The sessions that have ended, and whose records are not released yet.
     closed: Vec<SessionKey>,
     /// The ShareFetch and ShareAcknowledge requests that are waiting for records or for a write.
-    pending: BTreeMap<ConnId, PendingShare>,
+    pending: SortedMap<ConnId, PendingShare>,
     descriptions: Descriptions,
     dead_letters: DeadLetters,
 }
@@ -56,10 +56,10 @@ impl Shares {
         Self {
             coordinator: CoordinatorRuntime::new(Arc::clone(config), fastrand::Rng::with_seed(0)),
             persister: Persister::new(config),
-            partitions: BTreeMap::new(),
+            partitions: SortedMap::new(),
             sessions: ShareSessions::default(),
             closed: Vec::new(),
-            pending: BTreeMap::new(),
+            pending: SortedMap::new(),
             descriptions: Descriptions::new(config),
             dead_letters: DeadLetters::new(config),
         }
@@ -81,7 +81,7 @@ impl Shares {
             return Vec::new();
         }
         let led =
-            self.partitions.values().flat_map(BTreeMap::values).filter_map(|slot| Some(slot.loaded.as_ref()?.view()));
+            self.partitions.values().flat_map(SortedMap::values).filter_map(|slot| Some(slot.loaded.as_ref()?.view()));
         let shards = self.coordinator.contexts().filter(|(_, context)| context.is_active());
         let views = led.chain(shards.flat_map(|(_, context)| context.shard.views(image)));
         let with_topic = |view: SharePartitionView| SharePartitionView {
@@ -171,7 +171,7 @@ impl Component for SharesComponent {
         if shares.is_unused() || broker.is_closing() {
             return None;
         }
-        let slots = || shares.partitions.values().flat_map(BTreeMap::values);
+        let slots = || shares.partitions.values().flat_map(SortedMap::values);
         let locks = slots().filter_map(|slot| slot.loaded.as_ref()?.next_expiry());
         let retries = slots().filter_map(|slot| slot.dead_letters.as_ref()?.due);
         let fetches = shares.pending.values().filter_map(|request| Some(request.fetch.as_ref()?.deadline));

@@ -3,9 +3,10 @@
 //!
 //! A description takes the start offsets from the share coordinators, and then the end offsets from the leaders.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::Resource,
     config::NodeConfig,
@@ -42,7 +43,7 @@ const LIST_OFFSETS_VERSION: i16 = 10;
 #[derive(Clone, Debug)]
 pub(super) struct Descriptions {
     pub channel: BrokerChannel<EndOffsetQuery>,
-    pending: BTreeMap<ConnId, Description>,
+    pending: SortedMap<ConnId, Description>,
 }
 
 #[derive(Clone, Debug)]
@@ -65,7 +66,7 @@ pub(super) struct EndOffsetQuery {
 
 impl Descriptions {
     pub fn new(config: &NodeConfig) -> Self {
-        Self { channel: BrokerChannel::new(config, "share-lag"), pending: BTreeMap::new() }
+        Self { channel: BrokerChannel::new(config, "share-lag"), pending: SortedMap::new() }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -193,8 +194,7 @@ impl Broker {
                 }
             }
         }
-        for (_, Description { reply, groups, .. }) in pending.extract_if(.., |_, description| description.missing == 0)
-        {
+        for (_, Description { reply, groups, .. }) in pending.take_if(|_, description| description.missing == 0) {
             self.conns.respond::<DescribeShareGroupOffsetsRequest>(
                 ctx,
                 &reply,
@@ -222,10 +222,10 @@ impl Broker {
 }
 
 fn end_offsets_request(queries: &[EndOffsetQuery]) -> ListOffsetsRequest {
-    let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, SortedSet<i32>> = SortedMap::new();
     queries.iter().for_each(|query| _ = topics.entry(&query.name.topic).or_default().insert(query.name.partition));
     let latest = |partition_index| ListOffsetsPartition { partition_index, timestamp: -1, ..Default::default() };
-    let topic = |(name, partitions): (&str, BTreeSet<i32>)| ListOffsetsTopic {
+    let topic = |(name, partitions): (&str, SortedSet<i32>)| ListOffsetsTopic {
         name: name.to_owned(),
         partitions: partitions.into_iter().map(latest).collect(),
     };

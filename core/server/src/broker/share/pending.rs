@@ -1,10 +1,13 @@
 //! The ShareFetch and ShareAcknowledge requests that wait for records or for a write, and their responses
 //! (`DelayedShareFetch`, `KafkaApis.processShareFetchResponse`).
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     error::ErrorCode,
@@ -30,10 +33,10 @@ pub(super) struct PendingShare {
     pub holder: Arc<Holder>,
     pub epoch: i32,
     /// The result of each partition's acknowledgements, or `None` while they are being stored.
-    pub acknowledgements: BTreeMap<PartitionKey, Option<Result<(), ShareError>>>,
+    pub acknowledgements: SortedMap<PartitionKey, Option<Result<(), ShareError>>>,
     /// The fetch, until it has acquired records or timed out.
     pub fetch: Option<FetchPlan>,
-    pub fetched: BTreeMap<PartitionKey, PartitionData>,
+    pub fetched: SortedMap<PartitionKey, PartitionData>,
     /// An error for the whole request, which is reported when its fetch times out.
     pub error: Option<ErrorCode>,
 }
@@ -47,9 +50,9 @@ impl PendingShare {
             session,
             holder,
             epoch,
-            acknowledgements: BTreeMap::new(),
+            acknowledgements: SortedMap::new(),
             fetch: None,
-            fetched: BTreeMap::new(),
+            fetched: SortedMap::new(),
             error: None,
         }
     }

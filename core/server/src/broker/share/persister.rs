@@ -1,9 +1,10 @@
 //! Performs operations on the stored state of share-partitions, at whichever broker coordinates each, and serves such
 //! requests from other brokers (KIP-932; `PersisterStateManager`, `ShareCoordinatorService`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{ConnId, EventId, NodeId};
+use lab_common::{
+    id::{ConnId, EventId, NodeId},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     authorize::Resource,
     config::NodeConfig,
@@ -81,10 +82,10 @@ pub(in crate::broker) enum Purpose {
 #[derive(Clone, Debug)]
 pub(in crate::broker) struct Persister {
     pub(super) channel: BrokerChannel<Ticket>,
-    jobs: BTreeMap<u64, Job>,
+    jobs: SortedMap<u64, Job>,
     last_job: u64,
     /// The operations to start or retry, and when.
-    due: BTreeSet<(Time, Ticket)>,
+    due: SortedSet<(Time, Ticket)>,
     finished: Vec<u64>,
 }
 
@@ -94,7 +95,7 @@ struct Job {
     purpose: Purpose,
     group: String,
     operations: Operations,
-    results: BTreeMap<usize, StateResult>,
+    results: SortedMap<usize, StateResult>,
     retry_until: Time,
     cause: Option<EventId>,
 }
@@ -102,7 +103,7 @@ struct Job {
 impl Persister {
     pub(super) fn new(config: &NodeConfig) -> Self {
         let channel = BrokerChannel::new(config, "share-state");
-        Self { channel, jobs: BTreeMap::new(), last_job: 0, due: BTreeSet::new(), finished: Vec::new() }
+        Self { channel, jobs: SortedMap::new(), last_job: 0, due: SortedSet::new(), finished: Vec::new() }
     }
 
     /// Starts a job, and returns its ID.
@@ -117,7 +118,7 @@ impl Persister {
         let retry_until = if matches!(purpose, Purpose::Request(_)) { now } else { now.plus_ms(RETRY_FOR_MS) };
         self.jobs.insert(
             job,
-            Job { purpose, group, operations, results: BTreeMap::new(), retry_until, cause: ctx.out.cause() },
+            Job { purpose, group, operations, results: SortedMap::new(), retry_until, cause: ctx.out.cause() },
         );
         job
     }
@@ -160,7 +161,7 @@ impl Persister {
         self.channel.drive_with(ctx, image, |network, ctx, node, queued| {
             let first = &jobs[&queued[0].job];
             let api = api_of(jobs, queued[0]);
-            let mut keys = BTreeSet::new();
+            let mut keys = SortedSet::new();
             let (tickets, rest): (Vec<Ticket>, _) = queued.into_iter().partition(|&ticket| {
                 let job = &jobs[&ticket.job];
                 job.group == first.group && api_of(jobs, ticket) == api && keys.insert(job.operations[ticket.index].0)
@@ -179,7 +180,7 @@ impl Persister {
         for response in &responses {
             let results =
                 with_state_api!(api_of(&self.jobs, response.items[0]), R => response.read::<R>().map(R::results));
-            let mut results: BTreeMap<_, _> = results.unwrap_or_default().into_iter().collect();
+            let mut results: SortedMap<_, _> = results.unwrap_or_default().into_iter().collect();
             for &ticket in &response.items {
                 let result = results.remove(&self.jobs[&ticket.job].operations[ticket.index].0);
                 self.complete(ctx, ticket, result.unwrap_or_else(|| Err(ErrorCode::CoordinatorNotAvailable.into())));
@@ -189,7 +190,7 @@ impl Persister {
     }
 }
 
-fn api_of(jobs: &BTreeMap<u64, Job>, ticket: Ticket) -> ApiKey {
+fn api_of(jobs: &SortedMap<u64, Job>, ticket: Ticket) -> ApiKey {
     match jobs[&ticket.job].operations[ticket.index].1 {
         StateOperation::Initialize { .. } => ApiKey::InitializeShareGroupState,
         StateOperation::Read { .. } => ApiKey::ReadShareGroupState,

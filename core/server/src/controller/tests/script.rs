@@ -22,12 +22,12 @@
 //! | `topics`, `brokers`, `log` | partitions, registrations, records since the last `log` |
 //! | `batches` | the size of each multi-record batch since the last `log` or `batches` |
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Write,
-};
+use std::fmt::Write;
 
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     allocate_producer_ids::AllocateProducerIdsRequest,
     alter_partition::{AlterPartitionRequest, BrokerState, PartitionData, TopicData},
@@ -64,7 +64,7 @@ const EVENTS_SHOWN: usize = 100;
 struct Script {
     bench: Bench,
     /// The brokers that send heartbeats automatically.
-    beating: BTreeSet<i32>,
+    beating: SortedSet<i32>,
     reported_events: usize,
     reported_offset: i64,
 }
@@ -87,7 +87,7 @@ fn split(partition: &str) -> (String, i32) {
 impl Script {
     fn new(bench: Bench) -> Self {
         let (reported_events, reported_offset) = (bench.events.len(), bench.controller.committed.offset());
-        Self { bench, beating: BTreeSet::new(), reported_events, reported_offset }
+        Self { bench, beating: SortedSet::new(), reported_events, reported_offset }
     }
 
     fn run(&mut self, command: &str) -> Vec<String> {
@@ -556,7 +556,7 @@ impl Script {
 fn the_image_is_a_function_of_the_log() {
     let mut bench = Bench::new(config());
     bench.join(&[1, 2, 3]);
-    let before: BTreeMap<_, _> = bench.controller.committed.brokers().map(|b| (b.id, b.clone())).collect();
+    let before: SortedMap<_, _> = bench.controller.committed.brokers().map(|b| (b.id, b.clone())).collect();
     let (image, offset) = (bench.controller.committed.clone(), bench.controller.committed.offset());
     bench.restart();
     for broker in bench.controller.committed.brokers() {

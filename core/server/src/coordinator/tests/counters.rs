@@ -1,9 +1,7 @@
 //! A minimal coordinator that exercises the whole runtime: named counters that can expire on a timer.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::EventId;
+use lab_common::{id::EventId, sorted::SortedMap};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -16,7 +14,7 @@ use crate::coordinator::{CoordinatorRecord, CoordinatorShard, Env};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Counters {
-    values: BTreeMap<String, i64>,
+    values: SortedMap<String, i64>,
 }
 
 /// A record with a counter's new value, or a tombstone if the value is `None`.

@@ -10,10 +10,14 @@ mod join;
 pub(super) mod leave;
 mod sync;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::{bug, hash::hash_map_slot};
+use lab_common::{
+    bug,
+    hash::hash_map_slot,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     group_records::{GroupMetadataKey, GroupMetadataValue},
@@ -78,20 +82,20 @@ pub struct ClassicGroup {
     pub(super) protocol_type: Option<String>,
     pub(super) protocol: Option<String>,
     pub(super) leader: Option<String>,
-    pub(super) members: BTreeMap<String, Member>,
+    pub(super) members: SortedMap<String, Member>,
     /// The member id of each static member, by instance id.
     pub(super) static_members: BTreeMap<String, String>,
     /// The member ids that were issued to new clients, which must now send JoinGroup again with that id (KIP-394).
-    pub(super) pending_join: BTreeSet<String>,
+    pub(super) pending_join: SortedSet<String>,
     /// Members that have joined but not yet sent SyncGroup.
-    pub(super) pending_sync: BTreeSet<String>,
+    pub(super) pending_sync: SortedSet<String>,
     /// The delay during which an empty group's first rebalance waits for more members. `None` outside that wait.
     pub(super) initial_delay: Option<InitialDelay>,
     /// Whether a member joined during the initial rebalance delay. If so, the delay is extended when it expires.
     pub(super) new_member_added: bool,
     /// The topics that the group's members subscribe to. `None` if they are unknown, for example because the group does
     /// not use the consumer protocol.
-    pub(super) subscribed_topics: Option<BTreeSet<String>>,
+    pub(super) subscribed_topics: Option<SortedSet<String>>,
 }
 
 impl ClassicGroup {
@@ -105,10 +109,10 @@ impl ClassicGroup {
             protocol_type: None,
             protocol: None,
             leader: None,
-            members: BTreeMap::new(),
+            members: SortedMap::new(),
             static_members: BTreeMap::new(),
-            pending_join: BTreeSet::new(),
-            pending_sync: BTreeSet::new(),
+            pending_join: SortedSet::new(),
+            pending_sync: SortedSet::new(),
             initial_delay: None,
             new_member_added: false,
             subscribed_topics: None,
@@ -232,8 +236,8 @@ impl ClassicGroup {
     /// Counts how often each protocol (assignor) appears in the members' protocol lists
     /// (`incrementSupportedProtocols`). Callers treat a protocol as supported by all if its count equals the number of
     /// members. As in Kafka, a member that lists a protocol twice is counted twice.
-    fn supported_protocols(&self) -> BTreeMap<&str, usize> {
-        let mut times = BTreeMap::new();
+    fn supported_protocols(&self) -> SortedMap<&str, usize> {
+        let mut times = SortedMap::new();
         let names = self.members.values().flat_map(|m| &m.protocols).map(|(name, _)| name.as_str());
         names.for_each(|name| *times.entry(name).or_default() += 1);
         times
@@ -271,7 +275,7 @@ impl ClassicGroup {
     /// the protocol with the most votes wins.
     pub(super) fn select_protocol(&self) -> Option<String> {
         let candidates = self.candidates();
-        let mut votes: BTreeMap<&str, i32> = BTreeMap::new();
+        let mut votes: SortedMap<&str, i32> = SortedMap::new();
         self.members.values().filter_map(|m| m.vote(&candidates)).for_each(|p| *votes.entry(p).or_default() += 1);
         // Kafka breaks ties by Java `HashMap` iteration order.
         votes.into_iter().min_by_key(|&(p, n)| (-n, hash_map_slot(p))).map(|(p, _)| p.to_owned())
@@ -293,15 +297,15 @@ impl ClassicGroup {
     /// Parses the members' subscriptions and returns the union of their topics (`computeSubscribedTopics`). Returns
     /// `Ok(None)` if the topics are unknown: the group is not a consumer group, it has not selected a protocol, or a
     /// subscription is truncated.
-    pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, MalformedSubscription> {
+    pub(super) fn compute_subscribed_topics(&self) -> Result<Option<SortedSet<String>>, MalformedSubscription> {
         if !self.uses_consumer_protocol() {
             return Ok(None);
         }
         if self.members.is_empty() {
-            return Ok(Some(BTreeSet::new()));
+            return Ok(Some(SortedSet::new()));
         }
         let Some(protocol) = self.protocol.as_deref() else { return Ok(None) };
-        let mut topics = BTreeSet::new();
+        let mut topics = SortedSet::new();
         for member in self.members.values() {
             match subscription_topics(&member.metadata(protocol))? {
                 Some(more) => topics.extend(more),

@@ -1,9 +1,10 @@
 //! The assignors that run on the coordinator: `uniform` and `range` for consumer groups (KIP-848), and `simple` for
 //! share groups (KIP-932).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::Uuid;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 
 use super::{Partitions, keys};
 use crate::replica::PartitionKey;
@@ -18,13 +19,13 @@ const BALANCING_ROUNDS: usize = 16;
 /// An assignor's input for one member.
 pub(super) struct Subscriber<'a> {
     pub instance_id: Option<&'a str>,
-    pub topics: BTreeSet<Uuid>,
+    pub topics: SortedSet<Uuid>,
     /// The member's previous target, which sticky assignors keep where they can.
     pub previous: &'a Partitions,
 }
 
 /// The assignable partitions of each subscribed topic, in ascending order.
-pub(super) type Topics = BTreeMap<Uuid, Vec<i32>>;
+pub(super) type Topics = SortedMap<Uuid, Vec<i32>>;
 
 /// Returns the target of each of `members`, in the same order.
 pub(super) fn assign(assignor: &str, members: &[Subscriber], topics: &Topics) -> Vec<Partitions> {
@@ -134,7 +135,7 @@ fn share(members: &[Subscriber], among: &[usize], partitions: &Partitions, targe
         return;
     }
     let sharing = among.len().div_ceil(partitions.len());
-    let mut places: BTreeMap<PartitionKey, usize> = partitions.iter().map(|&key| (key, sharing)).collect();
+    let mut places: SortedMap<PartitionKey, usize> = partitions.iter().map(|&key| (key, sharing)).collect();
     let up_to = |rank: usize| (sharing * partitions.len() * rank).div_ceil(among.len());
     let mut missing: Vec<usize> = (0..among.len()).map(|rank| up_to(rank + 1) - up_to(rank)).collect();
     for (&at, missing) in among.iter().zip(&mut missing) {
@@ -188,7 +189,7 @@ mod tests {
             members.push((&[A, B], Partitions::new()));
             let targets = run(UNIFORM, &members, [7, 5]);
             assert!(targets.iter().all(|target| (12 / size..=12_usize.div_ceil(size)).contains(&target.len())));
-            assert_eq!(targets.iter().flatten().collect::<BTreeSet<_>>().len(), 12);
+            assert_eq!(targets.iter().flatten().collect::<SortedSet<_>>().len(), 12);
             assert!(before.iter().zip(&targets).all(|(old, new)| new.is_subset(old)), "{size} members");
             members.iter_mut().zip(&targets).for_each(|(member, target)| member.1.clone_from(target));
             before = targets;
@@ -203,7 +204,7 @@ mod tests {
             &[(&[A, B], everything.clone()), (&[A], Partitions::new()), (&[B], Partitions::new())],
             [4, 2],
         );
-        assert_eq!(targets.iter().map(BTreeSet::len).sum::<usize>(), 6);
+        assert_eq!(targets.iter().map(SortedSet::len).sum::<usize>(), 6);
         assert_eq!(targets.iter().flatten().copied().collect::<Partitions>(), everything);
         for (target, topic) in [(&targets[1], A), (&targets[2], B)] {
             assert!(target.iter().all(|key| key.topic_id == topic));
@@ -219,7 +220,7 @@ mod tests {
                 members.push((&[A], Partitions::new()));
                 let targets = run(SIMPLE, &members, [partitions, 0]);
                 assert!(targets.iter().all(|target| !target.is_empty()));
-                assert_eq!(targets.iter().flatten().collect::<BTreeSet<_>>().len(), partitions as usize);
+                assert_eq!(targets.iter().flatten().collect::<SortedSet<_>>().len(), partitions as usize);
                 members.iter_mut().zip(targets).for_each(|(member, target)| member.1 = target);
             }
         }

@@ -4,9 +4,7 @@
 //! The member epoch is the member's generation. JoinGroup reports its partitions and returns at once, SyncGroup returns
 //! its assignment, and Heartbeat tells it to rejoin when it has a step to take. No member is the group leader.
 
-use std::collections::BTreeSet;
-
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedSet};
 use lab_protocol::wire::{
     consumer_protocol::{self, ConsumerProtocolSubscription},
     error::ErrorCode,
@@ -102,7 +100,7 @@ impl ModernGroup {
 
     /// Handles LeaveGroup, with which an administrator can also remove members of the consumer protocol.
     pub(in crate::group) fn classic_leave(&self, env: &mut Env, reply: Reply, members: Vec<MemberIdentity>) {
-        let mut leaving = BTreeSet::new();
+        let mut leaving = SortedSet::new();
         let results = members.into_iter().map(|member| {
             let instance_id = member.group_instance_id.as_deref();
             let by_instance =

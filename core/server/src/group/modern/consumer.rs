@@ -1,9 +1,7 @@
 //! ConsumerGroupHeartbeat: a consumer joins, reports its partitions, receives its assignment or leaves (KIP-848;
 //! `GroupMetadataManager.consumerGroupHeartbeat`).
 
-use std::collections::BTreeSet;
-
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedSet};
 use lab_protocol::release::Release;
 use lab_protocol::wire::{
     consumer_group_heartbeat::{
@@ -136,7 +134,7 @@ impl Draft<'_> {
 /// Whether `topics` names only partitions of `assigned`. A topic without partitions needs some assigned partition
 /// (`GroupMetadataManager.isSubset`).
 fn is_within(topics: &[TopicPartitions], assigned: &Owned) -> bool {
-    let ids: BTreeSet<Uuid> = partitions(assigned.keys()).map(|key| key.topic_id).collect();
+    let ids: SortedSet<Uuid> = partitions(assigned.keys()).map(|key| key.topic_id).collect();
     topics.iter().all(|TopicPartitions { topic_id, partitions }| {
         ids.contains(topic_id) && units(*topic_id, partitions).all(|unit| assigned.contains_key(&unit))
     })

@@ -1,11 +1,9 @@
 //! One operation on a group: the records that it writes, and the group as they would leave it. Also holds the steps
 //! that advance the group epoch, the assignment epoch and the member epochs.
 
-use std::{
-    borrow::Cow,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::borrow::Cow;
 
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::config::table::{self, Scope};
 use lab_protocol::release::Release;
 use lab_runtime::trace::{EventKind, GroupEvent};
@@ -169,7 +167,7 @@ impl<'g> Draft<'g> {
     }
 
     /// Removes members, which frees their partitions at once. If only classic members remain, converts the group.
-    pub fn fence(&mut self, env: &Env, member_ids: &BTreeSet<String>, why: &str) {
+    pub fn fence(&mut self, env: &Env, member_ids: &SortedSet<String>, why: &str) {
         if member_ids.is_empty() {
             return;
         }
@@ -249,7 +247,7 @@ impl ModernGroup {
         } else if self.is_streams() {
             return super::streams::STICKY.to_owned();
         }
-        let mut votes: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut votes: SortedMap<&str, usize> = SortedMap::new();
         self.members
             .values()
             .filter_map(|m| m.subscription.assignor.as_deref())

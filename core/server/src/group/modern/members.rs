@@ -1,8 +1,7 @@
 //! Admits, fences, replaces and removes members, whatever they are assigned (KIP-848, KIP-345;
 //! `GroupMetadataManager`).
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::{consumer_group_heartbeat::STATIC_LEAVE_EPOCH, error::ErrorCode};
 use lab_runtime::trace::EventKind;
 
@@ -88,7 +87,7 @@ impl Draft<'_> {
             let away = CurrentAssignment { epoch, assigned, revoking: Owned::new(), ..*current };
             self.write(Change::Current(id.to_owned(), Some(away)));
         } else {
-            self.fence(env, &BTreeSet::from([id.to_owned()]), "it left the group");
+            self.fence(env, &SortedSet::from([id.to_owned()]), "it left the group");
         }
         Ok(())
     }

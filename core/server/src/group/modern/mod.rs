@@ -41,13 +41,13 @@ mod streams;
 mod describe;
 mod requests;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
-use lab_common::id::Uuid;
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{error::ErrorCode, group_records::GroupMetadataValue, streams_group_heartbeat::Topology};
 use lab_runtime::view::{GroupState, GroupType};
 
@@ -58,7 +58,7 @@ use self::{
 };
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
 
-pub(crate) type Partitions = BTreeSet<PartitionKey>;
+pub(crate) type Partitions = SortedSet<PartitionKey>;
 
 /// The group epoch and assignment epoch of a new group.
 const INITIAL_EPOCH: i32 = 1;
@@ -72,8 +72,8 @@ pub(crate) struct ModernGroup {
     assignment_epoch: i32,
     /// When the target assignment was computed, in Unix milliseconds, or 0.
     assigned_at_ms: i64,
-    members: BTreeMap<String, Box<Member>>,
-    targets: BTreeMap<String, Units>,
+    members: SortedMap<String, Box<Member>>,
+    targets: SortedMap<String, Units>,
     kind: Kind,
     transient: Transient,
 }
@@ -87,7 +87,7 @@ enum Kind {
 }
 
 /// The topics that each regular expression of a consumer group matches.
-type Regexes = BTreeMap<String, ResolvedRegex>;
+type Regexes = SortedMap<String, ResolvedRegex>;
 
 /// The state of a group that is not stored.
 #[derive(Clone, Debug, Default)]
@@ -116,7 +116,7 @@ struct Subscription {
     rack_id: Option<String>,
     client_id: String,
     client_host: String,
-    topics: BTreeSet<String>,
+    topics: SortedSet<String>,
     /// The regular expression that selects more topics, or an empty string.
     regex: String,
     rebalance_timeout_ms: i32,
@@ -156,7 +156,7 @@ enum MemberState {
 
 #[derive(Clone, Debug, PartialEq)]
 struct ResolvedRegex {
-    topics: BTreeSet<String>,
+    topics: SortedSet<String>,
     metadata_offset: i64,
     resolved_at_ms: i64,
 }
@@ -167,7 +167,7 @@ struct ShareTopics {
     initializing: Partitions,
     /// Only these partitions can be assigned.
     initialized: Partitions,
-    deleting: BTreeSet<Uuid>,
+    deleting: SortedSet<Uuid>,
     names: BTreeMap<Uuid, String>,
 }
 
@@ -197,7 +197,7 @@ enum Change {
 struct Downgrade {
     value: GroupMetadataValue,
     /// All of each member's assignors. The record stores only the selected one.
-    protocols: BTreeMap<String, Vec<(String, Bytes)>>,
+    protocols: SortedMap<String, Vec<(String, Bytes)>>,
 }
 
 /// An error response, with Kafka's message if it has one.
@@ -226,7 +226,7 @@ impl Default for Subscription {
             rack_id: None,
             client_id: String::new(),
             client_host: String::new(),
-            topics: BTreeSet::new(),
+            topics: SortedSet::new(),
             regex: String::new(),
             rebalance_timeout_ms: -1,
             assignor: None,
@@ -278,8 +278,8 @@ impl ModernGroup {
             metadata_hash: 0,
             assignment_epoch: INITIAL_EPOCH,
             assigned_at_ms: 0,
-            members: BTreeMap::new(),
-            targets: BTreeMap::new(),
+            members: SortedMap::new(),
+            targets: SortedMap::new(),
             kind,
             transient: Transient::default(),
         }
@@ -322,7 +322,7 @@ impl ModernGroup {
         const NONE: &ShareTopics = &ShareTopics {
             initializing: Partitions::new(),
             initialized: Partitions::new(),
-            deleting: BTreeSet::new(),
+            deleting: SortedSet::new(),
             names: BTreeMap::new(),
         };
         if let Kind::Share(topics) = &self.kind { topics } else { NONE }
@@ -398,19 +398,19 @@ impl ModernGroup {
         subscription.topics.iter().chain(matched).map(String::as_str)
     }
 
-    fn topic_ids_of(&self, subscription: &Subscription, image: &MetadataImage) -> BTreeSet<Uuid> {
+    fn topic_ids_of(&self, subscription: &Subscription, image: &MetadataImage) -> SortedSet<Uuid> {
         self.topics_of(subscription).filter_map(|name| image.topic_id(name)).collect()
     }
 
-    pub(super) fn subscribed_topics(&self) -> BTreeSet<&str> {
-        let mut topics: BTreeSet<&str> = self.input_topics().filter(|_| !self.is_empty()).collect();
+    pub(super) fn subscribed_topics(&self) -> SortedSet<&str> {
+        let mut topics: SortedSet<&str> = self.input_topics().filter(|_| !self.is_empty()).collect();
         self.members.values().for_each(|member| topics.extend(self.topics_of(&member.subscription)));
         topics
     }
 
     /// Applies a record. Compaction can remove any earlier record, so none is assumed to exist.
     fn apply(&mut self, change: &Change) {
-        fn set<V: Clone>(map: &mut BTreeMap<String, V>, key: &str, value: Option<&V>) {
+        fn set<V: Clone>(map: &mut SortedMap<String, V>, key: &str, value: Option<&V>) {
             match value {
                 Some(value) => map.insert(key.to_owned(), value.clone()),
                 None => map.remove(key),

@@ -1,9 +1,7 @@
 //! Subscriptions by regular expression, which the coordinator matches against the topic names (KIP-848;
 //! `GroupMetadataManager.maybeUpdateRegularExpressions`).
 
-use std::collections::BTreeSet;
-
-use lab_common::pattern::Pattern;
+use lab_common::{pattern::Pattern, sorted::SortedSet};
 use lab_protocol::{authorize::Resource, wire::error::ErrorCode};
 use lab_runtime::reply::Reply;
 
@@ -60,7 +58,7 @@ impl Draft<'_> {
             // A pattern that Kafka stored may use syntax that this engine lacks. It keeps its topics.
             let Ok(pattern) = Pattern::new(regex) else { continue };
             let names = env.image.topics().map(|topic| &topic.name);
-            let topics: BTreeSet<String> = names.filter(|name| pattern.matches(name) && may(name)).cloned().collect();
+            let topics: SortedSet<String> = names.filter(|name| pattern.matches(name) && may(name)).cloned().collect();
             let old = group.regexes().get(regex).map(|resolved| &resolved.topics);
             if old != Some(&topics) {
                 have_topics_changed |= old.is_some() || !topics.is_empty();
@@ -77,7 +75,7 @@ impl Draft<'_> {
 }
 
 impl ModernGroup {
-    fn used_regexes(&self) -> BTreeSet<&str> {
+    fn used_regexes(&self) -> SortedSet<&str> {
         self.members
             .values()
             .map(|member| member.subscription.regex.as_str())

@@ -1,8 +1,7 @@
 //! The consumer, share and streams groups of one `__consumer_offsets` partition: replaying their records, and their
 //! timers.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::view::GroupType;
 
@@ -103,7 +102,7 @@ impl Shard {
             return env.set_timer(timer, 1);
         }
         let mut draft = Draft::of(group);
-        draft.fence(env, &BTreeSet::from([id.clone()]), why);
+        draft.fence(env, &SortedSet::from([id.clone()]), why);
         env.append(draft.records, Continuation::Nothing);
         env.set_timer(timer, TIMER_RETRY_MS);
     }

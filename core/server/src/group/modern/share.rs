@@ -3,8 +3,7 @@
 //!
 //! Members may share a partition, so nothing is revoked: each takes its target at once.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::release::Release;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -48,7 +47,7 @@ impl Shard {
             |response: ShareGroupHeartbeatResponse| Continuation::Answer(caller.reply.clone(), response.into());
         if request.member_epoch < 0 {
             draft.group.member(&request.member_id)?;
-            draft.fence(env, &BTreeSet::from([request.member_id.clone()]), "it left the group");
+            draft.fence(env, &SortedSet::from([request.member_id.clone()]), "it left the group");
             let member_id = Some(request.member_id.clone());
             env.append(
                 draft.records,

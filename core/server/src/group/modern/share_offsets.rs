@@ -4,7 +4,7 @@
 //! Each change has three steps, so that it can be resumed after a failure: record the intent in `__consumer_offsets`,
 //! call the share coordinator, and record the result.
 
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedMap};
 use lab_protocol::wire::{
     alter_share_group_offsets::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse},
     delete_groups::DeletableGroupResult,
@@ -72,7 +72,7 @@ impl Shard {
         if !draft.group.is_empty() {
             return Err(ErrorCode::NonEmptyGroup.into());
         }
-        let mut operations = std::collections::BTreeMap::new();
+        let mut operations = SortedMap::new();
         for (topic, result) in request.topics.iter().zip(&response.responses) {
             for (part, _) in
                 topic.partitions.iter().zip(&result.partitions).filter(|(_, result)| result.error_code == 0)

@@ -1,8 +1,9 @@
 //! The units that a coordinator assigns to members, and their conversion to and from lists of partitions.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::view::TaskId;
 
 use crate::{metadata::image::MetadataImage, replica::PartitionKey};
@@ -26,10 +27,10 @@ impl Role {
     pub const ALL: [Self; 3] = [Self::Active, Self::Standby, Self::Warmup];
 }
 
-pub(super) type Units = BTreeSet<Unit>;
+pub(super) type Units = SortedSet<Unit>;
 
 /// A member's units, each with the epoch in which it was assigned (KIP-1251).
-pub(super) type Owned = BTreeMap<Unit, i32>;
+pub(super) type Owned = SortedMap<Unit, i32>;
 
 impl Unit {
     pub fn partition(&self) -> Option<&PartitionKey> {
@@ -46,7 +47,7 @@ impl Unit {
     }
 
     /// Whether this is a partition of one of `topics`.
-    pub fn is_in(&self, topics: &BTreeSet<Uuid>) -> bool {
+    pub fn is_in(&self, topics: &SortedSet<Uuid>) -> bool {
         self.partition().is_some_and(|key| topics.contains(&key.topic_id))
     }
 }

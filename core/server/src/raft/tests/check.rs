@@ -1,9 +1,10 @@
 //! The quorum's invariants, checked from outside after every input of every node.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     api::ApiKey,
     frame::{self, RequestHead},
@@ -25,26 +26,26 @@ fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
 
 #[derive(Default)]
 pub(super) struct Checker {
-    voters: BTreeSet<NodeId>,
+    voters: SortedSet<NodeId>,
     /// The node that was seen leading each epoch. It is used to check that no epoch has two leaders.
-    leaders: BTreeMap<i32, NodeId>,
-    votes: BTreeMap<(NodeId, i32), NodeId>,
-    epochs: BTreeMap<NodeId, i32>,
+    leaders: SortedMap<i32, NodeId>,
+    votes: SortedMap<(NodeId, i32), NodeId>,
+    epochs: SortedMap<NodeId, i32>,
     /// Every batch that any node has reported as committed, as base offset to (last offset, epoch, records). Other
     /// nodes' batches, logs and snapshots are checked against it.
-    committed: BTreeMap<i64, (i64, i32, Vec<Bytes>)>,
-    delivered: BTreeMap<NodeId, i64>,
-    high_watermarks: BTreeMap<NodeId, i64>,
+    committed: SortedMap<i64, (i64, i32, Vec<Bytes>)>,
+    delivered: SortedMap<NodeId, i64>,
+    high_watermarks: SortedMap<NodeId, i64>,
     highest: i64,
     /// For each voter, the offset up to which its log has been synced to disk. It is used to check that a majority of
     /// voters has every committed record on disk.
-    durable: BTreeMap<NodeId, i64>,
-    open: BTreeMap<(NodeId, ConnId), BTreeMap<i32, PendingRequest>>,
+    durable: SortedMap<NodeId, i64>,
+    open: SortedMap<(NodeId, ConnId), SortedMap<i32, PendingRequest>>,
     steps: u64,
 }
 
 impl Checker {
-    pub(super) fn new(voters: BTreeSet<NodeId>) -> Self {
+    pub(super) fn new(voters: SortedSet<NodeId>) -> Self {
         Self { voters, ..Self::default() }
     }
 
@@ -103,7 +104,7 @@ impl Checker {
 
     /// Returns the number of requests that the nodes have received on open connections and not yet responded to.
     pub(super) fn pending_requests(&self) -> usize {
-        self.open.values().map(BTreeMap::len).sum()
+        self.open.values().map(SortedMap::len).sum()
     }
 
     /// Records that `voter` voted for `candidate` in `epoch`. Panics if the voter has voted for another node in that
@@ -141,7 +142,7 @@ impl Checker {
         self.highest
     }
 
-    pub(super) fn check(&mut self, nodes: &BTreeMap<NodeId, Node>, now: Time) {
+    pub(super) fn check(&mut self, nodes: &SortedMap<NodeId, Node>, now: Time) {
         for (&id, node) in nodes {
             let Some(raft) = &node.raft else { continue };
             assert_eq!(raft.failure(), None, "{id} gave up at {now:?}");
@@ -181,8 +182,8 @@ impl Checker {
 
     /// Checks log matching (the same offset and epoch in two logs imply equal prefixes) and that the newest leader has
     /// every committed record.
-    pub(super) fn check_logs(&self, nodes: &BTreeMap<NodeId, Node>) {
-        let mut seen: BTreeMap<(i64, i32), (NodeId, Vec<u8>)> = BTreeMap::new();
+    pub(super) fn check_logs(&self, nodes: &SortedMap<NodeId, Node>) {
+        let mut seen: SortedMap<(i64, i32), (NodeId, Vec<u8>)> = SortedMap::new();
         for (&id, node) in nodes {
             let Some(raft) = &node.raft else { continue };
             let batches = raft.read_batches(&node.disk, raft.log_start_offset(), usize::MAX);

@@ -1,10 +1,13 @@
 //! A small simulator for the quorum alone: voters and observers with in-memory disks, TCP connections with latency,
 //! link cuts, crashes and power losses. All randomness comes from one seed.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
+use lab_common::{
+    id::{ConnId, Endpoint, NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     config::{NodeConfig, Voter},
     wire::frame,
@@ -32,7 +35,7 @@ pub(super) struct Node {
     /// The number of times that this node has been started. A scheduled event that carries an earlier number belongs to
     /// a process that has since stopped, and is dropped.
     incarnation: u32,
-    pub(super) state: BTreeMap<i64, Bytes>,
+    pub(super) state: SortedMap<i64, Bytes>,
     pub(super) leads: Option<i32>,
 }
 
@@ -80,17 +83,17 @@ enum ScheduledEvent {
 
 pub(super) struct World {
     pub(super) now: Time,
-    pub(super) nodes: BTreeMap<NodeId, Node>,
-    queue: BTreeMap<(Time, u64), ScheduledEvent>,
+    pub(super) nodes: SortedMap<NodeId, Node>,
+    queue: SortedMap<(Time, u64), ScheduledEvent>,
     sequence: u64,
     /// The open connections. Each end of a connection maps to the opposite end, so every connection has two entries.
-    links: BTreeMap<End, End>,
-    muted: BTreeMap<End, VecDeque<Bytes>>,
+    links: SortedMap<End, End>,
+    muted: SortedMap<End, VecDeque<Bytes>>,
     /// For each connection end, the scheduled arrival time of the last frame sent to it. A later frame never arrives
     /// earlier, so that frames stay in order, as in TCP.
-    arrivals: BTreeMap<End, Time>,
+    arrivals: SortedMap<End, Time>,
     next_conn: u64,
-    pub(super) cut: BTreeSet<(NodeId, NodeId)>,
+    pub(super) cut: SortedSet<(NodeId, NodeId)>,
     /// The frames and connection closes that cannot be delivered because the network link between their nodes is cut.
     /// They are delivered, in order, when `heal` restores the links.
     stalled: Vec<ScheduledEvent>,
@@ -127,23 +130,23 @@ impl World {
                 raft: None,
                 has_exited: false,
                 incarnation: 0,
-                state: BTreeMap::new(),
+                state: SortedMap::new(),
                 leads: None,
             };
             (NodeId(id), node)
         });
-        let nodes: BTreeMap<_, _> = nodes.collect();
+        let nodes: SortedMap<_, _> = nodes.collect();
         let checker = Checker::new(voters.iter().map(|&id| NodeId(id)).collect());
         Self {
             now: Time::ZERO,
             nodes,
-            queue: BTreeMap::new(),
+            queue: SortedMap::new(),
             sequence: 0,
-            links: BTreeMap::new(),
-            muted: BTreeMap::new(),
-            arrivals: BTreeMap::new(),
+            links: SortedMap::new(),
+            muted: SortedMap::new(),
+            arrivals: SortedMap::new(),
             next_conn: 0,
-            cut: BTreeSet::new(),
+            cut: SortedSet::new(),
             stalled: Vec::new(),
             rng,
             latency_us: (500, 1500),

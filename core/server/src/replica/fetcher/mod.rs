@@ -6,12 +6,12 @@ mod request;
 mod response;
 mod stall;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Bound,
-};
+use std::ops::Bound;
 
-use lab_common::id::{ConnId, NodeId, Uuid};
+use lab_common::{
+    id::{ConnId, NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
@@ -32,20 +32,20 @@ pub struct Fetcher {
     /// the whole connection or response (`replica.fetch.backoff.ms`).
     not_before: Time,
     session: Session,
-    followed: BTreeMap<PartitionKey, Followed>,
+    followed: SortedMap<PartitionKey, Followed>,
     /// Partitions that are backing off, ordered by the end of their delay.
-    delayed: BTreeSet<(Time, PartitionKey)>,
+    delayed: SortedSet<(Time, PartitionKey)>,
     /// Partitions whose fetch offset is out of range and must be reset.
-    lost: BTreeSet<PartitionKey>,
+    lost: SortedSet<PartitionKey>,
     /// The partitions that may need to be added, updated or removed in the next incremental Fetch request. The leader's
     /// fetch session remembers the others.
-    changed: BTreeSet<PartitionKey>,
+    changed: SortedSet<PartitionKey>,
     /// The partitions that the follower's replication throttle kept out of the last Fetch request (KIP-73).
-    throttled: BTreeSet<PartitionKey>,
+    throttled: SortedSet<PartitionKey>,
     /// The time of the next attempt to fetch, after the throttle left no partition to fetch.
     throttled_until: Time,
     /// The partitions that must be flushed before the next request (`flush.messages`).
-    flushing: BTreeSet<PartitionKey>,
+    flushing: SortedSet<PartitionKey>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -98,7 +98,7 @@ struct Session {
     epoch: i32,
     /// The offsets and epochs last sent to the leader for each partition in the session. An incremental Fetch omits the
     /// partitions for which these are unchanged.
-    sent_states: BTreeMap<PartitionKey, SentState>,
+    sent_states: SortedMap<PartitionKey, SentState>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,13 +141,13 @@ impl Fetcher {
             ),
             not_before: Time::ZERO,
             session: Session::default(),
-            followed: BTreeMap::new(),
-            delayed: BTreeSet::new(),
-            lost: BTreeSet::new(),
-            changed: BTreeSet::new(),
-            throttled: BTreeSet::new(),
+            followed: SortedMap::new(),
+            delayed: SortedSet::new(),
+            lost: SortedSet::new(),
+            changed: SortedSet::new(),
+            throttled: SortedSet::new(),
             throttled_until: Time::ZERO,
-            flushing: BTreeSet::new(),
+            flushing: SortedSet::new(),
         }
     }
 

@@ -1,9 +1,10 @@
 //! Builds a fetcher's next request: a Fetch within a session (KIP-227), or ListOffsets for the leader's log start or
 //! end.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
     list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
@@ -65,10 +66,11 @@ impl ReplicaManager {
     fn throttle_fetch(&mut self, now: Time, leader: NodeId) {
         let is_exceeded = self.follower_quota.measure(now);
         let followed = self.fetchers.get(&leader).filter(|_| is_exceeded).into_iter().flat_map(|f| f.followed.keys());
-        let throttled: BTreeSet<PartitionKey> =
+        let throttled: SortedSet<PartitionKey> =
             followed.copied().filter(|&key| self.may_follower_throttle(key)).collect();
         if let Some(fetcher) = self.fetchers.get_mut(&leader) {
-            fetcher.changed.extend(throttled.symmetric_difference(&fetcher.throttled));
+            fetcher.changed.extend(throttled.difference(&fetcher.throttled));
+            fetcher.changed.extend(fetcher.throttled.difference(&throttled));
             fetcher.throttled = throttled;
         }
     }
@@ -80,7 +82,7 @@ impl ReplicaManager {
         let config = &self.config;
         let fetcher = self.fetchers.get_mut(&leader)?;
         let session = &mut fetcher.session;
-        let news: BTreeSet<PartitionKey> = if session.epoch > 0 {
+        let news: SortedSet<PartitionKey> = if session.epoch > 0 {
             std::mem::take(&mut fetcher.changed)
         } else {
             // A new session needs a full request.
@@ -88,8 +90,8 @@ impl ReplicaManager {
             session.sent_states.clear();
             fetcher.followed.keys().copied().collect()
         };
-        let mut topics: BTreeMap<Uuid, Vec<FetchPartition>> = BTreeMap::new();
-        let mut forgotten_topics: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<Uuid, Vec<FetchPartition>> = SortedMap::new();
+        let mut forgotten_topics: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
         for key in news {
             let followed = fetcher.followed.get(&key).filter(|f| f.delayed_until <= now && f.lost.is_none());
             let followed = followed.filter(|_| !fetcher.throttled.contains(&key));

@@ -5,14 +5,12 @@
 //! until it changes. Kafka reads every partition of a session on every fetch; with ten thousand partitions, that is
 //! most of an idle broker's work.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use lab_common::{
     bug,
     id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::fetch::PartitionData;
 use lab_runtime::seam::Time;
@@ -34,13 +32,13 @@ pub(super) struct Session {
     authorized_for: Option<AuthorizedFor>,
     /// The session's partitions, keyed by a counter that gives their order in the response. A partition that returned
     /// data moves to the end, so that other partitions are read first in the next fetch.
-    order: BTreeMap<u64, Cached>,
-    index: BTreeMap<CacheKey, u64>,
+    order: SortedMap<u64, Cached>,
+    index: SortedMap<CacheKey, u64>,
     last_order: u64,
     /// The partitions that the next fetch must read, as keys of `order`. The client has caught up on the others, so
     /// they are skipped until they change.
-    awake: BTreeSet<u64>,
-    resting: BTreeMap<PartitionKey, u64>,
+    awake: SortedSet<u64>,
+    resting: SortedMap<PartitionKey, u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -60,11 +58,11 @@ impl Session {
             last_used: now,
             asker,
             authorized_for: None,
-            order: BTreeMap::new(),
-            index: BTreeMap::new(),
+            order: SortedMap::new(),
+            index: SortedMap::new(),
             last_order: 0,
-            awake: BTreeSet::new(),
-            resting: BTreeMap::new(),
+            awake: SortedSet::new(),
+            resting: SortedMap::new(),
         }
     }
 

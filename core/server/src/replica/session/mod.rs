@@ -5,12 +5,12 @@
 
 mod cache;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, PartitionData},
@@ -71,10 +71,10 @@ pub(crate) struct AuthorizedFor {
 #[derive(Clone, Debug)]
 pub struct Sessions {
     rng: fastrand::Rng,
-    sessions: BTreeMap<i32, Session>,
+    sessions: SortedMap<i32, Session>,
     /// The partitions that fetch sessions skip because the fetcher has caught up, as (partition, session id). When a
     /// partition changes, this finds the sessions that must read it again.
-    resting: BTreeSet<(PartitionKey, i32)>,
+    resting: SortedSet<(PartitionKey, i32)>,
     /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. These times do not advance
     /// while a fetch session skips an idle partition, so an update is queued when the skipping ends.
     level: Vec<CaughtUp>,
@@ -93,8 +93,8 @@ impl Sessions {
     pub fn new(seed: u64) -> Self {
         Self {
             rng: fastrand::Rng::with_seed(seed),
-            sessions: BTreeMap::new(),
-            resting: BTreeSet::new(),
+            sessions: SortedMap::new(),
+            resting: SortedSet::new(),
             level: Vec::new(),
         }
     }
@@ -114,7 +114,7 @@ impl Sessions {
         let FetchRequest { session_id, session_epoch, topics, forgotten_topics_data: forgotten, .. } = request;
         // If a partition is listed twice, the last entry wins (`FetchRequest.fetchData`).
         let mut requested = Vec::<PlannedPartition>::new();
-        let mut places = BTreeMap::new();
+        let mut places = SortedMap::new();
         for topic in topics {
             let name: Arc<str> = topic.topic.into();
             for partition in topic.partitions {

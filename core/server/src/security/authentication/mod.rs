@@ -9,13 +9,15 @@ mod login;
 mod mechanisms;
 mod settings;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use bytes::Bytes;
-use lab_common::{bug, id::ConnId, printable::printable};
+use lab_common::{
+    bug,
+    id::ConnId,
+    printable::printable,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     config::NodeConfig,
     security::{Mechanism, Nonces},
@@ -54,13 +56,13 @@ pub(crate) enum Verdict {
 #[derive(Clone, Debug)]
 pub(crate) struct Authenticator {
     /// The SASL listeners, by upper-case name.
-    listeners: BTreeMap<String, Arc<SaslListener>>,
+    listeners: SortedMap<String, Arc<SaslListener>>,
     timeout_ms: u64,
     nonces: Nonces,
     /// A connection has no entry if it needs no login, or if its session never expires.
-    phases: BTreeMap<ConnId, Phase>,
+    phases: SortedMap<ConnId, Phase>,
     /// The deadlines of the connections in `phases`.
-    timers: BTreeSet<(Time, ConnId)>,
+    timers: SortedSet<(Time, ConnId)>,
 }
 
 #[derive(Clone, Debug)]
@@ -104,8 +106,8 @@ impl Authenticator {
             listeners: settings::read(config, kind)?,
             timeout_ms: config.socket_connection_setup_timeout_ms,
             nonces: Nonces::of_node(config, if kind == Listener::Broker { "broker" } else { "controller" }),
-            phases: BTreeMap::new(),
-            timers: BTreeSet::new(),
+            phases: SortedMap::new(),
+            timers: SortedSet::new(),
         })
     }
 

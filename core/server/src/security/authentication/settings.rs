@@ -1,10 +1,8 @@
 //! Reads and validates a node's SASL settings (Kafka: `SaslChannelBuilder.configure`, `KafkaConfig.validateValues`).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::{
     config::{NodeConfig, value::items},
     security::{
@@ -75,11 +73,11 @@ fn with_login<T>(
 }
 
 /// Returns the role's SASL listeners by name.
-pub(super) fn read(config: &NodeConfig, role: Listener) -> Result<BTreeMap<String, Arc<SaslListener>>, String> {
+pub(super) fn read(config: &NodeConfig, role: Listener) -> Result<SortedMap<String, Arc<SaslListener>>, String> {
     if config.properties.get("delegation.token.secret.key").is_some_and(|key| !key.trim().is_empty()) {
         return Err("delegation.token.secret.key is set, but delegation tokens are not supported. Remove it".into());
     }
-    let mut listeners = BTreeMap::new();
+    let mut listeners = SortedMap::new();
     for name in listener_names(config, role) {
         let protocol = listener::required_protocol(&config.properties, &name)?;
         if protocol.uses_sasl() {
@@ -116,7 +114,7 @@ pub(super) fn read(config: &NodeConfig, role: Listener) -> Result<BTreeMap<Strin
 }
 
 /// Returns the upper-case names of the role's listeners. A simulated node need not set `listeners`.
-fn listener_names(config: &NodeConfig, role: Listener) -> BTreeSet<String> {
+fn listener_names(config: &NodeConfig, role: Listener) -> SortedSet<String> {
     let names = |key: &str| {
         let items = items(config.properties.get(key).map_or("", String::as_str)).into_iter();
         items.map(|item| item.split_once("://").map_or(item, |(name, _)| name).to_uppercase())

@@ -3,10 +3,11 @@
 //!
 //! The history checker finds the anomalies. This file feeds it, and decides which of them Kafka's guarantees exclude.
 
-use std::collections::BTreeMap;
-
 use lab_client::client::Delivery;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_history::{Checker, Kind, Log, Operation, PartitionId, Position, RecordId, Records};
 use lab_server::{
     broker::Broker,
@@ -27,10 +28,10 @@ const ORDER_WINDOW: usize = 2048;
 pub(super) struct Acked {
     /// The records acknowledged with acks=all, identified as in their batch header. Every later leader must have them.
     history: Checker,
-    partitions: BTreeMap<TopicPartition, Tracked>,
+    partitions: SortedMap<TopicPartition, Tracked>,
     /// Maps each (broker, partition) to the last leader epoch in which that leader's log was checked for acknowledged
     /// batches. This limits the check to once per epoch.
-    looked: BTreeMap<(NodeId, PartitionKey), i32>,
+    looked: SortedMap<(NodeId, PartitionKey), i32>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -2,13 +2,13 @@
 //! forever (log matching, leader completeness, no committed record is lost), and each producer's sequence numbers have
 //! no gaps or duplicates (KIP-98).
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Range,
-};
+use std::ops::Range;
 
 use lab_client::client::{Delivery, FetchedRecord};
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_history::Position;
 use lab_protocol::wire::batch::{Batch, BatchHeader};
 use lab_server::{
@@ -36,16 +36,16 @@ use crate::sim::tally::partition_id;
 pub(super) struct Committed {
     /// Maps each partition name to the keys (topic id and index) of the deleted partitions that once had that name.
     /// Used to recognize acknowledgements that were in flight when a topic was recreated.
-    former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
-    logs: BTreeMap<PartitionKey, CommittedLog>,
+    former: SortedMap<TopicPartition, Vec<PartitionKey>>,
+    logs: SortedMap<PartitionKey, CommittedLog>,
     /// The topic id and index that each partition name currently stands for. Clients identify partitions by name only.
-    names: BTreeMap<TopicPartition, PartitionKey>,
+    names: SortedMap<TopicPartition, PartitionKey>,
     /// Maps each (broker, partition) to the offset up to which that replica has been compared with the committed
     /// history. The next check resumes there.
-    compared: BTreeMap<(NodeId, PartitionKey), i64>,
+    compared: SortedMap<(NodeId, PartitionKey), i64>,
     /// The replicas that were leaders at their last check. Only a leader may commit new records, but it may have
     /// stepped down by the time the checker sees them.
-    led: BTreeSet<(NodeId, PartitionKey)>,
+    led: SortedSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
     /// The output records of consume-transform-produce applications whose transactions have ended, queued for the
     /// exactly-once checker. Each entry is (output partition, record, whether the transaction committed).
@@ -61,7 +61,7 @@ struct CommittedLog {
     end: i64,
     /// Maps each producer id to (newest producer epoch, last sequence number in that epoch). Used to detect missing and
     /// duplicate sequence numbers.
-    sequences: BTreeMap<i64, (i16, i32)>,
+    sequences: SortedMap<i64, (i16, i32)>,
     memories: ProducerStateHistory,
     once: StoredOnce,
     transactions: Transactions,

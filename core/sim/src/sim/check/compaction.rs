@@ -2,10 +2,8 @@
 //! offsets; a tombstone stays readable for `delete.retention.ms` (KIP-534); each producer's last batch is retained; and
 //! the cleaned part of a log has one value per key, however many passes the cleaner's key map requires.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::{hash::Fold, id::NodeId};
+use lab_common::{hash::Fold, id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::batch::Record;
 use lab_runtime::seam::Now;
 use lab_server::replica::{PartitionKey, partition::Partition};
@@ -15,10 +13,10 @@ use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
-    histories: BTreeMap<PartitionKey, History>,
+    histories: SortedMap<PartitionKey, History>,
     /// How far each replica had been compacted at its last check, by (broker, partition). `None` means not compacted.
     /// The compaction checks run when this offset changes.
-    cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
+    cleaned: SortedMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
 /// The checker's copy of all records committed to a compacted partition, including those that compaction has since
@@ -29,10 +27,10 @@ struct History {
     end: i64,
     /// Maps each non-transactional producer id to the last offset of that producer's newest batch on any replica.
     /// Compaction must keep that batch.
-    producers: BTreeMap<i64, i64>,
+    producers: SortedMap<i64, i64>,
     /// Maps each broker to the offsets of the tombstones in its replica after the last compaction. Used to check that a
     /// deleted value does not outlive its tombstone.
-    tombstones: BTreeMap<NodeId, Vec<i64>>,
+    tombstones: SortedMap<NodeId, Vec<i64>>,
     /// The last unclean election that lost records of this partition, if any, as (new leader epoch, first offset that
     /// may be lost).
     ///
@@ -163,7 +161,7 @@ impl History {
         &mut self,
         id: NodeId,
         partition: &Partition,
-        there: &BTreeMap<i64, Written>,
+        there: &SortedMap<i64, Written>,
         committed: &Committed,
         found: &mut Findings,
     ) {
@@ -171,7 +169,7 @@ impl History {
         if partition.log.segment_base_offsets().all(|base| base != cleaned_to) {
             found.cover("a cleaning that filled its key map");
         }
-        let mut newest = BTreeMap::new();
+        let mut newest = SortedMap::new();
         for (offset, record) in there.range(..cleaned_to) {
             if let Some(older) = newest.insert(&record.key, *offset) {
                 let detail = format!("{} on {id} keeps {:?} at {older} and {offset}", partition.name, record.key);
@@ -216,7 +214,7 @@ impl History {
                 found.add("compaction leaves records as they were", detail);
             }
         }
-        let mut newest = BTreeMap::new();
+        let mut newest = SortedMap::new();
         let decided =
             self.records.since(0).filter(|(_, record)| !committed.is_uncommitted(partition.key, record.batch));
         decided.for_each(|(offset, record)| _ = newest.insert(&record.key, (*offset, record)));
@@ -240,7 +238,7 @@ impl History {
 
 /// Reads the replica's log from the batch that contains offset `from`, and returns its records by offset. Omits control
 /// records and records without a key.
-fn records(partition: &Partition, disk: &MemDisk, from: i64) -> BTreeMap<i64, Written> {
+fn records(partition: &Partition, disk: &MemDisk, from: i64) -> SortedMap<i64, Written> {
     let batches = partition.log.read_batches(disk, from, usize::MAX).unwrap_or_default();
     let of_clients = batches.iter().filter(|batch| !batch.header.is_control());
     let read = of_clients.flat_map(|batch| batch.records().flatten().map(|record| (batch.header.base_offset, record)));

@@ -2,10 +2,13 @@
 //! the consumers themselves. Members have different epochs, so this holds at every moment, not just per generation.
 //! The members of a streams group are checked alike, by the input partitions of their active tasks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use lab_client::client::Consumer;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::view::GroupType;
 use lab_server::broker::Broker;
 
@@ -22,9 +25,9 @@ const ONE_OWNER: &str = "no partition has two owners";
 pub(super) struct ConsumerGroups {
     /// For each group that has ever used the consumer protocol: the leader epoch of its newest coordinator, and the
     /// member epochs there.
-    groups: BTreeMap<String, (i32, BTreeMap<String, i32>)>,
+    groups: SortedMap<String, (i32, BTreeMap<String, i32>)>,
     /// The partitions that each running consumer believes that it owns.
-    claims: BTreeMap<NodeId, Claim>,
+    claims: SortedMap<NodeId, Claim>,
     pub(super) streams: StreamsGroups,
 }
 
@@ -59,7 +62,7 @@ impl ConsumerGroups {
             if !is_consumer && !self.streams.contains(&group.id) && !self.groups.contains_key(&group.id) {
                 continue;
             }
-            let mut owned = BTreeSet::new();
+            let mut owned = SortedSet::new();
             if let Some(twice) =
                 group.members.iter().flat_map(|m| &m.partitions).find(|p| is_consumer && !owned.insert(&p.name))
             {

@@ -1,10 +1,11 @@
 //! Deleted offsets stay deleted: after DeleteGroups or OffsetDelete succeeds, no coordinator has an offset that was written
 //! before the request, even if a transaction commits it later. Every offset also belongs to a group.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     delete_groups::DeleteGroupsRequest,
@@ -22,11 +23,11 @@ use super::{Exemption, Findings, losses::Losses, rewinds::Rewinds};
 pub(super) struct Deletions {
     /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection. They are kept so
     /// that the checker can tell what a successful response deleted.
-    requests: BTreeMap<(NodeId, ConnId), Request>,
+    requests: SortedMap<(NodeId, ConnId), Request>,
     /// The successful deletions of committed offsets, by (group, partition); a partition of `None` means the whole
     /// group. The value is the end of the group's `__consumer_offsets` log when the request arrived. Commits before
     /// that position must not reappear.
-    done: BTreeMap<(String, Option<TopicPartition>), Position>,
+    done: SortedMap<(String, Option<TopicPartition>), Position>,
     /// The groups that the pending requests name. A deletion can take effect although its response is lost or reports a
     /// timeout, so the checker looks for the effect at the coordinator.
     targets: Vec<Target>,
@@ -49,7 +50,7 @@ struct Request {
     api_key: ApiKey,
     version: i16,
     correlation_id: i32,
-    groups: BTreeMap<String, Position>,
+    groups: SortedMap<String, Position>,
 }
 
 /// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. Commits
@@ -74,7 +75,7 @@ impl Deletions {
             _ => decode_body(version, &body).map(|it: OffsetDeleteRequest| vec![it.group_id]),
         };
         let groups = groups.into_iter().flatten().filter_map(|group| position(broker, &group).map(|at| (group, at)));
-        let groups: BTreeMap<String, Position> = groups.collect();
+        let groups: SortedMap<String, Position> = groups.collect();
         for (group, &Position { leader_epoch, .. }) in &groups {
             let Some(shard) = shard(broker, group, leader_epoch, losses) else { continue };
             let topics = broker.image().topics();

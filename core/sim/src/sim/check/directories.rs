@@ -1,9 +1,10 @@
 //! Invariants of a broker with several log directories (KIP-858, KIP-113). The checker learns of faults, IDs and files
 //! from the disk. `ledger.rs` checks that no offline replica leads or is in sync.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedMap,
+};
 use lab_runtime::{seam::Time, view::BrokerState};
 use lab_server::{
     broker::Broker,
@@ -21,15 +22,15 @@ use super::{Findings, ledger::Ledger};
 const DETECTION_MS: u64 = 1000;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Directories(BTreeMap<NodeId, Seen>);
+pub(super) struct Directories(SortedMap<NodeId, Seen>);
 
 #[derive(Clone, Debug, Default)]
 struct Seen {
-    replicas: BTreeMap<PartitionKey, Replica>,
+    replicas: SortedMap<PartitionKey, Replica>,
     /// The path of each replica when the previous process ended.
-    earlier: BTreeMap<PartitionKey, Replica>,
+    earlier: SortedMap<PartitionKey, Replica>,
     /// By mount, when this process first ran with the directory failed, and when it first had to know that.
-    failures: BTreeMap<String, (Time, Option<Time>)>,
+    failures: SortedMap<String, (Time, Option<Time>)>,
 }
 
 #[derive(Clone, Debug)]

@@ -1,9 +1,7 @@
 //! Invariant: committed metadata is synced to disk on a majority of voters, so it survives a power loss (KIP-595: a
 //! leader counts only what it has flushed, and followers flush before their next fetch).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::batch::batches;
 use lab_storage::disk::MemDisk;
 
@@ -14,7 +12,7 @@ const DIR: &str = "__cluster_metadata-0";
 #[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
     pub(super) committed: i64,
-    pub(super) voters: BTreeMap<NodeId, Synced>,
+    pub(super) voters: SortedMap<NodeId, Synced>,
 }
 
 /// How far the durability checker has read the fsynced part of one voter's metadata log. The next check reads only the
@@ -44,7 +42,7 @@ impl Durability {
         found: &mut Findings,
     ) {
         self.committed = offset;
-        let ends: BTreeMap<NodeId, i64> = voters.map(|(id, disk)| (id, self.synced_end(id, disk))).collect();
+        let ends: SortedMap<NodeId, i64> = voters.map(|(id, disk)| (id, self.synced_end(id, disk))).collect();
         if ends.values().filter(|&&end| end >= offset).count() <= ends.len() / 2 {
             let detail = format!("{offset} was committed, the disks hold {ends:?}");
             found.add("the quorum commits what a majority has on disk", detail);

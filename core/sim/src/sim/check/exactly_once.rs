@@ -2,10 +2,11 @@
 //! transaction has exactly one committed result, and the group's offsets agree with those results. Side effects outside
 //! Kafka are not covered.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use lab_client::client::source_of;
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_history::{Checker, Kind, Operation, PartitionId, Position, RecordId, Sink};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::broker::Broker;
@@ -31,7 +32,7 @@ pub(super) struct Output {
 pub(super) struct Outputs {
     /// The records that consume-transform-produce applications have written to this partition in transactions that are
     /// still open, by producer id.
-    open: BTreeMap<i64, Vec<Output>>,
+    open: SortedMap<i64, Vec<Output>>,
     /// The output records of transactions that have ended, queued until `take_ended` is called. Each entry is (record,
     /// whether its transaction committed).
     ended: Vec<(Output, bool)>,
@@ -66,18 +67,18 @@ impl Outputs {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
     /// The committed output records of each group and input partition, identified by their input offset.
-    done: BTreeMap<(String, TopicPartition), Checker>,
+    done: SortedMap<(String, TopicPartition), Checker>,
     /// The output partitions. Their indexes serve as topic IDs, which output records do not carry.
     outputs: Vec<TopicPartition>,
     /// The lowest offset that each group has processed in each input partition, counting aborted transactions too. From
     /// this offset on, every input record must have a committed output record.
-    first: BTreeMap<(String, TopicPartition), i64>,
+    first: SortedMap<(String, TopicPartition), i64>,
     /// For each consumer group, the (output partition, producer id) pairs with which its applications have written.
     /// Used to decide whether an unclean election affects the group.
-    writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
+    writers: SortedMap<String, SortedSet<(TopicPartition, i64)>>,
     /// For each (group, input partition), the offset after the last record that is exempt from the exactly-once checks.
     /// A record is exempt if an unclean election may have lost the state of the transaction that processed it.
-    in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
+    in_lost_epochs: SortedMap<(String, TopicPartition), i64>,
 }
 
 impl ExactlyOnce {

@@ -2,9 +2,7 @@
 //! the partition goes offline and no clean shutdown is recorded (`ReplicaManager.handleLogDirFailure`); the cleaner
 //! keeps the old segments; and a broker whose metadata log failed stops. `durability.rs` covers metadata commits.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::batch::batches;
 use lab_runtime::seam::Time;
 use lab_server::{
@@ -23,7 +21,7 @@ const QUORUM_STATE: &str = "__cluster_metadata-0/quorum-state";
 
 /// The failed syncs of each running process, in the order of [`MemDisk::failed_syncs`].
 #[derive(Clone, Debug, Default)]
-pub(in crate::sim) struct FailedSyncs(BTreeMap<NodeId, Vec<Failure>>);
+pub(in crate::sim) struct FailedSyncs(SortedMap<NodeId, Vec<Failure>>);
 
 #[derive(Clone, Debug)]
 struct Failure {

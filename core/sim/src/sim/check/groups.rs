@@ -9,6 +9,7 @@ use lab_client::client::Consumer;
 use lab_common::{
     hash::Fold,
     id::{NodeId, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_server::{
     broker::Broker,
@@ -32,23 +33,23 @@ use super::{
 pub(super) struct Groups {
     /// Maps each (group, generation, partition) to the member id of the consumer first seen to own that partition. A
     /// second owner in the same generation is a violation.
-    owners: BTreeMap<(String, i32, TopicPartition), String>,
+    owners: SortedMap<(String, i32, TopicPartition), String>,
     /// The last replicated offset commit of each group in each partition.
-    committed: BTreeMap<GroupPartition, Commit>,
+    committed: SortedMap<GroupPartition, Commit>,
     /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
     /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
     /// For each consumer: how many offset commits it has sent, and its group's newest generation at the last one. If
     /// that commit carries an older generation, the coordinator must reject it.
-    sent: BTreeMap<NodeId, (u64, i32)>,
+    sent: SortedMap<NodeId, (u64, i32)>,
     /// Maps each consumer to a hash of its generation, member id and assignment. Partition ownership is checked again
     /// only when that hash changes.
-    looked: BTreeMap<NodeId, Fold>,
+    looked: SortedMap<NodeId, Fold>,
     /// Maps each restarted consumer to the generation in which it rejoined its group, or `None` until it rejoins. The
     /// entry is removed when the consumer reaches another generation.
-    returned: BTreeMap<NodeId, Option<i32>>,
+    returned: SortedMap<NodeId, Option<i32>>,
     /// Maps each consumer that owns partitions to the generation in which it received them.
-    holding: BTreeMap<NodeId, i32>,
+    holding: SortedMap<NodeId, i32>,
 }
 
 /// A replicated offset commit. From the coordinator's `leader_epoch` on, no coordinator may have a lower offset.
@@ -213,7 +214,7 @@ impl Groups {
 
 /// Returns the group's generation, protocol name, leader and member assignments. These must be the same in the
 /// coordinator's memory and in a replay of its log.
-fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
+fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, SortedMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)
 }

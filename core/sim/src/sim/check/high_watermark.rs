@@ -2,9 +2,7 @@
 //! `min.insync.replicas` (KIP-966), and never exceeds the log end offset of an in-sync replica. A follower never
 //! truncates below its own.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
@@ -20,7 +18,7 @@ use super::{
 pub(super) struct HighWatermark {
     /// Maps each (broker, partition) to that replica's high watermark, log end offset and leadership at its last check.
     /// The next check compares with this state, for example to detect a leader's high watermark that decreases.
-    replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
+    replicas: SortedMap<(NodeId, PartitionKey), ReplicaState>,
 }
 
 #[derive(Clone, Copy, Debug)]

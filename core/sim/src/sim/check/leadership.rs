@@ -1,9 +1,7 @@
 //! Leadership invariants: the leader is in the ISR, the ISR contains only unfenced replicas, epochs never decrease, and
 //! at most one broker leads a partition in each leader epoch.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_server::{
     controller::Controller,
     replica::{PartitionKey, partition::Partition},
@@ -15,13 +13,13 @@ use super::Findings;
 pub(super) struct LeadershipCheck {
     /// Maps each controller to its metadata offset at its last check. A controller is checked again only when that
     /// offset changes.
-    seen: BTreeMap<NodeId, i64>,
+    seen: SortedMap<NodeId, i64>,
     /// Maps each partition to the newest (metadata offset, leader epoch, partition epoch) seen on any controller. Used
     /// to check that neither epoch decreases.
-    decided: BTreeMap<PartitionKey, (i64, i32, i32)>,
+    decided: SortedMap<PartitionKey, (i64, i32, i32)>,
     /// Maps each (partition, leader epoch) to the first broker seen leading it. A second leader in the same epoch is a
     /// violation.
-    leaders: BTreeMap<(PartitionKey, i32), NodeId>,
+    leaders: SortedMap<(PartitionKey, i32), NodeId>,
 }
 
 impl LeadershipCheck {

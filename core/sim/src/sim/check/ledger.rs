@@ -3,7 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    id::{NodeId, Uuid},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     batch::Batch,
     metadata_records::{PartitionChangeRecord, PartitionRecord},
@@ -53,22 +56,22 @@ pub(super) struct Ledger {
     /// The offset of the next metadata log record to replay.
     offset: i64,
     /// The history of each partition: its replicas, ISR and leader in every partition epoch, keyed by that epoch.
-    partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
+    partitions: SortedMap<PartitionKey, SortedMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
     /// The reassignments that have completed and have not been checked yet.
     pub(super) completed: Vec<Completed>,
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
-    brokers: BTreeMap<i32, (bool, bool)>,
+    brokers: SortedMap<i32, (bool, bool)>,
     /// The broker epoch and the online log directories of each registration.
-    log_dirs: BTreeMap<i32, (i64, Vec<Uuid>)>,
+    log_dirs: SortedMap<i32, (i64, Vec<Uuid>)>,
     /// The broker that the current metadata batch unfences, if any. The batch may elect this broker even if it is in
     /// controlled shutdown, as Kafka does after a delayed heartbeat (`brokerToAdd` of
     /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// Maps each topic name to its changes of `min.insync.replicas`, as (metadata offset, new value or `None` if
     /// unset). The empty name holds the cluster default.
-    min_isr: BTreeMap<String, Vec<(i64, Option<usize>)>>,
+    min_isr: SortedMap<String, Vec<(i64, Option<usize>)>>,
 }
 
 impl Ledger {
@@ -142,7 +145,7 @@ impl Ledger {
             }
             MetadataRecord::Partition(r) => {
                 let key = PartitionKey { topic_id: r.topic_id, partition: r.partition_id };
-                self.partitions.insert(key, BTreeMap::from([(r.partition_epoch, initial_state(r))]));
+                self.partitions.insert(key, SortedMap::from([(r.partition_epoch, initial_state(r))]));
             }
             MetadataRecord::PartitionChange(r) => {
                 let key = PartitionKey { topic_id: r.topic_id, partition: r.partition_id };

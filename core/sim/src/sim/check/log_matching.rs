@@ -2,9 +2,9 @@
 //! epochs never decrease within a log. This holds for partitions and the metadata quorum, even above the high
 //! watermark.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::fmt::Display;
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::batch::Batch;
 
 use super::{Findings, shared_map::SharedMap};
@@ -17,7 +17,7 @@ pub(super) struct LogMatching {
     known: SharedMap<(i64, i32), (i64, u32)>,
     /// Maps each broker or controller to the offset up to which its replica has been checked for log matching. The next
     /// check resumes there.
-    looked: BTreeMap<NodeId, i64>,
+    looked: SortedMap<NodeId, i64>,
 }
 
 impl LogMatching {

@@ -4,13 +4,13 @@
 //! With KIP-966, an unclean election happens only if `unclean.leader.election.enable` allows it, or if every member of
 //! the ISR and ELR restarted uncleanly, so that none is known to be complete.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Range,
-};
+use std::ops::Range;
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     api::ApiKey,
     elect_leaders::ElectLeadersRequest,
@@ -37,21 +37,21 @@ const UNCLEAN: i8 = 1;
 pub(in crate::sim) struct Losses {
     /// The newest state of each partition seen on any controller, as (metadata log offset, partition registration).
     /// When a newer registration appears, it is compared with this one to detect an unclean election.
-    decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
+    decided: SortedMap<PartitionKey, (i64, PartitionRegistration)>,
     /// Maps a partition to the leader epoch of an unclean election whose losses are not known yet. The entry is removed
     /// once the checkers have seen the new leader's log.
-    pending: BTreeMap<PartitionKey, i32>,
+    pending: SortedMap<PartitionKey, i32>,
     /// Each partition's unclean elections, as (new leader epoch, first offset that may have been lost). The other
     /// checkers allow records to be lost from that offset on, if they belong to earlier leader epochs.
-    cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
+    cuts: SortedMap<PartitionKey, Vec<(i32, i64)>>,
     /// For each unclean election, the new leader epoch and the offsets that the new leader had but that were not
     /// committed yet. A deposed leader may still commit other records there.
-    inherited: BTreeMap<PartitionKey, Vec<(i32, Range<i64>)>>,
+    inherited: SortedMap<PartitionKey, Vec<(i32, Range<i64>)>>,
     /// The highest high watermark with which a leader has exited since the last unclean election.
-    at_exit: BTreeMap<PartitionKey, i64>,
+    at_exit: SortedMap<PartitionKey, i64>,
     /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
     /// coordinator checks know partitions only by name.
-    lost: BTreeMap<TopicPartition, Vec<Loss>>,
+    lost: SortedMap<TopicPartition, Vec<Loss>>,
     progress: Progress,
     /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group.
     /// The next two are the corresponding numbers for `__transaction_state` and `__share_group_state`.
@@ -60,9 +60,9 @@ pub(in crate::sim) struct Losses {
     share_state_partitions: i32,
     /// Maps each producer id to its transactional id, which determines the `__transaction_state` partition that stores
     /// its transactions.
-    transactional_ids: BTreeMap<i64, String>,
+    transactional_ids: SortedMap<i64, String>,
     /// The partitions for which an administrator has requested an unclean election, until they get a leader.
-    requested: BTreeSet<PartitionKey>,
+    requested: SortedSet<PartitionKey>,
 }
 
 /// The greatest high watermarks, group generations and producer epochs seen so far.
@@ -70,12 +70,12 @@ pub(in crate::sim) struct Losses {
 /// A copy is saved at each unclean election, to record what that election may lose. Losing anything newer is a bug.
 #[derive(Clone, Debug, Default)]
 struct Progress {
-    high_watermarks: BTreeMap<TopicPartition, i64>,
+    high_watermarks: SortedMap<TopicPartition, i64>,
     /// The highest generation or group epoch that each group has reached, by group id.
-    generations: BTreeMap<String, i32>,
+    generations: SortedMap<String, i32>,
     /// The highest epoch that each transactional producer may have reached, by producer id. This is the coordinator's
     /// epoch plus one, because a bump may be in the log but not applied yet.
-    producer_epochs: BTreeMap<i64, i16>,
+    producer_epochs: SortedMap<i64, i16>,
 }
 
 /// The data that one unclean election of a partition may have lost. The checkers use it to decide which invariants no
@@ -90,7 +90,7 @@ struct Loss {
     scope: Progress,
 }
 
-fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut BTreeMap<K, V>, key: &K, value: V) {
+fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut SortedMap<K, V>, key: &K, value: V) {
     match highest.get_mut(key) {
         Some(known) => *known = value.max(*known),
         None => _ = highest.insert(key.clone(), value),
@@ -212,7 +212,7 @@ impl Losses {
     }
 
     /// Returns the highest generation or group epoch that each group has reached.
-    pub(super) fn generations(&self) -> &BTreeMap<String, i32> {
+    pub(super) fn generations(&self) -> &SortedMap<String, i32> {
         &self.progress.generations
     }
 

@@ -3,9 +3,10 @@
 //!
 //! `tiered.rs` protects only the records of the committed history, which such an election replaces.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::NodeId;
+use lab_common::{
+    id::NodeId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::seam::Now;
 use lab_server::replica::PartitionKey;
 
@@ -15,14 +16,14 @@ use super::{
 };
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct LostCopies(BTreeMap<PartitionKey, History>);
+pub(super) struct LostCopies(SortedMap<PartitionKey, History>);
 
 #[derive(Clone, Debug, Default)]
 struct History {
     /// The lowest `retention.ms` so far. A deletion can take effect long after a leader has decided on it.
     retention_ms: Option<i64>,
     /// The names of the segments that were finished before an unclean election.
-    segments: BTreeSet<String>,
+    segments: SortedSet<String>,
 }
 
 impl LostCopies {

@@ -2,9 +2,7 @@
 //! and are in every later leader's log (leader completeness); and nodes that replay to the same offset have the same
 //! image (KIP-500: the image is a function of the log).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::batch::Batch;
 use lab_server::{metadata::image::MetadataImage, raft::Raft};
 use lab_storage::disk::MemDisk;
@@ -23,14 +21,14 @@ pub(super) struct MetadataCheck {
     committed: SharedMap<i64, (i64, i32, u32)>,
     end: i64,
     /// For each node, the offset up to which its metadata log has been compared with the committed batches.
-    compared: BTreeMap<NodeId, i64>,
+    compared: SortedMap<NodeId, i64>,
     /// The newest quorum epoch whose leader has been checked to hold every committed batch. Each epoch is checked only
     /// once.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
     /// Maps each node to the offset of its metadata image at its last check. Used to skip unchanged images, and to
     /// detect an offset that decreases.
-    seen: BTreeMap<NodeId, i64>,
+    seen: SortedMap<NodeId, i64>,
 }
 
 impl MetadataCheck {

@@ -59,13 +59,12 @@ mod rewinds;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
 use lab_common::{
     hash::Fold,
     id::{ConnId, NodeId, TopicPartition},
+    sorted::SortedMap,
 };
 use lab_history::shared_map;
 use lab_runtime::seam::{Now, Time};
@@ -124,9 +123,9 @@ pub struct Checks {
     pub(in crate::sim) connection_rate: connection_rate::ConnectionRate,
     /// Maps each controller to a hash of its quorum and metadata state at its last check. A controller is checked again
     /// only when that hash changes.
-    looked: BTreeMap<NodeId, u64>,
-    looked_at_partitions: BTreeMap<NodeId, Vec<PartitionFingerprint>>,
-    looked_at_quorum: BTreeMap<NodeId, u64>,
+    looked: SortedMap<NodeId, u64>,
+    looked_at_partitions: SortedMap<NodeId, Vec<PartitionFingerprint>>,
+    looked_at_quorum: SortedMap<NodeId, u64>,
 }
 
 /// A violation of an invariant: the invariant's name, and a description of the state that violates it.

@@ -11,9 +11,7 @@
 //!   stored again.
 //! - The leader has lost the producer's state (see [`super::producer_state`]).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_history::{Checker, Kind, Operation, PartitionId, Position, RecordId};
 use lab_protocol::wire::batch::{Batch, HEADER_LEN};
 use lab_server::replica::partition::Partition;
@@ -30,7 +28,7 @@ pub(super) struct StoredOnce {
 
 /// Maps each node to the time (Unix milliseconds) at which its process last exited. A broker that restarted may have
 /// lost producer state, so the checker permits it to store an older batch twice.
-pub(super) type Restarts = BTreeMap<NodeId, i64>;
+pub(super) type Restarts = SortedMap<NodeId, i64>;
 
 impl StoredOnce {
     /// Checks a newly committed batch. `producer_epoch_at` returns the producer epoch of an earlier one.

@@ -1,13 +1,16 @@
 //! Invariants of applications that are built from processors. They compare the leaders' logs with the database and the
 //! state stores, and hold once the cluster is quiescent.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use lab_client::{
     client::{Application, ApplicationConfig, FetchedRecord, event_id},
     external::{External, Unique},
 };
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_history::{Checker, Kind, Numbering, Operation, Position, RecordId, Sink};
 use lab_protocol::wire::batch::EndMarker;
 use lab_runtime::view::{ExternalKind, SourceKind};
@@ -76,7 +79,7 @@ impl World {
         if !config.uses_transactions() || !topology.counts_all_records() {
             return;
         }
-        let mut expected: BTreeMap<(i32, String), u64> = BTreeMap::new();
+        let mut expected: SortedMap<(i32, String), u64> = SortedMap::new();
         for record in topology.view().inputs.iter().flat_map(|topic| self.committed_records(topic)) {
             let Some(key) = &record.key else { continue };
             *expected.entry((record.partition.partition, String::from_utf8_lossy(key).into())).or_default() += 1;
@@ -117,7 +120,7 @@ impl World {
             for replica in
                 broker.replicas().partitions().filter(|it| it.name.topic == topic && it.leadership().is_some())
             {
-                let mut open: BTreeMap<i64, Vec<FetchedRecord>> = BTreeMap::new();
+                let mut open: SortedMap<i64, Vec<FetchedRecord>> = SortedMap::new();
                 let mut next = replica.log.log_start_offset();
                 while let Ok(batches @ [.., last]) = remote.read(replica, &node.disk, next, 1 << 20).as_deref() {
                     next = last.header.next_offset();
@@ -150,7 +153,7 @@ struct Effects {
 
 impl Effects {
     /// Returns the IDs among `inputs` that are not among `outputs`.
-    fn lost(inputs: impl Iterator<Item = String>, outputs: impl Iterator<Item = String>) -> BTreeSet<String> {
+    fn lost(inputs: impl Iterator<Item = String>, outputs: impl Iterator<Item = String>) -> SortedSet<String> {
         let mut effects = Self::default();
         for id in inputs {
             let record = RecordId::unordered(effects.ids.number(id));

@@ -8,29 +8,27 @@
 //! A replica that restarts or truncates reloads its producer state from a snapshot and the batches after it. It may
 //! drop producers that have no batch left (`ProducerStateManager.truncateAndReload`; `sim/forgotten-at-a-restart.txt`).
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_server::replica::partition::Partition;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProducerStateHistory {
     /// Each broker's log end offset at the last check. A decrease means that the replica reloaded its producer state.
     /// When a broker exits, its entry is set to `i64::MAX`, so that the restart counts as a reload too.
-    ends: BTreeMap<NodeId, i64>,
+    ends: SortedMap<NodeId, i64>,
     /// Maps each broker to the log start offset that its replica had when it last reset its log or reloaded its
     /// producer state. The replica may have forgotten any producer whose records are all below that offset.
-    begins: BTreeMap<NodeId, i64>,
+    begins: SortedMap<NodeId, i64>,
     /// Each replica's log end offset when it last reloaded its producer state. Below that offset, the replica may know
     /// only each producer's last batch, since a snapshot stores no more (`UnifiedLog.rebuildProducerState`).
-    reloads: BTreeMap<NodeId, i64>,
+    reloads: SortedMap<NodeId, i64>,
     /// The offset below which some replica has compacted the log.
     cleaned_to: i64,
     /// The offset up to which each replica may have copied a compacted log, which keeps only each producer's last batch.
-    copied_compacted: BTreeMap<NodeId, i64>,
+    copied_compacted: SortedMap<NodeId, i64>,
     /// The base offset and producer ID of each batch that a leader appended after losing that producer's state. The
     /// leader could not check its sequence number, so its order is not guaranteed.
-    failed_at: BTreeMap<i64, i64>,
+    failed_at: SortedMap<i64, i64>,
 }
 
 impl ProducerStateHistory {

@@ -3,27 +3,28 @@
 //!
 //! It also tracks which producers are transactional, and which may send equal batches on purpose.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use lab_client::client::{Delivery, Producer};
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Producers {
     /// The time (Unix milliseconds) of each producer's last failed batch in each partition. That batch may or may not
     /// have been stored, so the idempotence guarantees cover only records created later.
-    unsure: BTreeMap<(i64, TopicPartition), i64>,
+    unsure: SortedMap<(i64, TopicPartition), i64>,
     /// For each (producer, partition), how many records the producer had accepted in total when a batch last failed.
     /// The idempotence guarantees apply only to later records.
-    records: BTreeMap<(NodeId, TopicPartition), u64>,
+    records: SortedMap<(NodeId, TopicPartition), u64>,
     /// The producer IDs of the simulated producers that have a transactional ID.
-    transactional: BTreeSet<i64>,
+    transactional: SortedSet<i64>,
     /// The producers that a command has told to send equal records, each with its number of records before that.
-    repeating: BTreeMap<NodeId, u64>,
+    repeating: SortedMap<NodeId, u64>,
     /// Whether applications may get or compute equal records, which keep the timestamps of their input.
     pub(in crate::sim) applications_repeat: bool,
     /// The producer IDs that may have distinct batches with the same timestamp and content in flight.
-    equal_in_flight: BTreeSet<i64>,
+    equal_in_flight: SortedSet<i64>,
 }
 
 impl Producers {

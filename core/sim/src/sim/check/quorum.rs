@@ -3,9 +3,7 @@
 //! whose log is at least as up to date as its own. A voter's epoch never decreases, and the high watermark never
 //! exceeds the log end offset.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::vote::PartitionData;
 use lab_server::{controller::Controller, raft::Raft};
 use lab_storage::disk::MemDisk;
@@ -14,10 +12,10 @@ use super::{Findings, failed_syncs::check_vote};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quorum {
-    leaders: BTreeMap<i32, NodeId>,
-    votes: BTreeMap<(NodeId, i32), i32>,
+    leaders: SortedMap<i32, NodeId>,
+    votes: SortedMap<(NodeId, i32), i32>,
     /// Each voter's quorum epoch and vote, as last seen on its disk. Both must survive a restart or power loss.
-    held: BTreeMap<NodeId, (i32, Option<NodeId>)>,
+    held: SortedMap<NodeId, (i32, Option<NodeId>)>,
 }
 
 impl Quorum {

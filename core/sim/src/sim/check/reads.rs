@@ -7,6 +7,7 @@ use lab_client::client::FetchedRecord;
 use lab_common::{
     hash::Fold,
     id::{NodeId, TopicPartition},
+    sorted::SortedMap,
 };
 
 use super::{Findings, shared_map::SharedMap};
@@ -15,10 +16,10 @@ use super::{Findings, shared_map::SharedMap};
 pub(super) struct Reads {
     /// For each partition, the hash of the record that consumers read at each offset. A later read of the same offset
     /// must have the same hash. Only about the newest 100,000 offsets are kept.
-    records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
+    records: SortedMap<TopicPartition, SharedMap<i64, u64>>,
     /// Maps each (consumer, partition) to the (group generation, offset) of the last record read. Used to detect
     /// skipped records.
-    came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
+    came_to: SortedMap<(NodeId, TopicPartition), (i32, i64)>,
     /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted. A record with an
     /// older timestamp may come from the deleted topic, so reads of it are not checked.
     made: BTreeMap<TopicPartition, i64>,

@@ -3,9 +3,7 @@
 //! The other checkers miss such a loss. A follower fetches the records again, and the only replica of a partition is
 //! elected uncleanly after a crash, which excuses it.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
@@ -16,7 +14,7 @@ use super::Findings;
 
 /// The path and the log end offset that each replica had when its process ended, until the replica is hosted again.
 #[derive(Clone, Debug, Default)]
-pub(in crate::sim) struct Recovery(BTreeMap<(NodeId, PartitionKey), (String, i64)>);
+pub(in crate::sim) struct Recovery(SortedMap<(NodeId, PartitionKey), (String, i64)>);
 
 impl Recovery {
     /// Notes the logs of broker `id`, whose process is about to end.

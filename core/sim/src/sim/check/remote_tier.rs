@@ -1,10 +1,8 @@
 //! The checkers' own record of the remote tier (KIP-405): the segments that `__remote_log_metadata` lists, and their
 //! objects in the store. With it, the other checkers read a replica's whole log, and not only its local part.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::Uuid;
+use lab_common::{id::Uuid, sorted::SortedMap};
 use lab_protocol::wire::{
     batch::{Batch, batches},
     frame::decode_body,
@@ -24,9 +22,9 @@ const DELETE_FINISHED: i8 = 3;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RemoteTier {
-    partitions: BTreeMap<PartitionKey, Tier>,
+    partitions: SortedMap<PartitionKey, Tier>,
     /// For each partition of the metadata topic, the newest leader epoch and the offset up to which it has been read.
-    read_to: BTreeMap<PartitionKey, (i32, i64)>,
+    read_to: SortedMap<PartitionKey, (i32, i64)>,
 }
 
 #[derive(Clone, Debug, Default)]

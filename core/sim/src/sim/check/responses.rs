@@ -2,10 +2,13 @@
 //! stale AlterPartition requests are rejected. A voter votes once per epoch, and only for a log at least as up to date
 //! as its own.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     alter_partition::AlterPartitionRequest,
     api::ApiKey,
@@ -29,7 +32,7 @@ use crate::program::Process;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
     /// Maps each (server, connection) to the requests whose responses are still to be checked, oldest first.
-    requests: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
+    requests: SortedMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
 #[derive(Clone, Debug)]

@@ -1,10 +1,8 @@
 //! Retention is neither early nor stuck. The log start offset passes only what retention or DeleteRecords may remove, since a
 //! consumer positioned before it resets and can skip live records. An idle log is empty once `retention.ms` has passed.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::{
     api::ApiKey,
     delete_records::DeleteRecordsRequest,
@@ -29,19 +27,19 @@ const CLEANING_MS: u64 = 15_000;
 pub(super) struct Retention {
     /// Maps each partition to the highest log start offset seen on any replica. Once one replica has deleted the
     /// records below that offset, the checker lets the others delete them too, even if the records have not expired.
-    starts: BTreeMap<PartitionKey, i64>,
-    replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
+    starts: SortedMap<PartitionKey, i64>,
+    replicas: SortedMap<(NodeId, PartitionKey), ReplicaState>,
     /// Maps each partition to the highest offset that a DeleteRecords request or its coordinator may delete up to.
     /// Records below it may be deleted even if they have not expired.
-    trimmed: BTreeMap<PartitionKey, i64>,
+    trimmed: SortedMap<PartitionKey, i64>,
     /// The time (Unix milliseconds) at which each broker last handled an input. `check_quiescent` uses it as the
     /// broker's current time, to tell how long a log has been idle.
-    clocks: BTreeMap<NodeId, i64>,
+    clocks: SortedMap<NodeId, i64>,
     /// The time (Unix milliseconds) at which each broker's log cleaner last made progress. Used to detect a stalled
     /// cleaner.
-    cleaned_at: BTreeMap<NodeId, i64>,
+    cleaned_at: SortedMap<NodeId, i64>,
     /// The number of records that each broker's log cleaner has filtered in its current or last pass.
-    filtered: BTreeMap<NodeId, u64>,
+    filtered: SortedMap<NodeId, u64>,
 }
 
 /// The retention settings and log state of a replica, as recorded when it last changed.

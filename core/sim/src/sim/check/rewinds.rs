@@ -5,7 +5,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     frame::{decode_body, parse_request},
     offset_commit::OffsetCommitRequest,
@@ -23,14 +26,14 @@ pub(in crate::sim) struct Rewinds {
     expected: Vec<Bytes>,
     /// Those requests once they have reached the coordinator, as (offset to commit, log end offset of the group's
     /// `__consumer_offsets` partition on arrival).
-    overwrites: BTreeMap<GroupPartition, Vec<(i64, i64)>>,
+    overwrites: SortedMap<GroupPartition, Vec<(i64, i64)>>,
     /// For each cause, the offset below which the group may read records again or skip them.
-    ends: BTreeMap<GroupPartition, Vec<(Exemption, i64)>>,
+    ends: SortedMap<GroupPartition, Vec<(Exemption, i64)>>,
     /// The highest generation at which each group was deleted. A new group of the same name starts again from 1.
     deleted_groups: BTreeMap<String, i32>,
-    recreations: BTreeMap<TopicPartition, Recreation>,
+    recreations: SortedMap<TopicPartition, Recreation>,
     /// The metadata offset that each running broker has applied.
-    metadata_offsets: BTreeMap<NodeId, i64>,
+    metadata_offsets: SortedMap<NodeId, i64>,
 }
 
 /// A partition's progress when the last broker learned that its topic was deleted and created again. Consumers
@@ -40,7 +43,7 @@ struct Recreation {
     /// A metadata offset at which the new topic exists, or `None` once every broker has reached it.
     awaited_offset: Option<i64>,
     high_watermark: i64,
-    generations: BTreeMap<String, i32>,
+    generations: SortedMap<String, i32>,
 }
 
 impl Rewinds {

@@ -2,10 +2,13 @@
 //! login or after the session has expired, and re-authentication keeps the principal. The principal that logged in is
 //! the one by which `authorization.rs` judges the connection's requests.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId};
+use lab_common::{
+    id::{ConnId, NodeId},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     frame::{RequestHead, decode_body, parse_request, parse_response, peek_correlation_id},
@@ -23,7 +26,7 @@ use crate::program::Process;
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Security {
     /// The open connections to SASL listeners.
-    conns: BTreeMap<(NodeId, ConnId), Connection>,
+    conns: SortedMap<(NodeId, ConnId), Connection>,
     /// The denied request that a server is handling, as (description, hash of the server's state before it).
     denied: Option<(String, u64)>,
 }

@@ -1,9 +1,10 @@
 //! Invariant: a member whose heartbeats succeed is not removed for a session timeout (KIP-62: each heartbeat renews the
 //! session, even during a rebalance).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::NodeId;
+use lab_common::{
+    id::NodeId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest};
 use lab_runtime::seam::Time;
 use lab_server::{
@@ -20,13 +21,13 @@ pub(super) struct Sessions {
     /// Maps each (coordinator, (group id, member id)) to the arrival time of the member's last accepted heartbeat.
     /// Times are kept per coordinator, because after a coordinator change the old coordinator receives no more
     /// heartbeats.
-    heard: BTreeMap<(NodeId, Name), Time>,
+    heard: SortedMap<(NodeId, Name), Time>,
     /// The members that sent LeaveGroup, as (group id, member id or static instance id). Their removal from the group
     /// is not a violation.
-    left: BTreeSet<Name>,
+    left: SortedSet<Name>,
     /// Maps each (coordinator, group id) to the group's last observed state and members. Used to detect members that
     /// were removed.
-    seen: BTreeMap<(NodeId, String), GroupSnapshot>,
+    seen: SortedMap<(NodeId, String), GroupSnapshot>,
 }
 
 #[derive(Clone, Debug)]

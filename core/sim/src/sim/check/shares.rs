@@ -15,10 +15,11 @@ mod resets;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use lab_common::{
     id::{ConnId, NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
     time::Time,
 };
 use lab_protocol::wire::batch::Record;
@@ -49,16 +50,16 @@ type RequestId = (NodeId, ConnId, i32);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shares {
-    partitions: BTreeMap<ShareKey, History>,
+    partitions: SortedMap<ShareKey, History>,
     /// The share-partitions that each broker has loaded or is loading.
-    leaders: BTreeMap<NodeId, Vec<Leader>>,
+    leaders: SortedMap<NodeId, Vec<Leader>>,
     stored: Stored,
     resets: Resets,
     dead_letters: DeadLetters,
-    requests: BTreeMap<RequestId, Request>,
+    requests: SortedMap<RequestId, Request>,
     responses: Vec<Response>,
     /// The member of each connection on which a share request has arrived.
-    members: BTreeMap<(NodeId, ConnId), String>,
+    members: SortedMap<(NodeId, ConnId), String>,
 }
 
 /// The history of the records of a share-partition, on all of its leaders.
@@ -67,12 +68,12 @@ struct History {
     name: TopicPartition,
     /// The highest offset at which a leader has started because none was stored (`share.auto.offset.reset`).
     initial_offset: i64,
-    delivered: BTreeSet<i64>,
+    delivered: SortedSet<i64>,
     holds: BTreeMap<i64, Hold>,
     /// The records that may be completed: their holder accepted or rejected them, or their last attempt has begun.
     finished: SharedMap<i64, ()>,
     /// The leader epoch and arrival time of the request that successfully acknowledged each offset.
-    completed: BTreeMap<i64, (i32, Time)>,
+    completed: SortedMap<i64, (i32, Time)>,
     /// The records whose dead letter was acknowledged.
     dead_lettered: SharedMap<i64, ()>,
     /// The last time at which a dead letter got an error that is not retried.
@@ -157,7 +158,7 @@ impl Shares {
             let index = known.iter().position(|leader| leader.load == led.load);
             let mut leader = index.map(|index| known.swap_remove(index)).unwrap_or_else(|| {
                 let key = (led.group.to_owned(), led.partition);
-                let (stored, archiving) = (self.stored.get(&key).cloned(), BTreeMap::new());
+                let (stored, archiving) = (self.stored.get(&key).cloned(), SortedMap::new());
                 Leader { stored, key, load: led.load, revision: None, state: None, archiving }
             });
             if let Some(state) = (leader.revision != led.revision()).then(|| led.view()).flatten() {

@@ -2,9 +2,7 @@
 //! retention deletes a segment only when a limit demands it; and a follower that has fallen behind its leader's log
 //! start offset restarts there with no earlier state.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_runtime::seam::Now;
 use lab_server::{
     broker::Broker,
@@ -16,7 +14,7 @@ use super::{Findings, retention::Retention};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Storage {
-    replicas: BTreeMap<(NodeId, PartitionKey), Replica>,
+    replicas: SortedMap<(NodeId, PartitionKey), Replica>,
 }
 
 /// The segments, offsets and local retention settings of a replica's log, as recorded when it last changed.

@@ -1,10 +1,11 @@
 //! Invariants of a streams group at its coordinator (KIP-1071): an active task has one owner, a process has a task in
 //! only one role, and a stale member cannot commit offsets. `consumer_groups.rs` checks what the members believe.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     api::ApiKey,
     frame::{decode_body, parse_request, parse_response, peek_correlation_id},
@@ -23,9 +24,9 @@ const FENCED: &str = "a stale member cannot commit";
 #[derive(Clone, Debug, Default)]
 pub(super) struct StreamsGroups {
     /// The IDs of the groups that have been streams groups.
-    groups: BTreeSet<String>,
+    groups: SortedSet<String>,
     /// The commits of stale members that await their responses.
-    commits: BTreeMap<(NodeId, ConnId), Commit>,
+    commits: SortedMap<(NodeId, ConnId), Commit>,
 }
 
 /// An OffsetCommit or TxnOffsetCommit request.
@@ -48,12 +49,12 @@ impl StreamsGroups {
         self.groups.insert(group.id.clone());
         let members = group.members.iter().filter_map(|member| member.tasks.as_deref());
         let members: Vec<&MemberTasks> = members.collect();
-        let mut active = BTreeSet::new();
+        let mut active = SortedSet::new();
         let mut owned = members.iter().flat_map(|it| it.assigned.active.iter().chain(&it.revoking.active));
         if let Some(task) = owned.find(|task| !active.insert(*task)) {
             found.add(ONE_TASK_OWNER, format!("broker {id} has assigned {task} to two members of {}", group.id));
         }
-        let (mut current, mut target) = (BTreeSet::new(), BTreeSet::new());
+        let (mut current, mut target) = (SortedSet::new(), SortedSet::new());
         for member in members {
             let all = |tasks: &Tasks| [&tasks.active[..], &tasks.standby, &tasks.warmup].concat();
             // A member may already have the standby task that replaces an active task which it is revoking.

@@ -4,10 +4,11 @@
 //!
 //! `fuzz/tiered.rs` checks that producers continue during an outage of the store, and that copies catch up after it.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     batch::{Batch, batches},
@@ -31,7 +32,7 @@ use crate::program::Process;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tiered {
     /// The tiered replicas as they were at their last change, which may precede a restart.
-    replicas: BTreeMap<(NodeId, PartitionKey), Replica>,
+    replicas: SortedMap<(NodeId, PartitionKey), Replica>,
     fetches: Vec<Fetches>,
 }
 
@@ -50,7 +51,7 @@ struct Fetches {
     /// The correlation ID and the version of the request that has no response yet.
     pending: Option<(i32, i16)>,
     /// The latest fetch offset of each partition. A request within a fetch session omits an unchanged one.
-    offsets: BTreeMap<PartitionKey, i64>,
+    offsets: SortedMap<PartitionKey, i64>,
 }
 
 impl Checks {
@@ -218,7 +219,7 @@ impl Tiered {
         let Ok((head, body)) = parse_request(frame) else { return };
         let Ok(request) = decode_body::<FetchRequest>(head.api_version, &body) else { return };
         let at = self.fetches.iter().position(|fetches| fetches.on == (id, conn)).unwrap_or_else(|| {
-            self.fetches.push(Fetches { on: (id, conn), pending: None, offsets: BTreeMap::new() });
+            self.fetches.push(Fetches { on: (id, conn), pending: None, offsets: SortedMap::new() });
             self.fetches.len() - 1
         });
         let fetches = &mut self.fetches[at];

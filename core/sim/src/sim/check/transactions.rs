@@ -2,12 +2,12 @@
 //! the last stable offset never passes an open transaction, and `read_committed` consumers see no records of open or
 //! aborted transactions. Each batch of a transactional producer belongs to a transaction, which aborts if one fails.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::Display,
-};
+use std::fmt::Display;
 
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_history::{Checker, Operation, Position, RecordId};
 use lab_protocol::wire::batch::{Batch, BatchHeader, EndMarker};
 use lab_server::replica::partition::Partition;
@@ -20,7 +20,7 @@ pub(super) type Verdict = ((i64, i16), bool);
 /// Maps each transaction's (producer id, epoch) to whether it committed. That pair identifies a single transaction,
 /// because ending a transaction bumps the epoch (KIP-890).
 #[derive(Clone, Debug, Default)]
-pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
+pub(super) struct Verdicts(SortedMap<(i64, i16), bool>);
 
 impl Verdicts {
     /// Records that a transaction committed or aborted, according to the partition or producer `who`. Adds a violation
@@ -59,7 +59,7 @@ pub(super) fn check_membership(
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     /// The open transaction of each producer id.
-    open: BTreeMap<i64, OpenTransaction>,
+    open: SortedMap<i64, OpenTransaction>,
     /// The transactional batches, each as one record, and the ends of their transactions.
     history: Checker,
     /// The number of transactions that have begun.
@@ -67,18 +67,18 @@ pub(super) struct Transactions {
     /// The batches of ended transactions, as (base offset, offset of the commit or abort marker), sorted by marker
     /// offset. Used to find the batches whose marker was lost in an unclean election.
     decided: Vec<(i64, i64)>,
-    markers: BTreeSet<i64>,
+    markers: SortedSet<i64>,
     /// The batches of transactions that a new leader treats as ended before their markers are known to be replicated.
     /// Maps base offset to whether the transaction committed.
     ///
     /// The last stable offset may pass these batches, and consumers may read the committed ones.
-    inherited: BTreeMap<i64, bool>,
+    inherited: SortedMap<i64, bool>,
     /// The outcomes (commit or abort) of transactions that ended in this partition, queued until `take_ended` is
     /// called. Each must match the same transaction's outcome in its other partitions and at its producer.
     ended: Vec<Verdict>,
     /// The base offsets of transactional batches whose outcome is unknown, because an unclean election may have lost
     /// their commit or abort marker. The transaction invariants are not checked for these batches.
-    undecided: BTreeSet<i64>,
+    undecided: SortedSet<i64>,
 }
 
 #[derive(Clone, Debug, Default)]

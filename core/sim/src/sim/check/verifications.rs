@@ -5,10 +5,11 @@
 //! transaction (KIP-890). Kafka drops it when it appends another batch of the producer (`UnifiedLog.updateProducers`),
 //! or reloads the producer state. A slow coordinator is no reason.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_common::{
+    id::{ConnId, NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     batch::BatchHeader,
@@ -32,7 +33,7 @@ const TXN_OFFSET_COMMIT_VERSION: i16 = 4;
 
 /// The transactional request that each connection of a broker waits for. A broker handles one at a time.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Verifications(BTreeMap<(NodeId, ConnId), Request>);
+pub(super) struct Verifications(SortedMap<(NodeId, ConnId), Request>);
 
 #[derive(Clone, Debug)]
 struct Request {

@@ -3,9 +3,10 @@
 //!
 //! The checker reads the voter sets from the leaders' logs, and does not use the replicas' own history of them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::NodeId;
+use lab_common::{
+    id::NodeId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     batch::{Batch, ControlType},
     control_records::{LeaderChangeMessage, VotersRecord, VotersRecordVoter},
@@ -22,16 +23,16 @@ use crate::sim::quorum::replica_key;
 
 const REMOVED: &str = "a removed voter never counts";
 
-type Voters = BTreeSet<ReplicaKey>;
+type Voters = SortedSet<ReplicaKey>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct VoterSets {
     /// The committed voter sets, with their offsets.
     committed: Vec<(i64, Voters)>,
     /// The log of each controller as of its latest leadership.
-    leaders: BTreeMap<NodeId, LeaderLog>,
+    leaders: SortedMap<NodeId, LeaderLog>,
     /// The durable log end offset of each disk that was replaced. Its acknowledgements until then are valid.
-    replaced: BTreeMap<ReplicaKey, i64>,
+    replaced: SortedMap<ReplicaKey, i64>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -3,10 +3,11 @@
 //! A heartbeat is background traffic unless it joins, leaves or carries an assignment. A ShareFetch is background
 //! traffic unless it carries acknowledgements or records.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    id::{TopicPartition, Uuid},
+    sorted::SortedSet,
+};
 use lab_protocol::wire::{
     api::ApiKey,
     consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, TopicPartitions},
@@ -130,7 +131,7 @@ fn acknowledgements(key: ApiKey, session_epoch: i32, all: Vec<(TopicPartition, &
             parts.push(format!("{name} {}{used}", range(batch.first_offset, batch.last_offset)));
         }
         let count = batches.iter().map(|it| length(it.first_offset, it.last_offset)).fold(0, u32::saturating_add);
-        let types: BTreeSet<i8> = batches.iter().flat_map(|it| it.acknowledge_types.iter().copied()).collect();
+        let types: SortedSet<i8> = batches.iter().flat_map(|it| it.acknowledge_types.iter().copied()).collect();
         let (base_offset, acknowledge_types) = (first.first_offset, Vec::from_iter(types));
         payloads.push(Payload { name, base_offset, count, acknowledge_types, ..Payload::default() });
     }

@@ -4,7 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_client::client::ConsumerConfig;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedSet,
+};
 use lab_runtime::{
     command::AdminCommand,
     view::{
@@ -33,7 +36,7 @@ pub(super) struct Exemptions<'a> {
     blocked: BTreeSet<TopicPartition>,
     /// The transactional ids that an unclean election may have left in PrepareCommit or PrepareAbort forever. The
     /// liveness check does not require their producers to make progress.
-    stuck: BTreeSet<String>,
+    stuck: SortedSet<String>,
     /// During an outage of the store, the offset that each partition of `__remote_log_metadata` must replicate.
     outage_ends: Option<&'a BTreeMap<TopicPartition, i64>>,
 }
@@ -46,7 +49,7 @@ impl<'a> Exemptions<'a> {
             checks,
             found: Findings::default(),
             blocked: BTreeSet::new(),
-            stuck: BTreeSet::new(),
+            stuck: SortedSet::new(),
             outage_ends: None,
         }
     }

@@ -1,9 +1,7 @@
 //! The family `any-security`: clients log in with PLAIN or SCRAM and have short sessions, while an administrator
 //! changes their ACLs and quotas. Slow links, pauses and throttling make requests arrive after a session has expired.
 
-use std::collections::BTreeSet;
-
-use lab_common::random;
+use lab_common::{random, sorted::SortedSet};
 use lab_protocol::acl::{AclBinding, Permission, ResourceKind};
 use lab_runtime::view::Action;
 
@@ -123,8 +121,8 @@ impl Fuzz {
             _ => None,
         });
         let Some(image) = images.max_by_key(|image| image.offset()) else { return true };
-        let present: BTreeSet<String> = image.acls().iter().map(flags).collect();
-        let expected: BTreeSet<String> = self.world.scenario().security.acl_bindings().map(flags).collect();
+        let present: SortedSet<String> = image.acls().iter().map(flags).collect();
+        let expected: SortedSet<String> = self.world.scenario().security.acl_bindings().map(flags).collect();
         let extra = present.difference(&expected).map(|acl| format!("{ACL_TOOL} --remove --force {acl}"));
         let missing = expected.difference(&present).map(|acl| format!("{ACL_TOOL} --add {acl}"));
         match (extra.chain(missing).next(), self.world.typed().filter(|typed| typed.runs)) {

@@ -1,8 +1,7 @@
 //! Checks the topologies of a scenario's applications against its topics, tables and queues, and against each other.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use lab_client::client::{ApplicationConfig, Edge};
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_runtime::view::{JoinKind, SourceKind};
 
 use super::{
@@ -21,7 +20,7 @@ impl Scenario {
     /// Checks that each application's topology is valid: the topics, tables and queues that it uses must exist, and
     /// records must not circulate without a delay. The error is (name of the first invalid application, error message).
     pub(in crate::sim) fn check_topologies(&self) -> Result<(), (String, String)> {
-        let mut next: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        let mut next: SortedMap<String, SortedSet<String>> = SortedMap::new();
         // A scenario in which no application has a topology stays valid as in earlier releases, even with a cycle.
         for application in self.applications().filter(|_| self.topologies().next().is_some()) {
             let name = &application.consumer.name;
@@ -32,7 +31,7 @@ impl Scenario {
             let edges = application.topology().edges(name);
             for Edge { from, to, .. } in edges.into_iter().filter(|it| !it.is_delayed && application.processing_ms == 0)
             {
-                if let Some(cycle) = path(&next, &to, &from, &mut BTreeSet::new()) {
+                if let Some(cycle) = path(&next, &to, &from, &mut SortedSet::new()) {
                     return Err(invalid(format!(
                         "records would circulate without a delay ({from} to {}); add a processor such as wait 1000",
                         cycle.join(" to ")
@@ -86,7 +85,7 @@ impl Scenario {
         }
 
         let stateful = topology.stateful_topics();
-        let counts: BTreeSet<_> =
+        let counts: SortedSet<_> =
             self.topics.iter().filter(|it| stateful.contains(&it.name)).map(|it| it.partitions).collect();
         if counts.len() > 1 && view.join.is_some_and(|join| join.kind != JoinKind::GlobalTable) {
             // Kafka Streams accepts such a join too, and then misses matches or fails when it starts.
@@ -133,10 +132,10 @@ impl Scenario {
 /// to the names of its successors. Returns the names along the path, including both ends, or `None` if there is no
 /// path. The set `seen` collects the nodes already visited.
 fn path<'a>(
-    next: &'a BTreeMap<String, BTreeSet<String>>,
+    next: &'a SortedMap<String, SortedSet<String>>,
     from: &'a str,
     to: &str,
-    seen: &mut BTreeSet<&'a str>,
+    seen: &mut SortedSet<&'a str>,
 ) -> Option<Vec<&'a str>> {
     if from == to {
         return Some(vec![from]);

@@ -1,7 +1,6 @@
 //! Checks of a scenario as a whole: its total size and load, and topics that it uses without declaring them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_runtime::view::Action;
 
 use super::Scenario;
@@ -20,7 +19,7 @@ impl Scenario {
             return Err(format!("the topics have {partitions} partitions in total; write at most {MAX_PARTITIONS}"));
         }
         // A producer's later load on a topic replaces its earlier one, so only the heaviest counts.
-        let mut heaviest: BTreeMap<_, (u32, u32)> = BTreeMap::new();
+        let mut heaviest: SortedMap<_, (u32, u32)> = SortedMap::new();
         let bytes = |(rate, size): (u32, u32)| (u64::from(rate) * u64::from(size), rate);
         for load in &self.loads {
             let known = heaviest.entry((load.producer, &load.topic)).or_default();
@@ -36,8 +35,8 @@ impl Scenario {
         let actions = self.accidents.iter().flat_map(|accident| &accident.one_of).flatten();
         let created =
             actions.filter_map(|a| if let Action::CreateTopic { topic, .. } = a { Some(topic) } else { None });
-        let declared: BTreeSet<&String> = self.topics.iter().map(|topic| &topic.name).chain(created).collect();
-        let used: BTreeSet<&String> = self
+        let declared: SortedSet<&String> = self.topics.iter().map(|topic| &topic.name).chain(created).collect();
+        let used: SortedSet<&String> = self
             .traffic
             .iter()
             .filter(|traffic| !traffic.producers.is_empty())

@@ -1,8 +1,8 @@
 //! Script output: cluster views, logs and record processing counts.
 
-use std::{collections::BTreeMap, fmt::Write as _};
+use std::fmt::Write as _;
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_runtime::{
     trace::EventKind,
     view::{
@@ -213,7 +213,7 @@ pub(super) fn processed(world: &World, topic: &str, out: &mut String) {
     let groups = view.groups();
     for h in view.headline().iter().filter(|h| h.partition.name.topic == topic) {
         let name = &h.partition.name;
-        let mut times: BTreeMap<i64, u32> = (0..h.log_end_offset).map(|offset| (offset, 0)).collect();
+        let mut times: SortedMap<i64, u32> = (0..h.log_end_offset).map(|offset| (offset, 0)).collect();
         for event in world.events_since(0) {
             if let EventKind::RecordProcessed { partition, offset } = &event.kind
                 && partition == name

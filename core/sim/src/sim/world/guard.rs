@@ -3,8 +3,7 @@
 //! The guard counts steps and bytes, never wall-clock time, so a run halts at the same step on every computer. It
 //! changes nothing that a state machine can observe, so a run that does not halt keeps its hash.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use lab_runtime::seam::Time;
 use lab_storage::disk::MemDisk;
 use thiserror::Error;
@@ -180,7 +179,7 @@ impl World {
     /// Returns the total size of the files on all simulated disks. A path that exists on several disks, as with
     /// replicas, counts once at its largest size.
     fn distinct_disk_bytes(&self) -> u64 {
-        let mut longest: BTreeMap<&str, u64> = BTreeMap::new();
+        let mut longest: SortedMap<&str, u64> = SortedMap::new();
         for (path, len) in self.nodes.iter().flat_map(|node| node.disk.files()) {
             let known = longest.entry(path).or_default();
             *known = len.max(*known);

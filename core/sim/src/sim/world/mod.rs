@@ -29,11 +29,7 @@ mod hash;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BinaryHeap},
-    sync::Arc,
-};
+use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
 
 use bytes::Bytes;
 pub use external::ExternalResponse;
@@ -41,6 +37,7 @@ pub use guard::Halt;
 use lab_common::{
     hash::{Fold, child_seed},
     id::{EventId, NodeId},
+    sorted::{SortedMap, SortedSet},
 };
 use lab_runtime::{
     seam::{Input, Now, Output, Time},
@@ -127,7 +124,7 @@ pub struct World {
     records_lost: u64,
     /// The names of the exemptions used in this run, such as "hanging transaction". An exemption skips a check in a
     /// case where Kafka makes no guarantee.
-    pub(in crate::sim) exempted: std::collections::BTreeSet<&'static str>,
+    pub(in crate::sim) exempted: SortedSet<&'static str>,
     /// The fuzzer's coverage counters: how often this run reached each event kind, API error code and case of an
     /// invariant check. `None` if coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
@@ -137,7 +134,7 @@ pub struct World {
     guard: guard::Guard,
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
     /// record).
-    pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
+    pub(in crate::sim) loads: SortedMap<(NodeIndex, String), (u32, u32)>,
     /// A scratch buffer that holds a process's outputs, such as sends and disk syncs, while the simulator carries them
     /// out. It is reused to avoid an allocation per step.
     outputs: Vec<Output>,
@@ -274,7 +271,7 @@ impl World {
             reach: None,
             checked: 0,
             guard: guard::Guard::default(),
-            loads: BTreeMap::new(),
+            loads: SortedMap::new(),
             outputs: Vec::new(),
             presets: scenario.presets().into(),
             scenario: Arc::new(scenario),

@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::{Bytes, BytesMut};
-use lab_common::id::{NodeId, Token};
+use lab_common::{
+    id::{NodeId, Token},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     remote::{RemoteError, RemoteRequest, RemoteResult},
     seam::{Input, Part, Time},
@@ -30,7 +33,7 @@ pub(in crate::sim) struct RemoteStore {
     /// The objects by key. A clone of the world shares them.
     objects: Arc<BTreeMap<String, Bytes>>,
     /// The stores that brokers see in place of the real one, by node and incarnation.
-    stand_ins: BTreeMap<(NodeIndex, u32), Self>,
+    stand_ins: SortedMap<(NodeIndex, u32), Self>,
     pending: Vec<Operation>,
     started: u64,
     /// The fault and the counters.

@@ -1,10 +1,11 @@
 //! Connections from clients outside the simulator. Their requests are actions, so a session replays the cluster's side
 //! of the conversation without the client.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::{ConnId, EventId, NodeId};
+use lab_common::{
+    id::{ConnId, EventId, NodeId},
+    sorted::SortedMap,
+};
 use lab_runtime::{seam::Input, trace::EventKind, view::Action};
 
 use super::World;
@@ -19,7 +20,7 @@ const FIRST_CONN: u64 = 1 << 41;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Wires {
-    open: BTreeMap<u32, (NodeIndex, ConnFacts)>,
+    open: SortedMap<u32, (NodeIndex, ConnFacts)>,
     /// The responses that the client has not taken yet. `None` in a replay, which has no client.
     responses: Option<Vec<(u32, Option<Bytes>)>>,
 }

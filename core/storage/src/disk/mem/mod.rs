@@ -14,6 +14,7 @@ mod tests;
 use std::{collections::BTreeMap, ops::Range};
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 
 use self::content::Content;
 use super::{Disk, DiskError, DiskResult, FileId, SyncTarget, mount_of};
@@ -22,7 +23,7 @@ use super::{Disk, DiskError, DiskResult, FileId, SyncTarget, mount_of};
 /// is cheap, because file contents are copy-on-write.
 #[derive(Clone, Debug, Default)]
 pub struct MemDisk {
-    files: BTreeMap<u64, MemFile>,
+    files: SortedMap<u64, MemFile>,
     names: BTreeMap<String, u64>,
     /// Maps each path to its file id, as of the last synced directory change. These directory entries survive a power
     /// loss.
@@ -37,7 +38,7 @@ pub struct MemDisk {
     /// The file truncations that a power loss may still undo. Undoing one also undoes all later file creations, which
     /// are listed in `journal`.
     cuts: Vec<Truncation>,
-    handles: BTreeMap<FileId, u64>,
+    handles: SortedMap<FileId, u64>,
     next_file: u64,
     next_handle: u32,
     generations: u32,
@@ -141,7 +142,7 @@ impl MemDisk {
     /// Saves memory by making files that have the same path on several of these disks, such as replicas of a segment,
     /// share their identical chunks. File contents do not change.
     pub fn share<'a>(disks: impl Iterator<Item = &'a mut Self>) {
-        let mut longest: BTreeMap<&str, Content> = BTreeMap::new();
+        let mut longest: SortedMap<&str, Content> = SortedMap::new();
         for Self { names, files, .. } in disks {
             for (path, file) in names {
                 let content = &mut files.get_mut(file).expect("a name leads to a file").content;

@@ -1,5 +1,7 @@
 //! Tests of which data `MemDisk` keeps, loses and tears, and of clone independence.
 
+use lab_common::sorted::SortedSet;
+
 use super::*;
 use crate::disk::suite;
 
@@ -172,7 +174,7 @@ fn a_file_made_after_a_truncation_does_not_survive_without_it() {
         disk.power_loss(&mut fastrand::Rng::with_seed(seed));
         (disk.read("a").unwrap().len(), disk.read("b").is_ok())
     });
-    assert_eq!(outcomes.collect::<std::collections::BTreeSet<_>>(), [(2, false), (2, true), (5, false)].into());
+    assert_eq!(outcomes.collect::<SortedSet<_>>(), [(2, false), (2, true), (5, false)].into());
 }
 
 #[test]

@@ -1,9 +1,7 @@
 //! Copies a group of segments into one, omitting the records that compaction removes (`Cleaner.cleanSegments`).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 use super::{
@@ -28,7 +26,7 @@ pub(super) struct SegmentCopy {
     into: Segment,
     /// Each producer's last data batch when this copy began, as (last offset, producer epoch) by producer id.
     /// Compaction must keep that batch's header. The offset is `None` if no such batch is known.
-    producers: BTreeMap<i64, (Option<i64>, i16)>,
+    producers: SortedMap<i64, (Option<i64>, i16)>,
 }
 
 impl SegmentCopy {

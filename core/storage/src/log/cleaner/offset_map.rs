@@ -1,9 +1,7 @@
 //! Maps each key to the offset of its latest record (`SkimpyOffsetMap`). It stores hashes instead of keys, so every
 //! entry counts as 24 bytes. Once the map is full, the rest of the log waits for the next cleaning pass.
 
-use std::collections::BTreeMap;
-
-use lab_common::bug;
+use lab_common::{bug, sorted::SortedMap};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -25,7 +23,7 @@ impl KeyHash {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMap {
-    offsets: BTreeMap<KeyHash, i64>,
+    offsets: SortedMap<KeyHash, i64>,
     /// The maximum number of keys that this map can hold. Once it is full, the rest of the log waits for a later
     /// compaction pass.
     keys_max: usize,
@@ -40,7 +38,7 @@ impl OffsetMap {
     pub fn new(buffer_bytes: u64, load_factor: f64) -> Self {
         let keys_max = (buffer_bytes.min(i32::MAX as u64) / BYTES_PER_KEY) as f64 * load_factor;
         // Hold at least one key: Kafka does not start with a map that can hold none.
-        Self { offsets: BTreeMap::new(), keys_max: (keys_max as usize).max(1), latest_offset: -1 }
+        Self { offsets: SortedMap::new(), keys_max: (keys_max as usize).max(1), latest_offset: -1 }
     }
 
     /// Records the latest offset of `key` and returns `true`. If the map is full, changes nothing and returns `false`,

@@ -1,8 +1,7 @@
 //! Randomized tests that compact transactional logs with small offset maps and disks that fill up. From any start
 //! offset, a `read_committed` fetch must return no aborted records and the latest committed value of each key.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 use super::{
@@ -43,8 +42,8 @@ struct RandomLog {
     log: Log,
     sequences: [i32; PRODUCERS],
     /// For each producer, the records of its open transaction, as a map from offset to key.
-    open: [BTreeMap<i64, u8>; PRODUCERS],
-    committed: BTreeMap<i64, u8>,
+    open: [SortedMap<i64, u8>; PRODUCERS],
+    committed: SortedMap<i64, u8>,
 }
 
 impl RandomLog {
@@ -55,7 +54,7 @@ impl RandomLog {
             LogConfig { compacted: true, segment_bytes, min_cleanable_dirty_ratio: 0.0, ..LogConfig::default() };
         let mut disk = CrashingDisk { disk: MemDisk::new(), left: usize::MAX };
         let (log, _) = Log::open(&mut disk, "t-0", config, false).unwrap();
-        Self { rng, disk, log, sequences: [0; PRODUCERS], open: Default::default(), committed: BTreeMap::new() }
+        Self { rng, disk, log, sequences: [0; PRODUCERS], open: Default::default(), committed: SortedMap::new() }
     }
 
     /// Makes a random producer either append a transactional record, or commit or abort its open transaction.
@@ -93,8 +92,8 @@ impl RandomLog {
         self.log.last_stable_offset(self.log.log_end_offset())
     }
 
-    fn newest(&self) -> BTreeSet<i64> {
-        let by_key: BTreeMap<u8, i64> = self.committed.iter().map(|(&offset, &key)| (key, offset)).collect();
+    fn newest(&self) -> SortedSet<i64> {
+        let by_key: SortedMap<u8, i64> = self.committed.iter().map(|(&offset, &key)| (key, offset)).collect();
         by_key.into_values().collect()
     }
 

@@ -1,8 +1,7 @@
 //! Tests of the cleaner without a broker, including a crash at every step.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::batch::BatchBuilder;
 
 use super::{Cleaned, Cleaning, OffsetMap, Step};
@@ -152,8 +151,8 @@ fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
 }
 
 /// Returns the latest value of each key, and the offsets of all records in the log.
-fn content(log: &Log, disk: &MemDisk) -> (BTreeMap<Bytes, Bytes>, Vec<i64>) {
-    let (mut values, mut offsets) = (BTreeMap::new(), Vec::new());
+fn content(log: &Log, disk: &MemDisk) -> (SortedMap<Bytes, Bytes>, Vec<i64>) {
+    let (mut values, mut offsets) = (SortedMap::new(), Vec::new());
     for record in log.read_batches(disk, 0, usize::MAX).unwrap().iter().flat_map(|batch| batch.records()) {
         let record = record.unwrap();
         offsets.push(record.offset);

@@ -1,9 +1,10 @@
 //! Tracks open transactions while the cleaner scans a log (`CleanedTransactionMetadata`). Aborted records are removed
 //! immediately. A commit or abort marker can be removed once none of its transaction's records remain.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::batch::{BatchHeader, EndMarker};
 
 use crate::log::aborted::AbortedTxn;
@@ -14,10 +15,10 @@ pub(super) struct CleanedTransactions {
     ahead: VecDeque<AbortedTxn>,
     /// The aborted transactions that are open at the cleaner's scan position. Maps each producer id to (the
     /// transaction, whether the scan has seen one of its batches).
-    aborted: BTreeMap<i64, (AbortedTxn, bool)>,
+    aborted: SortedMap<i64, (AbortedTxn, bool)>,
     /// The producers whose next commit marker the cleaner must keep, because the scan has found a batch of that
     /// transaction. A producer is removed when the scan reaches the marker.
-    committed: BTreeSet<i64>,
+    committed: SortedSet<i64>,
 }
 
 impl CleanedTransactions {

@@ -1,8 +1,9 @@
 //! Search ranking. Typos in the query are corrected, and synonyms produce variants of it. An item matches if it
 //! contains every word of one variant. If hardly any does, a longer query also matches with one word missing.
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::cmp::Reverse;
 
+use lab_common::sorted::SortedMap;
 use lab_lessons::{Entry, answers::Answer, handbook::Page};
 
 use super::{
@@ -113,7 +114,7 @@ impl Index {
             is_one_edit_apart(&token.word, &known.word)
                 || (token.stem.len() >= MIN_TYPO_LENGTH && is_one_edit_apart(&token.stem, &known.stem))
         };
-        let mut counts = BTreeMap::<&str, usize>::new();
+        let mut counts = SortedMap::<&str, usize>::new();
         for known in words(false).filter(is_close) {
             *counts.entry(&known.word).or_default() += 1;
         }

@@ -1,9 +1,6 @@
 //! The phases of a group's latest rebalance, and the pauses that it caused, read from the events.
 
-use std::collections::BTreeMap;
-
-use std::collections::BTreeSet;
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_core::{
     id::TopicPartition,
     seam::Time,
@@ -51,7 +48,7 @@ struct Round {
 
 fn latest_round(group: &str, events: &[Event]) -> Round {
     let (mut round, mut has_started, mut revoked_before) = (Round::default(), false, 0);
-    let (mut has_left, mut seen) = (false, BTreeSet::new());
+    let (mut has_left, mut seen) = (false, SortedSet::new());
     for event in events.iter().rev() {
         match &event.kind {
             EventKind::PartitionsRevoked { group: id, partitions, .. } if id == group => {
@@ -119,8 +116,8 @@ impl Phases {
 
 /// Returns each partition's consumption pauses as (start, end) times. A pause lasts from the partition's revocation
 /// until its next assignment, or until `now` if it is still unassigned.
-pub(crate) fn pauses(events: &[Event], now: Time) -> BTreeMap<&TopicPartition, Vec<(Time, Time)>> {
-    let (mut pauses, mut since) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
+pub(crate) fn pauses(events: &[Event], now: Time) -> SortedMap<&TopicPartition, Vec<(Time, Time)>> {
+    let (mut pauses, mut since) = (SortedMap::<_, Vec<_>>::new(), SortedMap::new());
     for event in events {
         match &event.kind {
             EventKind::PartitionsRevoked { partitions, .. } => {

@@ -5,8 +5,7 @@
 //! A dotted line replaces compacted records. A record that a group skipped or processed twice is orange, and the one being processed
 //! has a green frame.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use yew::prelude::*;
 
 use lab_core::{goal::ProcessingAnomaly, view::InTransaction};
@@ -122,7 +121,7 @@ fn records(strip: &Strip, size: Size, anomalies: &[ProcessingAnomaly]) -> Html {
         matches!(strip.transaction(*offset), InTransaction::None | InTransaction::Committed) && !strip.is_gone(*offset)
     };
     // One path per colour keeps the number of elements small.
-    let mut paths: BTreeMap<&'static str, String> = BTreeMap::new();
+    let mut paths: SortedMap<&'static str, String> = SortedMap::new();
     for offset in (from..solid_end).filter(is_solid) {
         let (x, width) = cell(offset);
         let (left, top, width, height) = (px(x + 0.4), y + 0.4, px(width - 0.8), px(height - 0.8));

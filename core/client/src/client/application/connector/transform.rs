@@ -1,5 +1,6 @@
 //! Single message transformations of a record's value, after the classes in `org.apache.kafka.connect.transforms`.
 
+use lab_common::sorted::SortedSet;
 use serde_json::Value;
 
 use super::convert::{Data, Datum};
@@ -128,7 +129,7 @@ impl Transform {
 
 /// Keeps the last of the fields with one name, as a `Map` does. A schema rejects them instead (`SchemaBuilder.field`).
 fn remove_duplicates(fields: &mut Vec<(String, Datum)>, has_schema: bool) -> Result<(), String> {
-    let mut names = std::collections::BTreeSet::new();
+    let mut names = SortedSet::new();
     for at in (0..fields.len()).rev() {
         if !names.insert(fields[at].0.clone()) {
             if has_schema {

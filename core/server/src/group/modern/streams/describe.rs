@@ -1,8 +1,6 @@
 //! Describes a streams group: for StreamsGroupDescribe, for interactive queries and for the page.
 
-use std::collections::BTreeSet;
-
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedSet};
 use lab_protocol::wire::{
     streams_group_describe::{Assignment, DescribedGroup, Member, Subtopology, Topology},
     streams_group_heartbeat::{self as heartbeat, EndpointToPartitions, KeyValue, TaskIds, TaskOffset, TopicInfo},
@@ -121,7 +119,7 @@ impl ModernGroup {
         let mut topics = Vec::new();
         for ids in tasks {
             let subtopology = self.subtopologies().iter().find(|it| it.subtopology_id == ids.subtopology_id);
-            let mut seen = BTreeSet::new();
+            let mut seen = SortedSet::new();
             for topic in subtopology.into_iter().flat_map(inputs).filter_map(|name| image.topic(name)) {
                 // A subtopology may name a topic twice.
                 if !seen.insert(&topic.name) {

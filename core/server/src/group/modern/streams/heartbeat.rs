@@ -1,8 +1,9 @@
 //! StreamsGroupHeartbeat: a stream thread joins, reports its tasks, receives its assignment or leaves (KIP-1071;
 //! `GroupMetadataManager.streamsGroupHeartbeat`).
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     error::ErrorCode,
     streams_group_heartbeat::{
@@ -370,8 +371,8 @@ impl StreamsTransient {
     }
 }
 
-fn by_task(offsets: &[TaskOffset]) -> Result<BTreeMap<TaskId, i64>, GroupError> {
-    let mut map = BTreeMap::new();
+fn by_task(offsets: &[TaskOffset]) -> Result<SortedMap<TaskId, i64>, GroupError> {
+    let mut map = SortedMap::new();
     for TaskOffset { subtopology_id: id, partition, offset } in offsets {
         if map.insert(TaskId { subtopology: id.clone(), partition: *partition }, *offset).is_some() {
             let message =

@@ -3,8 +3,7 @@
 //! Each is a property of one step, and holds for any state before it. The state itself is not asserted, because the log
 //! may have lost records, and a member may move to a process that already has its tasks.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::streams_group_heartbeat::Topology;
 use lab_runtime::view::TaskId;
 
@@ -18,14 +17,14 @@ use crate::group::modern::{CurrentAssignment, MemberState, ModernGroup, Owned, R
 /// processes for them.
 pub(super) fn assert_targets(threads: &[Thread], subtopologies: &[TaskCount], standbys: u32, targets: &[Units]) {
     assert_eq!(targets.len(), threads.len(), "each member has a target");
-    let mut holders: BTreeMap<&TaskId, BTreeMap<&str, Role>> = BTreeMap::new();
+    let mut holders: SortedMap<&TaskId, SortedMap<&str, Role>> = SortedMap::new();
     for (thread, target) in threads.iter().zip(targets) {
         for (role, task) in target.iter().filter_map(Unit::task) {
             let other = holders.entry(task).or_default().insert(thread.process, role);
             assert!(other.is_none(), "the target assignment gives {task} to process {} twice", thread.process);
         }
     }
-    let processes: BTreeSet<&str> = threads.iter().map(|thread| thread.process).collect();
+    let processes: SortedSet<&str> = threads.iter().map(|thread| thread.process).collect();
     for TaskCount { subtopology, count, is_stateful } in subtopologies {
         let active = processes.len().min(1);
         let standby = if *is_stateful { (processes.len() - active).min(standbys as usize) } else { 0 };

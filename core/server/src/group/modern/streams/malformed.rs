@@ -3,8 +3,7 @@
 //! Kafka does not validate these parts. It fails with an unexpected exception when it first uses one, so each check
 //! runs at that step, and returns UNKNOWN_SERVER_ERROR. Unlike Kafka's, the response gives the reason.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::{
     error::ErrorCode,
     streams_group_heartbeat::{KeyValue, Subtopology, TaskIds, TopicInfo, Topology},
@@ -73,7 +72,7 @@ fn check_subtopology_ids(subtopologies: &[Subtopology]) -> Result<(), GroupError
 }
 
 fn check_unique<'a>(names: impl Iterator<Item = &'a String>, owner: &str, kind: &str) -> Result<(), GroupError> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     for name in names {
         if !seen.insert(name) {
             return Err(failure(format!("{owner} has more than one {kind} {name}.")));

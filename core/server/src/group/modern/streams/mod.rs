@@ -22,11 +22,9 @@ mod invariants;
 mod describe;
 pub(super) mod record;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::streams_group_heartbeat::{Endpoint, Subtopology, TaskIds, Topology};
 use lab_runtime::view::TaskId;
 
@@ -70,7 +68,7 @@ pub(super) struct StreamsMember {
 pub(super) struct StreamsTransient {
     /// The topology's topics and tasks, as of the last heartbeat.
     configured: Option<Arc<Configured>>,
-    task_offsets: BTreeMap<String, TaskOffsets>,
+    task_offsets: SortedMap<String, TaskOffsets>,
     /// The member that asked the whole application to shut down.
     shutdown_by: Option<String>,
     /// Advances when the partitions behind an endpoint change, so that members receive them again.
@@ -80,8 +78,8 @@ pub(super) struct StreamsTransient {
 /// A member's report of its local state: for each task, the sum of its changelog offsets and of their end offsets.
 #[derive(Clone, Debug, Default)]
 struct TaskOffsets {
-    restored: BTreeMap<TaskId, i64>,
-    end: BTreeMap<TaskId, i64>,
+    restored: SortedMap<TaskId, i64>,
+    end: SortedMap<TaskId, i64>,
 }
 
 impl StreamsTransient {
@@ -160,7 +158,7 @@ fn from_lists(lists: [&[TaskIds]; 3]) -> super::Units {
 /// Whether the lists of a message name only tasks of `assigned`. An entry without partitions needs some task of its
 /// subtopology (`GroupMetadataManager.areOwnedTasksContainedInAssignedTasks`).
 fn is_within(lists: [&[TaskIds]; 3], assigned: &Owned) -> bool {
-    let subtopologies: BTreeSet<(Role, &String)> =
+    let subtopologies: SortedSet<(Role, &String)> =
         assigned.keys().filter_map(Unit::task).map(|(role, task)| (role, &task.subtopology)).collect();
     let mut entries = Role::ALL.into_iter().zip(lists).flat_map(|(role, list)| list.iter().map(move |it| (role, it)));
     entries.all(|(role, TaskIds { subtopology_id: id, partitions })| {

@@ -1,8 +1,9 @@
 //! Matches a topology with the cluster's topics: derives the partition counts of the internal topics and the number of
 //! tasks, and finds the topics that are missing or wrongly partitioned (KIP-1071; `InternalTopicManager`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig},
     error::ErrorCode,
@@ -80,15 +81,15 @@ impl Configured {
 impl<'a> Counts<'a> {
     fn configure(mut self) -> Result<Configured, Fault> {
         let sources = self.subtopologies.iter().flat_map(|it| &it.source_topics);
-        let absent: BTreeSet<&str> = sources.map(String::as_str).filter(|name| self.actual(name).is_none()).collect();
+        let absent: SortedSet<&str> = sources.map(String::as_str).filter(|name| self.actual(name).is_none()).collect();
         if !absent.is_empty() {
             let detail = format!("Source topics {} are missing.", summary(absent.into_iter().collect()));
             return Err(Fault::Topics(status(StatusCode::MissingSourceTopics, detail)));
         }
         self.derive_repartition_topics()?;
-        let repartition: BTreeSet<&str> = self.repartition_topics().map(|topic| topic.name.as_str()).collect();
+        let repartition: SortedSet<&str> = self.repartition_topics().map(|topic| topic.name.as_str()).collect();
         let fixed = self.repartition_topics().filter(|topic| topic.partitions != 0).map(|topic| topic.name.as_str());
-        let fixed: BTreeMap<&str, i32> = fixed.map(|name| (name, self.count(name))).collect();
+        let fixed: SortedMap<&str, i32> = fixed.map(|name| (name, self.count(name))).collect();
         for subtopology in self.subtopologies {
             for group in &subtopology.copartition_groups {
                 self.copartition(subtopology, group, &repartition, &fixed)?;
@@ -181,13 +182,13 @@ impl<'a> Counts<'a> {
         &mut self,
         subtopology: &Subtopology,
         group: &CopartitionGroup,
-        repartition: &BTreeSet<&str>,
-        fixed: &BTreeMap<&str, i32>,
+        repartition: &SortedSet<&str>,
+        fixed: &SortedMap<&str, i32>,
     ) -> Result<(), Fault> {
         let sources = group.source_topics.iter().filter_map(|&at| subtopology.source_topics.get(at as usize));
         let repartitioned = (group.repartition_source_topics.iter())
             .filter_map(|&at| subtopology.repartition_source_topics.get(at as usize).map(|topic| &topic.name));
-        let (internal, external): (BTreeMap<&str, i32>, BTreeMap<&str, i32>) = (sources.chain(repartitioned))
+        let (internal, external): (SortedMap<&str, i32>, SortedMap<&str, i32>) = (sources.chain(repartitioned))
             .map(|name| (name.as_str(), self.count(name)))
             .partition(|(name, _)| repartition.contains(*name));
         // In a join of only repartition topics, Kafka considers every fixed count of the topology.
@@ -215,7 +216,7 @@ impl<'a> Counts<'a> {
     fn missing_topics(&self, configured: &Configured) -> Result<Vec<CreatableTopic>, Fault> {
         let declared = (self.subtopologies.iter())
             .flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics));
-        let internal: BTreeMap<&str, &TopicInfo> = declared.map(|topic| (topic.name.as_str(), topic)).collect();
+        let internal: SortedMap<&str, &TopicInfo> = declared.map(|topic| (topic.name.as_str(), topic)).collect();
         let config = |it: &KeyValue| CreatableTopicConfig { name: it.key.clone(), value: Some(it.value.clone()) };
         let mut missing = Vec::new();
         for (name, topic) in internal {

@@ -2,11 +2,12 @@
 //! its dead letter was acknowledged, and a dead letter copies the record that its headers name. The evidence is the
 //! Produce requests that brokers receive, and their responses.
 
-use std::{collections::BTreeMap, ops::Range};
+use std::ops::Range;
 
 use bytes::Bytes;
 use lab_common::{
     id::{ConnId, NodeId},
+    sorted::SortedMap,
     time::Time,
 };
 use lab_protocol::wire::{
@@ -27,7 +28,7 @@ const ATTEMPTS_MS: u64 = 24_000;
 /// The Produce requests with dead letters that have not been answered, and the responses that have not been checked.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeadLetters {
-    requests: BTreeMap<RequestId, (i16, Vec<Letter>)>,
+    requests: SortedMap<RequestId, (i16, Vec<Letter>)>,
     /// Each dead letter with the error code of its partition.
     answered: Vec<(Letter, i16)>,
 }

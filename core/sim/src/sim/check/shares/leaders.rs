@@ -1,9 +1,9 @@
 //! Follows each share-partition on its leader, and requires a reason for every change of a record's state (KIP-932).
 //! The reasons come from the members' requests, the committed log and the stored state, and never from the leader.
 
-use std::{collections::BTreeMap, ops::Range, str::FromStr};
+use std::{ops::Range, str::FromStr};
 
-use lab_common::time::Time;
+use lab_common::{sorted::SortedMap, time::Time};
 use lab_runtime::view::{DeliveryState, SharePartitionView};
 use lab_server::{broker::Broker, metadata::image::ConfigResource};
 
@@ -27,7 +27,7 @@ pub(super) struct Leader {
     /// The leader's state at the last check, or `None` while it is loading.
     pub(super) state: Option<SharePartitionView>,
     /// The time since which each record that waits for its dead letter has done so.
-    pub(super) archiving: BTreeMap<i64, Time>,
+    pub(super) archiving: SortedMap<i64, Time>,
 }
 
 impl Leader {

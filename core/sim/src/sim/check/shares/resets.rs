@@ -1,10 +1,8 @@
 //! Tracks the requests that reset or delete a share group's state. Unless it is rejected, such a request exempts the
 //! records that its partitions had at that time.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     alter_share_group_offsets::AlterShareGroupOffsetsRequest,
     api::ApiKey,
@@ -20,8 +18,8 @@ use super::{Exemption, Losses, RequestId, ShareKey};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Resets {
     /// The requests that have no response. They may have taken effect already.
-    pending: BTreeMap<RequestId, Request>,
-    ends: BTreeMap<ShareKey, BTreeMap<Exemption, i64>>,
+    pending: SortedMap<RequestId, Request>,
+    ends: SortedMap<ShareKey, SortedMap<Exemption, i64>>,
 }
 
 #[derive(Clone, Debug)]
@@ -29,7 +27,7 @@ struct Request {
     api_key: ApiKey,
     version: i16,
     /// The share-partitions that the request names, each with the offset at which its exemption ends.
-    targets: BTreeMap<ShareKey, (TopicPartition, i64)>,
+    targets: SortedMap<ShareKey, (TopicPartition, i64)>,
 }
 
 impl Resets {
@@ -41,7 +39,7 @@ impl Resets {
         broker: &Broker,
         losses: &Losses,
     ) {
-        let mut targets = BTreeMap::new();
+        let mut targets = SortedMap::new();
         // `start_offset` returns an offset for each partition that the request names.
         let mut add = |group: &str, start_offset: &dyn Fn(&TopicPartition) -> Option<i64>| {
             let home = losses.offsets_partition(group).partition;

@@ -1,9 +1,8 @@
 //! The checker's own replay of the committed records of `__share_group_state`. It shares none of the share coordinator's
 //! logic. The stored state never goes back, and completes only records whose delivery has ended.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     message::Message,
     read_share_group_state::StateBatch,
@@ -26,14 +25,14 @@ const UPDATE: [u8; 2] = [0, 1];
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stored {
     /// The replay of each partition of `__share_group_state`.
-    logs: BTreeMap<i32, Replay>,
+    logs: SortedMap<i32, Replay>,
     /// The changes that have been replayed and not checked yet.
     pub(super) changes: Vec<Change>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Replay {
-    entries: BTreeMap<ShareKey, Entry>,
+    entries: SortedMap<ShareKey, Entry>,
     next_offset: i64,
     /// The leader epoch of the last unclean election. Since then, only leaders are known to have the committed records.
     unclean_epoch: Option<i32>,

@@ -3,11 +3,10 @@
 //!
 //! A broker acquires records at some moment between a request and its response, so each check allows for that.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
 use lab_common::{
     id::{ConnId, NodeId},
+    sorted::{SortedMap, SortedSet},
     time::Time,
 };
 use lab_protocol::wire::{
@@ -36,15 +35,15 @@ pub(super) struct Request {
     member: String,
     at: Time,
     /// The broker's leader epochs when the request arrived.
-    leader_epochs: BTreeMap<PartitionKey, i32>,
+    leader_epochs: SortedMap<PartitionKey, i32>,
     /// The records that the member held, and for which it ends the delivery for good.
     completes: Vec<(PartitionKey, i64)>,
     /// Those of them that the member rejects, if the group has a dead-letter topic.
     rejects: Vec<(PartitionKey, i64)>,
     /// For each partition, an acknowledged record that the member did not hold.
-    foreign: BTreeMap<PartitionKey, i64>,
+    foreign: SortedMap<PartitionKey, i64>,
     /// The partitions in which an overdue lock excuses the acknowledgement of such a record.
-    overdue: BTreeSet<PartitionKey>,
+    overdue: SortedSet<PartitionKey>,
 }
 
 /// A response, which is checked once the other checkers have seen the step that sent it.

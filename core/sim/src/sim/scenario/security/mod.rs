@@ -18,9 +18,7 @@ mod statements;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-
-use lab_common::id::Endpoint;
+use lab_common::{id::Endpoint, sorted::SortedMap};
 use lab_protocol::{
     acl::AclBinding,
     security::{ClientSecurity, Login, Mechanism, Secret, SecurityProtocol},
@@ -43,11 +41,11 @@ pub struct SecuritySpec {
     pub(in crate::sim) authorizer: bool,
     users: Vec<UserSpec>,
     acls: Vec<AclSpec>,
-    quotas: Vec<(QuotaEntity, BTreeMap<&'static str, f64>)>,
+    quotas: Vec<(QuotaEntity, SortedMap<&'static str, f64>)>,
     /// The user and the listener of the console's tools.
     console: Option<(String, String)>,
     /// The values of `statements::NODE_KEYS`.
-    settings: BTreeMap<&'static str, String>,
+    settings: SortedMap<&'static str, String>,
 }
 
 /// A listener for clients, which every broker has.
@@ -72,7 +70,7 @@ struct UserSpec {
 #[derive(Clone, Debug, PartialEq)]
 struct AclSpec {
     user: String,
-    settings: BTreeMap<&'static str, String>,
+    settings: SortedMap<&'static str, String>,
     bindings: Vec<AclBinding>,
 }
 

@@ -1,8 +1,7 @@
 //! Parses the statements `listener`, `user`, `acl`, `quota` and `console`, and the nodes' security options.
 
-use std::collections::BTreeMap;
-
 use lab_client::client::{SECURITY_SETTINGS, is_secret_setting};
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     acl::{AclBinding, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceKind, WILDCARD},
     config::table::{self, Scope},
@@ -39,7 +38,7 @@ const MAX_LISTENERS: usize = 4;
 const MAX_USERS: usize = 16;
 const MAX_ACLS: usize = 1000;
 
-type Settings = BTreeMap<&'static str, String>;
+type Settings = SortedMap<&'static str, String>;
 
 impl Scenario {
     /// Applies a statement such as `user alice password=secret`, given as `kind`, `name` and `settings`.

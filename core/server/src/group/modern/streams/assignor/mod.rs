@@ -8,12 +8,12 @@ mod heap;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::cmp::Reverse;
 
-use lab_common::bug;
+use lab_common::{
+    bug,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::view::TaskId;
 
 use self::heap::Heap;
@@ -34,7 +34,7 @@ pub(super) struct Thread<'a> {
     pub process: &'a str,
     pub assigned: &'a Owned,
     /// The tasks for which the member has reported local state, with the sum of their changelog offsets.
-    pub offsets: Option<&'a BTreeMap<TaskId, i64>>,
+    pub offsets: Option<&'a SortedMap<TaskId, i64>>,
 }
 
 /// Returns the target of each of `threads`. `subtopologies` must be sorted by ID.
@@ -64,7 +64,7 @@ struct Task {
 struct Process {
     threads: Vec<usize>,
     /// The indexes of the tasks that it has in any role.
-    tasks: BTreeSet<usize>,
+    tasks: SortedSet<usize>,
     /// Its threads by load. It is built when the first task without a preferred thread arrives.
     by_load: Option<Heap>,
 }
@@ -92,7 +92,7 @@ fn tasks(threads: &[Thread], subtopologies: &[TaskCount]) -> Vec<Task> {
         }
     }
     for (at, thread) in threads.iter().enumerate() {
-        let mut held: BTreeMap<&TaskId, (bool, i64)> =
+        let mut held: SortedMap<&TaskId, (bool, i64)> =
             thread.offsets.into_iter().flatten().map(|(id, offset)| (id, (false, *offset))).collect();
         for (role, id) in thread.assigned.keys().filter_map(Unit::task) {
             match (role, tasks.binary_search_by(|task| task.id.cmp(id))) {
@@ -113,7 +113,7 @@ fn tasks(threads: &[Thread], subtopologies: &[TaskCount]) -> Vec<Task> {
 
 impl Assignment {
     fn new(threads: &[Thread], tasks: &[Task], standbys: u32) -> Self {
-        let ids: Vec<&str> = threads.iter().map(|it| it.process).collect::<BTreeSet<_>>().into_iter().collect();
+        let ids: Vec<&str> = threads.iter().map(|it| it.process).collect::<SortedSet<_>>().into_iter().collect();
         let process_of: Vec<usize> = threads.iter().map(|it| ids.partition_point(|id| *id < it.process)).collect();
         let mut processes: Vec<Process> = ids.iter().map(|_| Process::default()).collect();
         process_of.iter().enumerate().for_each(|(thread, &process)| processes[process].threads.push(thread));

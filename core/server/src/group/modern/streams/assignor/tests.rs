@@ -1,5 +1,7 @@
 //! Compares the assignor with Kafka's on the cases that `core/testdata/task_assignor/StickyCases.java` generates.
 
+use lab_common::sorted::SortedMap;
+
 use super::*;
 
 const CASES: &str = include_str!("../../../../../../testdata/task_assignor/sticky.txt");
@@ -28,7 +30,7 @@ fn the_sticky_task_assignor_gives_kafkas_result() {
             .collect();
         let members: Vec<Vec<&str>> = parts[2..].iter().map(|member| member.split(';').collect()).collect();
         let offset = |text: &str| text.split_once('=').map(|(id, sum)| (task(id), sum.parse().unwrap()));
-        let states: Vec<(Owned, BTreeMap<TaskId, i64>)> = (members.iter())
+        let states: Vec<(Owned, SortedMap<TaskId, i64>)> = (members.iter())
             .map(|it| {
                 (units(it[1], it[2]).into_iter().zip(0..).collect(), it[3].split(' ').filter_map(offset).collect())
             })
