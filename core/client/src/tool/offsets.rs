@@ -4,11 +4,15 @@
 use std::{fmt::Write, ops::Range};
 
 use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
-use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
+use lab_protocol::wire::{
+    api::ApiKey,
+    error::ErrorCode,
+    list_offsets::{EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, LATEST_TIERED, MAX_TIMESTAMP},
+};
 
 use super::{
     Run, Spec,
-    admin::{self, EARLIEST, LATEST, Leaders, OnPartitionError, Transport},
+    admin::{self, Leaders, OnPartitionError, Transport},
     cluster::{Cluster, Stop, failed},
     errors::default_message,
     flags::Flags,
@@ -29,10 +33,10 @@ pub(super) const GET_OFFSETS: Spec = Spec {
 const TIMES: [(i64, &str, i16); 6] = [
     (LATEST, "latest", 0),
     (EARLIEST, "earliest", 0),
-    (-3, "max-timestamp", 7),
-    (-4, "earliest-local", 8),
-    (-5, "latest-tiered", 9),
-    (-6, "earliest-pending-upload", 11),
+    (MAX_TIMESTAMP, "max-timestamp", 7),
+    (EARLIEST_LOCAL, "earliest-local", 8),
+    (LATEST_TIERED, "latest-tiered", 9),
+    (EARLIEST_PENDING_UPLOAD, "earliest-pending-upload", 11),
 ];
 
 const ALL_PARTITIONS: Range<i64> = 0..i64::MAX;

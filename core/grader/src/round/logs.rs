@@ -12,6 +12,7 @@ use lab_core::{
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
+use lab_protocol::wire::list_offsets::EARLIEST;
 
 use super::{
     admin::check,
@@ -23,9 +24,6 @@ use crate::{
     challenge::Endpoint,
     report::{Event, EventKind, Place},
 };
-
-/// The timestamp for which ListOffsets returns the log start offset.
-const EARLIEST: i64 = -2;
 
 /// The part of one partition that the grader has read.
 #[derive(Default)]

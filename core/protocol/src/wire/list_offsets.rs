@@ -2,6 +2,19 @@
 
 use lab_derive::Message;
 
+/// The special timestamp that requests a partition's end offset.
+pub const LATEST: i64 = -1;
+/// The special timestamp that requests a partition's log start offset.
+pub const EARLIEST: i64 = -2;
+/// The special timestamp that requests the offset of the record with the largest timestamp (KIP-734).
+pub const MAX_TIMESTAMP: i64 = -3;
+/// The special timestamp that requests the first offset on the broker's disk (KIP-405).
+pub const EARLIEST_LOCAL: i64 = -4;
+/// The special timestamp that requests the last offset in remote storage (KIP-1005).
+pub const LATEST_TIERED: i64 = -5;
+/// The special timestamp that requests the first offset that has not been copied to remote storage (KIP-1023).
+pub const EARLIEST_PENDING_UPLOAD: i64 = -6;
+
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 2, versions = "1-11", flexible = "6+")]
 pub struct ListOffsetsRequest {

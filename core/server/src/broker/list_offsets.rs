@@ -6,8 +6,9 @@ use lab_protocol::{
     wire::{
         error::ErrorCode,
         list_offsets::{
-            ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
-            ListOffsetsTopic, ListOffsetsTopicResponse,
+            EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, LATEST_TIERED, ListOffsetsPartition,
+            ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse, ListOffsetsTopic,
+            ListOffsetsTopicResponse, MAX_TIMESTAMP,
         },
     },
 };
@@ -22,15 +23,6 @@ use crate::replica::PartitionKey;
 
 const CONSUMER_REPLICA: i32 = -1;
 const DEBUGGING_REPLICA: i32 = -2;
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
-const MAX_TIMESTAMP: i64 = -3;
-/// The first offset on the broker's disk (KIP-405).
-const EARLIEST_LOCAL: i64 = -4;
-/// The last offset in remote storage (KIP-1005).
-const LATEST_TIERED: i64 = -5;
-/// The first offset that has not been copied to remote storage (KIP-1023).
-const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
 /// A request whose lookups by time wait for remote storage (`DelayedRemoteListOffsets`, KIP-1075).
 #[derive(Clone, Debug)]

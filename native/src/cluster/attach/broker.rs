@@ -16,11 +16,11 @@ use lab_core::{
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
+use lab_protocol::wire::list_offsets::LATEST;
 
 use crate::{base::failure::Outcome, client::admin::Client};
 
 const DEBUGGING_REPLICA: i32 = -2;
-const LATEST: i64 = -1;
 /// The newest Fetch version that identifies topics by name rather than by topic ID. `kafka-lab attach` fetches with at
 /// most this version.
 const FETCH_BY_NAME: i16 = 12;

@@ -19,6 +19,7 @@ use lab_core::{
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
+use lab_protocol::wire::list_offsets::{EARLIEST, LATEST};
 use tracing::warn;
 
 use super::{
@@ -35,8 +36,6 @@ use crate::{
 };
 
 const READ_COMMITTED: i8 = 1;
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
 const FETCH_BYTES: i32 = 1 << 20;
 /// The number of unreadable records that are logged.
 const MAX_WARNINGS: usize = 20;

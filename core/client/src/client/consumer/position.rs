@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 
 use lab_common::bug;
-use lab_protocol::wire::batch::BatchError;
+use lab_protocol::wire::{
+    batch::BatchError,
+    list_offsets::{EARLIEST, LATEST},
+};
 use lab_runtime::command::OffsetReset;
 
 use super::{FetchedRecord, read_replica::ReadReplica};
 use crate::client::OffsetAndEpoch;
-
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
 
 #[derive(Clone, Debug)]
 pub(super) struct Position {

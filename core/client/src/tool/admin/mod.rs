@@ -19,10 +19,11 @@ pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, Member, MemberProgress, PartitionOffsets, committed_offsets,
     delete_group, describe_group, find_coordinator, list_groups,
 };
+pub use lab_protocol::wire::list_offsets::{EARLIEST, LATEST};
 use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 pub(super) use lookup::look_up_coordinator;
 pub use lookup::{API_TIMEOUT_MS, is_transient, with_group_coordinator};
-pub use offsets::{EARLIEST, LATEST, Leaders, Offsets, OnPartitionError, delete_records, leaders, list_offsets};
+pub use offsets::{Leaders, Offsets, OnPartitionError, delete_records, leaders, list_offsets};
 pub use offsets_file::OffsetsFile;
 pub use quorum::{Quorum, describe_quorum};
 pub use reset::{ResetTarget, commit_offsets, plan_reset};

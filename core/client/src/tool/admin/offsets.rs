@@ -15,11 +15,6 @@ use lab_runtime::command::admin;
 
 use super::{AdminResult, Destination, Transport, check, first, is_transient};
 
-/// The special ListOffsets timestamp that requests a partition's end offset.
-pub const LATEST: i64 = -1;
-/// The special ListOffsets timestamp that requests a partition's log start offset.
-pub const EARLIEST: i64 = -2;
-
 /// The leader's broker ID for each partition.
 pub type Leaders = BTreeMap<TopicPartition, i32>;
 /// A map from partition to offset, such as the result of ListOffsets or the offsets to commit for a group.

@@ -7,7 +7,7 @@ use lab_protocol::{
         batch::{Batch, batches},
         error::ErrorCode,
         fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+        list_offsets::{EARLIEST, LATEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
 use lab_runtime::{
@@ -21,8 +21,6 @@ use crate::{
     remote::{METADATA_TOPIC, Operation, catalog::Catalog},
 };
 
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
 const RETRY_MS: u64 = 100;
 const FETCH_WAIT_MS: i32 = 500;
 const FETCH_BYTES: i32 = 1 << 20;

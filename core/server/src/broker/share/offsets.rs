@@ -23,7 +23,7 @@ use lab_protocol::{
             DescribeShareGroupOffsetsResponseTopic as Topic,
         },
         error::ErrorCode,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+        list_offsets::{LATEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
@@ -224,7 +224,7 @@ impl Broker {
 fn end_offsets_request(queries: &[EndOffsetQuery]) -> ListOffsetsRequest {
     let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
     queries.iter().for_each(|query| _ = topics.entry(&query.name.topic).or_default().insert(query.name.partition));
-    let latest = |partition_index| ListOffsetsPartition { partition_index, timestamp: -1, ..Default::default() };
+    let latest = |partition_index| ListOffsetsPartition { partition_index, timestamp: LATEST, ..Default::default() };
     let topic = |(name, partitions): (&str, BTreeSet<i32>)| ListOffsetsTopic {
         name: name.to_owned(),
         partitions: partitions.into_iter().map(latest).collect(),

@@ -6,7 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
-    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    list_offsets::{
+        EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, ListOffsetsPartition, ListOffsetsRequest,
+        ListOffsetsTopic,
+    },
 };
 use lab_runtime::{
     net::assumed_version,
@@ -15,11 +18,6 @@ use lab_runtime::{
 
 use super::{FetcherRequest, Followed, OffsetResetStep, SentState};
 use crate::replica::{PartitionKey, manager::ReplicaManager};
-
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
-const EARLIEST_LOCAL: i64 = -4;
-const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
 impl ReplicaManager {
     pub(super) fn send_next(&mut self, ctx: &mut Ctx, leader: NodeId) {
