@@ -11,6 +11,7 @@ use lab_core::wire::{
     describe_producers::{DescribeProducersRequest, TopicRequest},
     fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
 };
+use lab_protocol::wire::batch::AbortedFilter;
 
 use crate::{
     base::failure::{Failure, Outcome},
@@ -96,24 +97,18 @@ fn outcome_of(marker: State) -> State {
 
 /// Returns the state of each batch of a `read_committed` fetch (Kafka: `CompletedFetch`).
 pub(super) fn stable_states(data: &PartitionData, batches: &[Batch]) -> Vec<State> {
-    let mut later: Vec<_> = data.aborted_transactions.iter().flatten().collect();
-    later.sort_by_key(|transaction| std::cmp::Reverse(transaction.first_offset));
-    let mut aborting = BTreeSet::new();
-    let state = |batch: &Batch| {
-        while let Some(transaction) = later.pop_if(|it| it.first_offset <= batch.header.last_offset()) {
-            aborting.insert(transaction.producer_id);
-        }
-        match marker(batch) {
-            Some(marker) => {
-                aborting.remove(&batch.header.producer_id);
-                marker
-            }
-            None if !batch.header.is_transactional() => State::Plain,
-            None if aborting.contains(&batch.header.producer_id) => State::Aborted,
-            None => State::Committed,
-        }
-    };
-    batches.iter().map(state).collect()
+    let mut filter = AbortedFilter::new(data);
+    let mut states = Vec::with_capacity(batches.len());
+    for batch in batches {
+        let is_aborted = filter.is_aborted(&batch.header);
+        states.push(match marker(batch) {
+            Some(marker) => marker,
+            None if is_aborted => State::Aborted,
+            None if batch.header.is_transactional() => State::Committed,
+            None => State::Plain,
+        });
+    }
+    states
 }
 
 /// Returns the state of each batch of a `read_uncommitted` fetch.

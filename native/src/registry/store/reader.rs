@@ -3,7 +3,6 @@
 //! Requests that arrive together share one round trip, and a request that times out does not wait for the socket.
 
 use std::{
-    collections::BTreeSet,
     sync::{Arc, Condvar, Mutex, MutexGuard},
     thread,
     time::Instant,
@@ -13,13 +12,16 @@ use bytes::Bytes;
 use lab_core::{
     printable::printable,
     wire::{
-        batch::{Batch, BatchError, ControlType, batches},
+        batch::{Batch, BatchError, batches},
         error::ErrorCode,
         fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     },
 };
-use lab_protocol::wire::list_offsets::{EARLIEST, LATEST};
+use lab_protocol::wire::{
+    batch::AbortedFilter,
+    list_offsets::{EARLIEST, LATEST},
+};
 use tracing::warn;
 
 use super::{
@@ -244,7 +246,7 @@ impl Fetched {
     /// Separates committed from aborted records as Java's `CompletedFetch` does.
     fn decode(data: PartitionData, offset: i64) -> Result<Self, BatchError> {
         let mut fetched = Self { next_offset: offset, ..Self::default() };
-        let (mut upcoming, mut aborting) = (data.aborted_transactions.unwrap_or_default(), BTreeSet::new());
+        let mut filter = AbortedFilter::new(&data);
         for batch in batches(&data.records.bytes()) {
             let batch = match batch {
                 Err(BatchError::Incomplete { .. }) => break,
@@ -252,14 +254,11 @@ impl Fetched {
             };
             batch.check_crc()?;
             let header = &batch.header;
-            let begun = upcoming.extract_if(.., |it| it.first_offset <= header.last_offset());
-            aborting.extend(begun.map(|it| it.producer_id));
-            if header.is_control() {
-                if is_abort_marker(&batch)? {
-                    aborting.remove(&header.producer_id);
-                }
-            } else {
-                fetched.add(&batch, header.is_transactional() && aborting.contains(&header.producer_id))?;
+            let is_aborted = filter.is_aborted(header);
+            if !header.is_control() {
+                fetched.add(&batch, is_aborted)?;
+            } else if let Some(Err(error)) = batch.records().next() {
+                return Err(error);
             }
             fetched.has_gap |=
                 header.base_offset > fetched.next_offset || header.record_count <= header.last_offset_delta;
@@ -293,9 +292,4 @@ impl Fetched {
         assert!(self.next_offset > state.next_offset, "a state only moves forward");
         state.next_offset = self.next_offset;
     }
-}
-
-fn is_abort_marker(batch: &Batch) -> Result<bool, BatchError> {
-    let key = batch.records().next().transpose()?.and_then(|record| record.key);
-    Ok(key.and_then(|key| ControlType::from_key(&key)) == Some(ControlType::Abort))
 }

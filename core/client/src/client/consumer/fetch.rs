@@ -1,14 +1,12 @@
 //! Fetching: one request in flight per leader, covering all its assigned partitions (`Fetcher`).
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use lab_common::{
     bug,
     id::{Endpoint, TopicPartition},
 };
 use lab_protocol::wire::{
-    batch::{self, Batch, BatchError},
+    batch::{self, AbortedFilter, Batch, BatchError},
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData},
     frame,
@@ -202,13 +200,13 @@ impl Consumer {
     /// at a corrupt record; earlier records are still returned to the application (`CompletedFetch`).
     fn buffer_records(&mut self, now_ms: u64, partition: &TopicPartition, response: &PartitionData) {
         let position = self.positions.get_mut(partition).expect("the caller checked the assignment");
-        let mut aborted = Aborted::new(response);
+        let mut aborted = AbortedFilter::new(response);
         for batch in batch::batches(&response.records.bytes()) {
             let taken = match batch {
                 // The last batch of a response may be partial. The next fetch starts with it.
                 Err(BatchError::Incomplete { .. }) => break,
                 Err(error) => Err(error),
-                Ok(batch) if aborted.has(&batch) => {
+                Ok(batch) if aborted.is_aborted(&batch.header) => {
                     position.fetch_offset = position.fetch_offset.max(Some(batch.header.next_offset()));
                     position.last_epoch = batch.header.partition_leader_epoch;
                     Ok(())
@@ -270,38 +268,6 @@ impl Consumer {
         }
         self.read += records.len() as u64;
         records
-    }
-}
-
-/// The aborted transactions in a fetch response (`CompletedFetch.abortedProducerIds`). Their records remain in the log,
-/// and a `read_committed` consumer skips them.
-struct Aborted {
-    /// The aborted transactions that the scan of the response has not reached yet, as (first offset, producer ID).
-    /// Sorted in descending order, so that the next one is last.
-    ahead: Vec<(i64, i64)>,
-    producers: BTreeSet<i64>,
-}
-
-impl Aborted {
-    fn new(response: &PartitionData) -> Self {
-        let transactions = response.aborted_transactions.iter().flatten();
-        let mut ahead: Vec<(i64, i64)> = transactions.map(|of| (of.first_offset, of.producer_id)).collect();
-        ahead.sort_unstable_by(|a, b| b.cmp(a));
-        Self { ahead, producers: BTreeSet::new() }
-    }
-
-    /// Whether `batch` is a data batch of an aborted transaction. Call this for every batch in offset order, because it
-    /// tracks where each aborted transaction starts and ends.
-    fn has(&mut self, batch: &Batch) -> bool {
-        let header = &batch.header;
-        while let Some((_, producer_id)) = self.ahead.pop_if(|(first, _)| *first <= header.last_offset()) {
-            self.producers.insert(producer_id);
-        }
-        if header.is_control() {
-            self.producers.remove(&header.producer_id);
-            return false;
-        }
-        header.is_transactional() && self.producers.contains(&header.producer_id)
     }
 }
 

@@ -4,6 +4,7 @@
 //! epoch (both outside the checksum) and leaves the rest untouched. Only clients and the broker's internal topics
 //! decode the records. Reference: Apache Kafka's `DefaultRecordBatch` and `DefaultRecord`.
 
+mod aborted;
 mod builder;
 mod codec;
 mod decoder;
@@ -18,6 +19,7 @@ use bytes::{Buf, Bytes};
 use thiserror::Error;
 
 pub use self::{
+    aborted::AbortedFilter,
     builder::{BatchBuilder, ControlType, control_batch},
     codec::{Codec, Compression},
     end_marker::EndMarker,
