@@ -7,12 +7,13 @@ pub mod cluster;
 pub mod command;
 pub mod filter;
 pub mod groups;
-pub mod json;
 pub mod produce;
 pub mod read_only;
 pub mod records;
 pub mod schemas;
 pub mod topics;
+
+pub use lab_schema::json;
 
 pub use self::{
     api::{ApiError, Call, Done},

@@ -1,6 +1,7 @@
 //! Schema compatibility: the Schema Registry's [levels](Level), and [Avro](avro)'s schemas and resolution rules.
 //!
 //! The real registry, the simulator's registry and the lesson's schema editor all get their verdicts from this crate.
+//! It also holds the [JSON scanner](json), which the record formats and the cluster browser share.
 //!
 //! # Why no Avro crate is used
 //!
@@ -18,6 +19,7 @@
 #![forbid(unsafe_code)]
 
 pub mod avro;
+pub mod json;
 mod level;
 mod violation;
 

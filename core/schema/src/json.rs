@@ -50,7 +50,7 @@ fn split_value(json: &[u8]) -> Option<(&[u8], &[u8])> {
 }
 
 /// Returns the index after the string that opens at `start`.
-pub(crate) fn string_end(json: &[u8], start: usize) -> Option<usize> {
+pub fn string_end(json: &[u8], start: usize) -> Option<usize> {
     let mut at = start + 1;
     loop {
         at += memchr2(b'"', b'\\', json.get(at..)?)?;
