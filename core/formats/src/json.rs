@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write};
 
+use lab_schema::json::tokens;
 use serde::de::IgnoredAny;
 
 use crate::decimal::Decimal;
@@ -27,7 +28,9 @@ impl<'a> Json<'a> {
     pub(crate) fn parse(text: &'a str) -> Result<Self, String> {
         // This pass does not recurse, and leaves only nesting and surrogate pairs to check.
         serde_json::from_str::<IgnoredAny>(text).map_err(invalid)?;
-        Builder { rest: text }.value(0)
+        let mut rest = tokens(text);
+        let first = rest.next().expect("valid JSON has a value");
+        build(first, &mut rest, 0)
     }
 
     /// Returns a member of an object. The last one counts if its name is repeated.
@@ -140,66 +143,38 @@ fn invalid(error: serde_json::Error) -> String {
     format!("is not valid JSON: {error}")
 }
 
-/// Builds the tree of a text whose syntax is valid.
-struct Builder<'a> {
-    rest: &'a str,
+/// Builds the value that starts with the token `first`. The tokens must come from a text whose syntax is valid.
+fn build<'a>(first: &'a str, rest: &mut impl Iterator<Item = &'a str>, depth: usize) -> Result<Json<'a>, String> {
+    match first {
+        "[" | "{" if depth == MAX_DEPTH => Err(format!("is nested more than {MAX_DEPTH} levels deep")),
+        "[" => {
+            let mut items = Vec::new();
+            while let Some(token) = rest.next().filter(|token| *token != "]") {
+                items.push(build(token, rest, depth + 1)?);
+            }
+            Ok(Json::Array(items))
+        }
+        "{" => {
+            let mut members = Vec::new();
+            while let Some(name) = rest.next().filter(|token| *token != "}") {
+                let token = rest.next().expect("a valid member has a value");
+                members.push((unquote(name)?, build(token, rest, depth + 1)?));
+            }
+            Ok(Json::Object(members))
+        }
+        "null" => Ok(Json::Null),
+        "true" => Ok(Json::Bool(true)),
+        "false" => Ok(Json::Bool(false)),
+        quoted if quoted.starts_with('"') => unquote(quoted).map(Json::String),
+        number => Ok(Json::Number(number)),
+    }
 }
 
-impl<'a> Builder<'a> {
-    fn value(&mut self, depth: usize) -> Result<Json<'a>, String> {
-        let first = self.peek();
-        if matches!(first, b'[' | b'{') && depth == MAX_DEPTH {
-            return Err(format!("is nested more than {MAX_DEPTH} levels deep"));
-        }
-        let (mut items, mut members) = (Vec::new(), Vec::new());
-        match first {
-            b'"' => return self.string().map(Json::String),
-            b'[' | b'{' => self.take(1),
-            _ => return Ok(self.scalar()),
-        };
-        while !matches!(self.peek(), b']' | b'}') {
-            match first {
-                b'[' => items.push(self.value(depth + 1)?),
-                _ => members.push((self.string()?, self.value(depth + 1)?)),
-            }
-        }
-        self.take(1);
-        Ok(if first == b'[' { Json::Array(items) } else { Json::Object(members) })
-    }
-
-    fn scalar(&mut self) -> Json<'a> {
-        let length = self.rest.bytes().take_while(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte)).count();
-        match self.take(length) {
-            "null" => Json::Null,
-            "true" => Json::Bool(true),
-            "false" => Json::Bool(false),
-            number => Json::Number(number),
-        }
-    }
-
-    fn string(&mut self) -> Result<Cow<'a, str>, String> {
-        let (bytes, mut end, mut has_escape) = (self.rest.as_bytes(), 1, false);
-        while bytes[end] != b'"' {
-            has_escape |= bytes[end] == b'\\';
-            end += if bytes[end] == b'\\' { 2 } else { 1 };
-        }
-        let quoted = self.take(end + 1);
-        if has_escape {
-            serde_json::from_str(quoted).map(Cow::Owned).map_err(invalid)
-        } else {
-            Ok(quoted[1..end].into())
-        }
-    }
-
-    /// Skips white space and separators, and returns the next byte.
-    fn peek(&mut self) -> u8 {
-        self.take(self.rest.bytes().take_while(|byte| b" \t\r\n,:".contains(byte)).count());
-        self.rest.as_bytes()[0]
-    }
-
-    fn take(&mut self, length: usize) -> &'a str {
-        let taken;
-        (taken, self.rest) = self.rest.split_at(length);
-        taken
+/// Returns the content of a string token. Fails if an escape is an unpaired surrogate.
+fn unquote(quoted: &str) -> Result<Cow<'_, str>, String> {
+    if quoted.contains('\\') {
+        serde_json::from_str(quoted).map(Cow::Owned).map_err(invalid)
+    } else {
+        Ok(Cow::Borrowed(&quoted[1..quoted.len() - 1]))
     }
 }

@@ -38,6 +38,21 @@ pub fn text(json: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
+/// Returns the brackets, braces, strings and other scalars of `json` in one pass, without commas and colons.
+pub fn tokens(json: &str) -> impl Iterator<Item = &str> {
+    let mut rest = json;
+    std::iter::from_fn(move || {
+        rest = rest.trim_start_matches(|it: char| it.is_ascii_whitespace() || matches!(it, ',' | ':'));
+        let length = match rest.as_bytes().first()? {
+            b'[' | b']' | b'{' | b'}' => 1,
+            _ => split_value(rest.as_bytes())?.0.len(),
+        };
+        let (token, after) = rest.split_at(length);
+        rest = after;
+        Some(token)
+    })
+}
+
 /// Splits off the first value, which is never empty.
 fn split_value(json: &[u8]) -> Option<(&[u8], &[u8])> {
     let json = json.trim_ascii_start();
@@ -115,6 +130,12 @@ mod tests {
         let expected = "{\n  \"z\": 12345678901234567890.10,\n  \"a\\\"\": [\n    {\n      \"s\": \"]},é\\\\\"\n    },\n    \
                         []\n  ],\n  \"e\": {}\n}";
         assert_eq!(pretty(SAMPLE), expected);
+    }
+
+    #[test]
+    fn tokens_keep_digits_and_escapes() {
+        let expected = r#"{ "z" 12345678901234567890.10 "a\"" [ { "s" "]},é\\" } [ ] ] "e" { } }"#;
+        assert_eq!(tokens(SAMPLE).collect::<Vec<_>>().join(" "), expected);
     }
 
     #[test]
