@@ -77,7 +77,8 @@ pub fn string_end(json: &[u8], start: usize) -> Option<usize> {
 }
 
 fn container_end(json: &[u8]) -> Option<usize> {
-    let (mut at, mut depth) = (0, 0_usize);
+    let mut at = 0;
+    let mut depth = 0_usize;
     loop {
         match json.get(at)? {
             b'"' => at = string_end(json, at)? - 1,
@@ -92,7 +93,9 @@ fn container_end(json: &[u8]) -> Option<usize> {
 
 /// Indents `json`, which may be truncated.
 pub fn pretty(json: &str) -> String {
-    let (mut out, mut depth, mut rest) = (String::with_capacity(json.len() * 2), 0_usize, json);
+    let mut out = String::with_capacity(json.len() * 2);
+    let mut depth = 0_usize;
+    let mut rest = json;
     let new_line = |out: &mut String, depth: usize| {
         out.push('\n');
         out.extend(std::iter::repeat_n("  ", depth.min(MAX_INDENT)));
