@@ -4,6 +4,11 @@ use std::fmt;
 
 use lab_core::{printable::printable, wire::error::ErrorCode};
 
+/// The exit code of a usage error.
+const USAGE_CODE: u8 = 2;
+/// The text between the cause and the next step when a failure is displayed.
+const STEP_SEPARATOR: &str = "\n  ";
+
 /// A command's error, which `main` prints to stderr without a backtrace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -25,7 +30,7 @@ impl Failure {
 
     /// Creates a usage error, with exit code 2.
     pub fn usage(cause: impl Into<String>) -> Self {
-        Self { cause: cause.into(), next: None, code: 2, kafka_error: None }
+        Self { cause: cause.into(), next: None, code: USAGE_CODE, kafka_error: None }
     }
 
     /// Creates a failure that ends the program with status `code` and no message, for example after a signal.
@@ -61,13 +66,28 @@ impl Failure {
     pub fn cause(&self) -> &str {
         &self.cause
     }
+
+    /// Whether this is a usage error, which means that the request itself is invalid.
+    pub(crate) fn is_usage(&self) -> bool {
+        self.code == USAGE_CODE
+    }
+
+    /// Returns the cause and the next step on one line, as the page shows them.
+    pub(crate) fn one_line(&self) -> String {
+        // A cause that quotes another failure, as `While::doing` makes it do, includes that failure's next step.
+        let cause = self.cause.replacen(STEP_SEPARATOR, ". ", 1);
+        match &self.next {
+            Some(next) => format!("{cause}. {next}"),
+            None => cause,
+        }
+    }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.cause)?;
         match &self.next {
-            Some(next) => write!(f, "\n  {next}"),
+            Some(next) => write!(f, "{STEP_SEPARATOR}{next}"),
             None => Ok(()),
         }
     }

@@ -87,19 +87,14 @@ async fn serve(
         Err(failure) => {
             let status = match failure.kafka_error {
                 Some(ErrorCode::UnknownTopicOrPartition) => StatusCode::NOT_FOUND,
-                None if failure.code() == 1 => StatusCode::BAD_GATEWAY,
+                None if !failure.is_usage() => StatusCode::BAD_GATEWAY,
                 _ => StatusCode::BAD_REQUEST,
             };
-            let error = one_line(&failure);
+            let error = failure.one_line();
             let kafka_error = failure.kafka_error.map(|code| code.name().into());
             (status, Json(ApiError { error, kafka_error })).into_response()
         }
     }
-}
-
-/// Returns the cause and the next step on one line, as the page shows them.
-pub(super) fn one_line(failure: &Failure) -> String {
-    failure.to_string().replacen("\n  ", ". ", 1)
 }
 
 pub(super) fn error(status: StatusCode, why: impl Into<String>) -> Response {

@@ -17,7 +17,7 @@ use super::{sampler::Sampler, skip};
 use crate::{
     base::failure::{Failure, Outcome},
     client::groups::reset::{self, Attempt, RETRY_PAUSE, Scope, WAIT_LIMIT},
-    cluster::browse::{Session, routes::one_line, session::lock},
+    cluster::browse::{Session, session::lock},
 };
 
 /// The most resets that wait at one time. Each has a thread.
@@ -180,7 +180,7 @@ impl Job {
                 Ok(Attempt::HasMembers(_)) => {
                     has_expired.then(|| ResetState::Failed(reset::never_empty(&plan.group).to_string()))
                 }
-                Err(failure) => (has_expired || is_final(&failure)).then(|| ResetState::Failed(one_line(&failure))),
+                Err(failure) => (has_expired || is_final(&failure)).then(|| ResetState::Failed(failure.one_line())),
             };
             if let Some(outcome) = outcome {
                 *lock(&self.state) = (outcome, Instant::now());
@@ -194,5 +194,5 @@ impl Job {
 
 /// Whether another attempt would fail in the same way, unlike one that failed because a broker was down.
 fn is_final(failure: &Failure) -> bool {
-    failure.code() == Failure::usage("").code() || failure.kafka_error.is_some_and(|error| !is_transient(error.code()))
+    failure.is_usage() || failure.kafka_error.is_some_and(|error| !is_transient(error.code()))
 }
