@@ -38,6 +38,21 @@ pub fn text(json: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
+/// Returns the brackets, braces, strings and other scalars of `json` in one pass, without commas and colons.
+pub fn tokens(json: &str) -> impl Iterator<Item = &str> {
+    let mut rest = json;
+    std::iter::from_fn(move || {
+        rest = rest.trim_start_matches(|it: char| it.is_ascii_whitespace() || matches!(it, ',' | ':'));
+        let length = match rest.as_bytes().first()? {
+            b'[' | b']' | b'{' | b'}' => 1,
+            _ => split_value(rest.as_bytes())?.0.len(),
+        };
+        let (token, after) = rest.split_at(length);
+        rest = after;
+        Some(token)
+    })
+}
+
 /// Splits off the first value, which is never empty.
 fn split_value(json: &[u8]) -> Option<(&[u8], &[u8])> {
     let json = json.trim_ascii_start();
@@ -50,7 +65,7 @@ fn split_value(json: &[u8]) -> Option<(&[u8], &[u8])> {
 }
 
 /// Returns the index after the string that opens at `start`.
-pub(crate) fn string_end(json: &[u8], start: usize) -> Option<usize> {
+pub fn string_end(json: &[u8], start: usize) -> Option<usize> {
     let mut at = start + 1;
     loop {
         at += memchr2(b'"', b'\\', json.get(at..)?)?;
@@ -62,7 +77,8 @@ pub(crate) fn string_end(json: &[u8], start: usize) -> Option<usize> {
 }
 
 fn container_end(json: &[u8]) -> Option<usize> {
-    let (mut at, mut depth) = (0, 0_usize);
+    let mut at = 0;
+    let mut depth = 0_usize;
     loop {
         match json.get(at)? {
             b'"' => at = string_end(json, at)? - 1,
@@ -77,7 +93,9 @@ fn container_end(json: &[u8]) -> Option<usize> {
 
 /// Indents `json`, which may be truncated.
 pub fn pretty(json: &str) -> String {
-    let (mut out, mut depth, mut rest) = (String::with_capacity(json.len() * 2), 0_usize, json);
+    let mut out = String::with_capacity(json.len() * 2);
+    let mut depth = 0_usize;
+    let mut rest = json;
     let new_line = |out: &mut String, depth: usize| {
         out.push('\n');
         out.extend(std::iter::repeat_n("  ", depth.min(MAX_INDENT)));
@@ -115,6 +133,12 @@ mod tests {
         let expected = "{\n  \"z\": 12345678901234567890.10,\n  \"a\\\"\": [\n    {\n      \"s\": \"]},é\\\\\"\n    },\n    \
                         []\n  ],\n  \"e\": {}\n}";
         assert_eq!(pretty(SAMPLE), expected);
+    }
+
+    #[test]
+    fn tokens_keep_digits_and_escapes() {
+        let expected = r#"{ "z" 12345678901234567890.10 "a\"" [ { "s" "]},é\\" } [ ] ] "e" { } }"#;
+        assert_eq!(tokens(SAMPLE).collect::<Vec<_>>().join(" "), expected);
     }
 
     #[test]
