@@ -18,13 +18,23 @@ pub struct CoordinatorRuntime<S: CoordinatorShard> {
     config: Arc<NodeConfig>,
     rng: fastrand::Rng,
     contexts: BTreeMap<i32, CoordinatorContext<S>>,
+    /// The partitions that are loading or waiting for their high watermark, in ascending order. The broker polls the
+    /// coordinator several times for each request of any kind, so a poll must not visit the idle partitions.
+    busy: Vec<i32>,
     timers: Timers<S::Timer>,
     effects: Vec<Effect<S>>,
 }
 
 impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     pub fn new(config: Arc<NodeConfig>, rng: fastrand::Rng) -> Self {
-        Self { config, rng, contexts: BTreeMap::new(), timers: Timers::default(), effects: Vec::new() }
+        Self {
+            config,
+            rng,
+            contexts: BTreeMap::new(),
+            busy: Vec::new(),
+            timers: Timers::default(),
+            effects: Vec::new(),
+        }
     }
 
     // --- Operations from the service ---
@@ -63,7 +73,9 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     /// Runs the operation `step` on the coordinator's state for each partition that this broker leads and has loaded
     /// (`scheduleWriteAllOperation`).
     pub fn serve_all(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut step: impl FnMut(&mut S, &mut Env<S>)) {
-        for partition in self.partitions(CoordinatorContext::is_active) {
+        let active = self.contexts().filter(|(_, context)| context.is_active());
+        let partitions: Vec<i32> = active.map(|(partition, _)| partition).collect();
+        for partition in partitions {
             self.with_context(ctx, image, partition, |context, env| step(&mut context.shard, env));
         }
     }
@@ -94,12 +106,14 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         let context = self.contexts.entry(partition);
         // If this broker was already the leader in an older epoch, its state is still valid.
         context.or_insert_with(|| CoordinatorContext::new(leader_epoch, start_offset, now)).leader_epoch = leader_epoch;
+        self.update_busy(partition);
     }
 
     /// Drops the coordinator's state and timers for `partition`, which this broker no longer leads. The partition's
     /// pending requests fail with NOT_COORDINATOR.
     pub fn resigned(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32) {
         let Some(context) = self.contexts.remove(&partition) else { return };
+        self.update_busy(partition);
         let mut unwritten = Vec::new();
         for effect in std::mem::take(&mut self.effects) {
             match effect {
@@ -114,7 +128,9 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Returns (partition, next offset to replay) for each partition whose log the coordinator is still loading.
     pub fn loading(&self) -> Vec<(i32, i64)> {
-        self.contexts().filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset))).collect()
+        self.busy_contexts()
+            .filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset)))
+            .collect()
     }
 
     /// Rebuilds the coordinator's state for a partition that is being loaded, by applying the next `batches` from the
@@ -138,7 +154,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     /// Returns the partitions of the coordinator's internal topic that have uncommitted writes. The broker must report
     /// each one's high watermark with `update_high_watermark`, so that the writes can complete.
     pub fn waiting(&self) -> Vec<i32> {
-        self.partitions(CoordinatorContext::is_waiting)
+        self.busy_partitions(CoordinatorContext::is_waiting)
     }
 
     pub fn update_high_watermark(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
@@ -152,9 +168,9 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        let writes = self.contexts.values().filter_map(CoordinatorContext::deadline);
+        let writes = self.busy_contexts().filter_map(|(_, context)| context.deadline());
         // A partition that is loading must be resumed immediately.
-        let loading = self.contexts.values().filter_map(|context| Some(context.loading()?.since));
+        let loading = self.busy_contexts().filter_map(|(_, context)| Some(context.loading()?.since));
         writes.chain(loading).chain(self.timers.deadline()).min()
     }
 
@@ -167,7 +183,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
             ctx.out.because(set_by);
             self.with_context(ctx, image, partition, |context, env| context.shard.timer_due(env, timer));
         }
-        for partition in self.partitions(|context| context.deadline().is_some_and(|at| at <= now)) {
+        for partition in self.busy_partitions(|context| context.deadline().is_some_and(|at| at <= now)) {
             self.with_context(ctx, image, partition, CoordinatorContext::expire_writes);
         }
         ctx.out.because(cause);
@@ -175,8 +191,24 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     // --- Helpers ---
 
-    fn partitions(&self, which: impl Fn(&CoordinatorContext<S>) -> bool) -> Vec<i32> {
-        self.contexts().filter(|(_, context)| which(context)).map(|(partition, _)| partition).collect()
+    fn busy_contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<S>)> {
+        self.busy.iter().map(|partition| (*partition, &self.contexts[partition]))
+    }
+
+    fn busy_partitions(&self, which: impl Fn(&CoordinatorContext<S>) -> bool) -> Vec<i32> {
+        self.busy_contexts().filter(|(_, context)| which(context)).map(|(partition, _)| partition).collect()
+    }
+
+    /// Adds `partition` to `busy`, or removes it. Every change to a context must be followed by this call.
+    fn update_busy(&mut self, partition: i32) {
+        let is_busy = self.contexts.get(&partition).is_some_and(|context| !context.is_active() || context.is_waiting());
+        match (self.busy.binary_search(&partition), is_busy) {
+            (Err(index), true) => self.busy.insert(index, partition),
+            (Ok(index), false) => {
+                self.busy.remove(index);
+            }
+            (Ok(_), true) | (Err(_), false) => {}
+        }
     }
 
     /// Calls `step` with the coordinator's state for `partition`, even if that state is still loading. Does nothing if
@@ -188,9 +220,10 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         partition: i32,
         step: impl FnOnce(&mut CoordinatorContext<S>, &mut Env<S>),
     ) {
-        let Self { config, rng, contexts, timers, effects } = self;
+        let Self { config, rng, contexts, timers, effects, .. } = self;
         if let Some(context) = contexts.get_mut(&partition) {
             step(context, &mut Env { ctx, image, config, rng, partition, timers, effects });
         }
+        self.update_busy(partition);
     }
 }
