@@ -110,6 +110,8 @@ pub struct BorrowedRecord<'a> {
 
 impl<'a> BorrowedRecord<'a> {
     /// Parses the record at the start of `bytes`. As in Kafka, any negative length means null, except for a header key.
+    // The validator in another crate calls this for every produced record, and the installed build has no LTO.
+    #[inline]
     pub fn parse(bytes: &'a [u8]) -> Result<Self, BatchError> {
         let mut rest = bytes;
         let body_len = read_varint(&mut rest).map_err(|error| match error {
@@ -124,6 +126,7 @@ impl<'a> BorrowedRecord<'a> {
 
     /// Parses a record from `body`, exactly the bytes after its length prefix. `len`, the size including the prefix, is
     /// only copied into the result.
+    #[inline]
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.
@@ -154,6 +157,7 @@ impl<'a> BorrowedRecord<'a> {
     }
 }
 
+#[inline]
 fn read_blob<'a>(bytes: &mut &'a [u8]) -> Result<Option<&'a [u8]>, BatchError> {
     const CUT: BatchError = BatchError::Record("cut short");
     let Ok(len) = usize::try_from(read_varint(bytes).map_err(|_| CUT)?) else { return Ok(None) };

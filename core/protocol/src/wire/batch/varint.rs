@@ -12,12 +12,14 @@ pub(super) enum VarintError {
 }
 
 /// Reads a signed varint of at most five bytes and advances past it. As in Kafka, bits above the 32nd are dropped.
+#[inline]
 pub(super) fn read_varint(bytes: &mut &[u8]) -> Result<i32, VarintError> {
     let raw = read_raw(bytes, 5)? as u32;
     Ok(((raw >> 1) as i32) ^ -((raw & 1) as i32))
 }
 
 /// Reads a signed 64-bit varint of at most ten bytes and advances past it.
+#[inline]
 pub(super) fn read_varlong(bytes: &mut &[u8]) -> Result<i64, VarintError> {
     let raw = read_raw(bytes, 10)?;
     Ok(((raw >> 1) as i64) ^ -((raw & 1) as i64))
@@ -29,20 +31,20 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     let (value, rest) = match *bytes {
         [low @ ..0x80, rest @ ..] => (u64::from(*low), rest),
         [low, high @ ..0x80, rest @ ..] => (u64::from(low & 0x7f) | u64::from(*high) << 7, rest),
-        _ => return read_long(bytes, longest),
+        _ => read_long(bytes, longest)?,
     };
     *bytes = rest;
     Ok(value)
 }
 
+/// Returns a varint of any length and the bytes after it. Taking the caller's slice by value lets it stay in registers.
 #[cold]
-fn read_long(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
+fn read_long(bytes: &[u8], longest: usize) -> Result<(u64, &[u8]), VarintError> {
     let mut value = 0_u64;
     for (i, &byte) in bytes.iter().take(longest).enumerate() {
         value |= u64::from(byte & 0x7f) << (7 * i);
         if byte & 0x80 == 0 {
-            *bytes = &bytes[i + 1..];
-            return Ok(value);
+            return Ok((value, &bytes[i + 1..]));
         }
     }
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
