@@ -2,6 +2,8 @@
 //!
 //! A run prints its summary however it ends: completed, failed or interrupted.
 
+mod pre_encoded;
+
 use std::{
     collections::VecDeque,
     time::{Duration, Instant},
@@ -84,6 +86,9 @@ pub(super) struct ProduceArgs {
     /// Stop if a record is not acknowledged within this time (delivery.timeout.ms)
     #[arg(long, default_value = "120s", value_name = "TIME", value_parser = duration_ms)]
     timeout: u64,
+    /// Encode one batch and send it repeatedly, without idempotence or retries, so that the client needs little CPU
+    #[arg(long, conflicts_with_all = ["rate", "keys", "linger"])]
+    pre_encoded: bool,
 }
 
 #[derive(Debug, Args)]
@@ -122,12 +127,20 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
     if load.records == 0 {
         return Err(Failure::usage("--records must be at least 1"));
     }
+    if let PerfCommand::Produce(args) = &command
+        && args.pre_encoded
+    {
+        pre_encoded::check(args)?;
+    }
     let bootstrap = load.bootstrap.target()?;
     consume::require(&bootstrap, &load.topic, &[])?;
     clients::block_on(async {
         let signals = &mut Signals::install()?;
         let mut meter = Meter::new(load.json);
         let (name, outcome) = match &command {
+            PerfCommand::Produce(args) if args.pre_encoded => {
+                ("produce", pre_encoded::produce(&bootstrap, args, &mut meter, signals).await)
+            }
             PerfCommand::Produce(args) => ("produce", produce(&bootstrap, args, &mut meter, signals).await),
             PerfCommand::Consume(args) => {
                 ("consume", until_signal(signals, consume(&bootstrap, args, &mut meter)).await)
@@ -182,9 +195,27 @@ impl Meter {
     }
 
     fn record_latency(&mut self, latency: Duration) {
+        self.record_latencies(latency, 1);
+    }
+
+    /// Records the same `latency` for a number of `records`.
+    fn record_latencies(&mut self, latency: Duration, records: u64) {
         let micros = latency.as_micros() as u64;
-        self.latency.saturating_record(micros);
-        self.recent.saturating_record(micros);
+        self.latency.saturating_record_n(micros, records);
+        self.recent.saturating_record_n(micros, records);
+    }
+
+    /// Records the outcome of every record of a `perf produce` run. Those that are not in `tally` were never sent.
+    fn record_outcomes(&mut self, args: &ProduceArgs, tally: &Tally) {
+        let Tally { delivered, failed, unconfirmed, .. } = *tally;
+        // With acks=0, the broker confirms nothing.
+        let stored = if args.acks == Acks::None { 0 } else { delivered };
+        self.outcomes = vec![
+            ("stored", stored),
+            ("failed", failed),
+            ("unconfirmed", unconfirmed + delivered - stored),
+            ("unsent", args.load.records - delivered - failed - unconfirmed),
+        ];
     }
 
     /// Restarts the clock, so that the run's preparation is not measured.
@@ -381,15 +412,7 @@ impl ProduceRun<'_> {
     fn conclude(mut self, sent: Outcome) -> Outcome {
         self.collect();
         self.tally.unconfirmed += self.producer.waiting();
-        let Tally { delivered, failed, unconfirmed, .. } = self.tally;
-        // With acks=0, the broker confirms nothing.
-        let stored = if self.args.acks == Acks::None { 0 } else { delivered };
-        self.meter.outcomes = vec![
-            ("stored", stored),
-            ("failed", failed),
-            ("unconfirmed", unconfirmed + delivered - stored),
-            ("unsent", self.args.load.records - delivered - failed - unconfirmed),
-        ];
+        self.meter.record_outcomes(self.args, &self.tally);
         sent?;
         let Some((_, error)) = &self.tally.first_error else { return Ok(()) };
         Err(self.producer.explain(Failure::new(format!("{}: {error}", self.tally.undelivered()))))

@@ -1,6 +1,7 @@
 //! A simple blocking client for any Kafka cluster, with one request in flight. The CLI's admin commands use it.
 
 mod connections;
+mod pipeline;
 pub(crate) mod read_only;
 mod secure;
 mod target;
@@ -35,6 +36,7 @@ use self::secure::Stream;
 pub use self::target::{Security, Target};
 pub(crate) use self::{
     connections::{Connections, no_result},
+    pipeline::Pipeline,
     target::{bootstrap_in, connector, login_of_jaas_file, token},
 };
 use crate::base::{
@@ -252,10 +254,20 @@ impl Client {
     /// Sends `request` in API version `version`, and blocks until the response arrives. Returns the undecoded response,
     /// without its size prefix.
     fn exchange<R: Request>(&mut self, version: i16, request: &R) -> Outcome<Bytes> {
-        if self.log_in_again_at.is_some_and(|at| Instant::now() >= at) {
+        if self.is_login_due() {
             self.log_in()?;
         }
-        self.correlation_id += 1;
+        self.write_request(version, request)?;
+        self.read_response(R::KEY)
+    }
+
+    fn is_login_due(&self) -> bool {
+        self.log_in_again_at.is_some_and(|at| Instant::now() >= at)
+    }
+
+    /// Sends `request` with the next correlation ID.
+    fn write_request<R: Request>(&mut self, version: i16, request: &R) -> Outcome {
+        self.correlation_id = self.correlation_id.wrapping_add(1);
         let what = || format!("{} did not respond to {}", self.to, R::KEY.name());
         let parts = frame::try_request_parts(version, self.correlation_id, self.security.client_id(), request)
             .map_err(|error| Failure::new(frame::encode_error_text::<R>(version, &error)))?;
@@ -273,8 +285,14 @@ impl Client {
             read_only::check(&cluster, &Bytes::copy_from_slice(&bytes[4..]))?;
         }
         self.is_broken = true;
+        self.stream.send(&bytes).map_err(read_error).doing(what)
+    }
+
+    /// Blocks until the next response arrives, which is to a request of the API `key`. Returns it undecoded, without
+    /// its size prefix.
+    fn read_response(&mut self, key: ApiKey) -> Outcome<Bytes> {
+        let what = || format!("{} did not respond to {}", self.to, key.name());
         let stream = &mut self.stream;
-        stream.send(&bytes).map_err(read_error).doing(what)?;
         let mut prefix = [0; 4];
         stream.read_exact(&mut prefix).map_err(read_error).doing(what)?;
         // A TLS alert begins with its type and the major version.
@@ -292,9 +310,14 @@ impl Client {
     }
 
     fn parse<R: Request>(&self, version: i16, response: &Bytes) -> Outcome<R::Response> {
+        self.parse_for::<R>(self.correlation_id, version, response)
+    }
+
+    /// Decodes the response to the request with the correlation ID `expected`.
+    fn parse_for<R: Request>(&self, expected: i32, version: i16, response: &Bytes) -> Outcome<R::Response> {
         let (correlation_id, response) = frame::parse_response::<R>(version, response)
             .doing(|| format!("cannot decode the response from {}", self.to))?;
-        if correlation_id != self.correlation_id {
+        if correlation_id != expected {
             return Err(Failure::new(format!("{} responded with the wrong correlation id", self.to)));
         }
         Ok(response)

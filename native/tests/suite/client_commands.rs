@@ -362,6 +362,44 @@ fn perf_accounts_for_every_record_and_names_the_cause() {
 }
 
 #[test]
+fn perf_stores_pre_encoded_batches_on_every_leader() {
+    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
+    let cli = Cli::of(&cluster);
+    cli.text("topics create t --partitions 3 --replication-factor 2");
+    // Each leader gets more requests than can be in flight, and the last batch is not full.
+    let summary = cli.json("perf produce t --pre-encoded --records 1003 --size 20 --batch-size 500");
+    assert_eq!(["records", "stored", "bytes"].map(|it| summary[it].as_u64().unwrap()), [1003, 1003, 20_060]);
+    let mut records = 0;
+    for partition in 0..3 {
+        let values = cli.text(&format!("consume t --exit --partition {partition}"));
+        assert!(values.lines().count() > 300, "partition {partition}: {values}");
+        assert!(values.lines().all(|value| value.len() == 20 && value.bytes().all(|it| it.is_ascii_lowercase())));
+        records += values.lines().count();
+    }
+    assert_eq!(records, 1003);
+}
+
+#[test]
+fn perf_counts_no_pre_encoded_batch_that_was_rejected() {
+    let cluster = cluster();
+    let cli = Cli::of(&cluster);
+    // A compacted topic rejects records without keys.
+    cli.text("topics create table --partitions 1 --config cleanup.policy=compact");
+    let output = cli.feed("perf produce table --pre-encoded --records 10000 --json", b"");
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let [records, stored, failed, unsent] =
+        ["records", "stored", "failed", "unsent"].map(|it| summary[it].as_u64().unwrap());
+    assert_eq!((output.status.code(), records, stored, failed + unsent), (Some(1), 0, 0, 10_000));
+    assert!(unsent > 0 && stderr(&output).contains("INVALID_RECORD"), "{}", stderr(&output));
+
+    for option in ["--rate 10", "--keys 2", "--linger 1", "--acks 0", "--batch-size 2000000"] {
+        let output = cli.feed(&format!("perf produce table --pre-encoded {option}"), b"");
+        assert_eq!(output.status.code(), Some(2), "{option}");
+        assert!(stderr(&output).contains("cannot be used with"), "{}", stderr(&output));
+    }
+}
+
+#[test]
 fn exported_offsets_are_restored_from_the_file() {
     let cluster = cluster();
     let cli = Cli::of(&cluster);

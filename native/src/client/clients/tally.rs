@@ -23,14 +23,18 @@ impl Tally {
                 self.delivered += records;
                 continue;
             };
-            let error = ErrorCode::from_code(code);
-            // A retriable error is final only because the producer stopped retrying.
-            let is_unknown = error.is_retriable() || error == ErrorCode::UnknownServerError;
-            *(if is_unknown { &mut self.unconfirmed } else { &mut self.failed }) += records;
+            self.add_undelivered(ErrorCode::from_code(code), records);
             if self.first_error.as_ref().is_none_or(|(first, _)| handle < *first) {
                 self.first_error = Some((handle, super::delivery_error(delivery, code)));
             }
         }
+    }
+
+    /// Counts `records` whose final result is `error`.
+    pub(crate) fn add_undelivered(&mut self, error: ErrorCode, records: u64) {
+        // A retriable error is final only because the producer stopped retrying.
+        let is_unknown = error.is_retriable() || error == ErrorCode::UnknownServerError;
+        *(if is_unknown { &mut self.unconfirmed } else { &mut self.failed }) += records;
     }
 
     /// Describes the records that were not delivered, as the start of an error message.
