@@ -11,6 +11,7 @@ mod cleaner;
 mod client;
 pub mod cluster;
 mod coordinator;
+mod floor;
 mod groups;
 mod metrics;
 mod modern_groups;
@@ -30,35 +31,42 @@ use std::path::Path;
 use anyhow::{Result, bail, ensure};
 use xshell::cmd;
 
+use self::Bench::{Printed, Recorded};
 use crate::{
     lab::{self, Build},
+    peer,
     results::Origin,
 };
 
-type Bench = fn(&Path) -> Result<()>;
+/// A benchmark, as a function of the `kafka-lab` binary.
+enum Bench {
+    Printed(fn(&Path) -> Result<()>),
+    /// Returns a table for the section of `docs/results/throughput.md` with this title.
+    Recorded(&'static str, fn(&Path) -> Result<String>),
+}
 
 /// All benchmarks by name, in the order in which they run.
 const ALL: &[(&str, Bench)] = &[
-    ("size", |_| size::size()),
-    ("sim", simulator::simulator),
+    ("size", Printed(|_| size::size())),
+    ("sim", Printed(simulator::simulator)),
     #[cfg(feature = "browser")]
-    ("scenes", browser::scenes::scenes),
+    ("scenes", Printed(browser::scenes::scenes)),
     #[cfg(feature = "browser")]
-    ("chromium", browser::page::chromium),
-    ("startup", startup::startup),
-    ("one", |binary| recorded("one", "One node", || throughput::throughput(binary, 1))),
-    ("three", |binary| recorded("three", "Three nodes", || throughput::throughput(binary, 3))),
-    ("groups", groups::groups),
-    ("modern-groups", modern_groups::modern_groups),
-    ("transactions", transactions::transactions),
-    ("coordinator", coordinator::coordinator),
-    ("security", |binary| recorded("security", "Security", || security::security(binary, &security::FULL))),
-    ("cleaner", cleaner::cleaner),
-    ("tiered", tiered::tiered),
-    ("metrics", metrics::metrics),
-    ("browse", browse::browse),
-    ("partitions", partitions::partitions),
-    ("partitions-large", partitions::large),
+    ("chromium", Printed(browser::page::chromium)),
+    ("startup", Printed(startup::startup)),
+    ("one", Recorded("One node", |binary| throughput::throughput(binary, 1))),
+    ("three", Recorded("Three nodes", |binary| throughput::throughput(binary, 3))),
+    ("groups", Printed(groups::groups)),
+    ("modern-groups", Printed(modern_groups::modern_groups)),
+    ("transactions", Printed(transactions::transactions)),
+    ("coordinator", Printed(coordinator::coordinator)),
+    ("security", Recorded("Security", |binary| security::security(binary, &security::FULL))),
+    ("cleaner", Printed(cleaner::cleaner)),
+    ("tiered", Printed(tiered::tiered)),
+    ("metrics", Printed(metrics::metrics)),
+    ("browse", Printed(browse::browse)),
+    ("partitions", Printed(partitions::partitions)),
+    ("partitions-large", Printed(partitions::large)),
 ];
 
 /// Runs the named benchmarks, or all of them. `--binary PATH` uses that kafka-lab binary instead of building one.
@@ -87,6 +95,8 @@ pub fn bench(args: &[String]) -> Result<()> {
     let is_named =
         |name: &str| names.iter().any(|selected| selected == name || (selected == "chromium" && name == "scenes"));
     let selected = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
+    // A result must not pass for that of the distributed build. The path means nothing on another machine.
+    let options = if binary.is_some() { " --binary PATH" } else { "" };
     // Only these benchmarks need the web page.
     let binary = if let Some(binary) = binary {
         binary.into()
@@ -98,15 +108,22 @@ pub fn bench(args: &[String]) -> Result<()> {
     if is_short {
         return security::security(&binary, &security::SHORT).map(drop);
     }
-    selected().try_for_each(|(_, bench)| bench(&binary))
+    selected().try_for_each(|(name, bench)| match bench {
+        Printed(run) => run(&binary),
+        Recorded(title, run) => record(&format!("bench {name}{options}"), title, &binary, *run),
+    })
 }
 
-/// Runs the benchmark `name`, and writes its table to the section `title` of `docs/results/throughput.md`.
-fn recorded(name: &str, title: &str, bench: impl FnOnce() -> Result<String>) -> Result<()> {
+/// Runs the benchmark of `cargo xtask COMMAND` on `binary`, and writes its table and the measured versions to the
+/// section `title` of `docs/results/throughput.md`.
+fn record(command: &str, title: &str, binary: &Path, run: fn(&Path) -> Result<String>) -> Result<()> {
     let origin = Origin::if_committed();
-    let table = bench()?;
+    let sh = xshell::Shell::new()?;
+    let version = cmd!(sh, "{binary} --version").quiet().read()?;
+    let table =
+        format!("The binary is `{version}`, and the reference is Apache Kafka {}.\n\n{}", peer::VERSION, run(binary)?);
     match origin {
-        Some(origin) => origin.record("throughput", title, &format!("bench {name}"), &table)?,
+        Some(origin) => origin.record("throughput", title, command, &table)?,
         None => print!("{table}"),
     }
     Ok(())

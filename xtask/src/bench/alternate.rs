@@ -98,9 +98,33 @@ impl Client<'_> {
     }
 }
 
-/// Creates the topic `load` as `admin`, produces and consumes `records` as `client`, and deletes the topic, so that no
-/// run pays for writing an earlier one to disk.
+/// Produces and consumes `records` as `client`, in a topic that `admin` creates and deletes.
 pub(super) fn produce_and_consume(system: &System, admin: &Client, client: &Client, records: u64) -> Result<Metrics> {
+    with_new_topic(system, admin, || {
+        client.perf("produce load --records 2000")?;
+        let produce = measure(system, client, "produce", records)?;
+        let consume = measure(system, client, "consume", records)?;
+        Ok(vec![
+            ("Produce, million records per second", produce.0),
+            ("Produce, CPU seconds per million records", produce.1),
+            ("Consume, million records per second", consume.0),
+            ("Consume, CPU seconds per million records", consume.1),
+        ])
+    })
+}
+
+/// Produces `records` in pre-encoded batches, with which the client takes little of the machine's CPU time.
+pub(super) fn produce_pre_encoded(system: &System, client: &Client, records: u64) -> Result<Metrics> {
+    with_new_topic(system, client, || {
+        client.perf("produce load --pre-encoded --records 2000")?;
+        let (rate, cpu) = measure(system, client, "produce --pre-encoded", records)?;
+        Ok(vec![("Produce, million records per second", rate), ("Produce, CPU seconds per million records", cpu)])
+    })
+}
+
+/// Creates the topic `load` as `admin`, calls `run`, and deletes the topic, so that no run pays for writing an earlier
+/// one to disk.
+fn with_new_topic(system: &System, admin: &Client, run: impl FnOnce() -> Result<Metrics>) -> Result<Metrics> {
     let replicas = system.pids.len().min(3);
     let create = format!("topics create load --partitions 6 --replication-factor {replicas}");
     // The deletion of the previous run's topic may not have finished.
@@ -108,22 +132,19 @@ pub(super) fn produce_and_consume(system: &System, admin: &Client, client: &Clie
     created.map_or_else(|| admin.run(&create), Ok)?;
     // Apache Kafka names a new partition's leader before that broker accepts records for it.
     std::thread::sleep(std::time::Duration::from_millis(700));
-    client.perf("produce load --records 2000")?;
-    let measure = |command: &str| -> Result<(f64, f64)> {
-        let before = cpu_seconds(&system.pids);
-        let rate = client.perf(&format!("{command} load --records {records}"))?["records_per_second"].as_f64();
-        Ok((rate.context("no rate")? / 1e6, (cpu_seconds(&system.pids) - before) / (records as f64 / 1e6)))
-    };
-    let (produce, consume) = (measure("produce")?, measure("consume")?);
+    let metrics = run()?;
     admin.run("topics delete load")?;
     // The other system's turn must not overlap with the deletion.
     std::thread::sleep(std::time::Duration::from_millis(500));
-    Ok(vec![
-        ("Produce, million records per second", produce.0),
-        ("Produce, CPU seconds per million records", produce.1),
-        ("Consume, million records per second", consume.0),
-        ("Consume, CPU seconds per million records", consume.1),
-    ])
+    Ok(metrics)
+}
+
+/// Runs `perf COMMAND` on the topic `load`. Returns the million records per second, and the CPU seconds of `system` per
+/// million records.
+fn measure(system: &System, client: &Client, command: &str, records: u64) -> Result<(f64, f64)> {
+    let before = cpu_seconds(&system.pids);
+    let rate = client.perf(&format!("{command} load --records {records}"))?["records_per_second"].as_f64();
+    Ok((rate.context("no rate")? / 1e6, (cpu_seconds(&system.pids) - before) / (records as f64 / 1e6)))
 }
 
 /// The broker setting with which Apache Kafka deletes a topic's files immediately, as Kafka Lab does.

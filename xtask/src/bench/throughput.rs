@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 use super::{
     alternate::{self, Client, DELETE_IMMEDIATELY, RUNS, System},
     cluster::{LabCluster, create_topic, wait_port},
+    floor,
     usage::rss_mib,
 };
 use crate::peer::{self, Peer};
@@ -38,6 +39,20 @@ pub fn throughput(binary: &Path, nodes: usize) -> Result<String> {
             ("From send to receive, one record at a time, median in ms", latency.context("no latency")?),
             ("Memory after the load, MiB", rss_mib(&system.pids)),
         ])
+    })?);
+    // A binary of an earlier release lacks the flag.
+    let help = Client { binary, options: Vec::new() }.run("perf produce --help")?;
+    if String::from_utf8_lossy(&help).contains("--pre-encoded") {
+        let run = |system: &System| alternate::produce_pre_encoded(system, &client(system), RECORDS);
+        for mut row in alternate::compare(&systems, run)? {
+            row[0] = format!("Pre-encoded: {}", row[0]);
+            rows.push(row);
+        }
+    }
+    rows.extend(alternate::in_turns(&systems, RUNS, |_| {
+        // Each node receives and writes every record.
+        let cpu = floor::cpu_seconds_per_million(RECORDS)? * nodes as f64;
+        Ok(vec![("Floor: from a socket to a file, CPU seconds per million records", cpu)])
     })?);
     Ok(alternate::print_table(&systems, rows))
 }
