@@ -6,7 +6,7 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::Value;
 
 use crate::{
-    page::Page,
+    page::{Page, axe_script},
     server::{Server, binary},
 };
 
@@ -109,12 +109,9 @@ async fn landmarks_and_names_of_the_contract() {
 
 /// Runs the axe-core accessibility checker on each visually distinct state of the page, in a wide and a narrow window.
 /// A full test run checks both colour themes at each width.
-///
-/// The test is skipped with a notice if the environment variable `AXE` is not set (see `cargo xtask test`).
 #[tokio::test]
 async fn axe_finds_nothing_serious() {
-    if std::env::var_os("AXE").is_none() {
-        println!("skipped: AXE names no axe.min.js");
+    if axe_script().is_none() {
         return;
     }
     let Some(server) = Server::serve() else { return };

@@ -35,7 +35,7 @@ mod stalled_group;
 mod topics;
 mod vary;
 
-/// Whether the browser tests should cover every lesson, window size and theme instead of a sample. True if the
+/// Whether the browser tests should cover every lesson, window size and theme instead of a fixed few. True if the
 /// environment variable `LAB_FULL` is set, as `cargo xtask test --full` does.
 fn is_full_run() -> bool {
     std::env::var_os("LAB_FULL").is_some()

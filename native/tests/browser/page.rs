@@ -14,6 +14,8 @@ use std::{
 use fantoccini::{Client, ClientBuilder, wd::WebDriverCompatibleCommand};
 use serde_json::{Value, json};
 
+use super::server::skip;
+
 #[path = "../support/ports.rs"]
 mod ports;
 
@@ -27,6 +29,16 @@ pub const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 fn wait_timeout() -> Duration {
     let seconds = std::env::var("PAGE_PATIENCE").ok();
     seconds.map_or(WAIT_TIMEOUT, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
+}
+
+/// Returns the source of axe-core, whose path is in the environment variable `AXE`. If that is not set, reports that the
+/// current test skips its accessibility checks.
+pub fn axe_script() -> Option<String> {
+    let Some(path) = std::env::var_os("AXE") else {
+        skip::missing_tool("axe-core");
+        return None;
+    };
+    Some(std::fs::read_to_string(path).expect("AXE is the path of axe.min.js"))
 }
 
 const ACTIVITY: &str = "(async () => { const seen = [], frame = requestAnimationFrame; \
@@ -341,16 +353,16 @@ impl Page {
     }
 
     /// Runs the axe-core accessibility checker on the current page, and returns its serious and critical findings.
-    /// Returns nothing unless the environment variable `AXE` holds the path of `axe.min.js`.
+    /// Without axe-core, reports a skip and returns nothing.
     pub async fn axe_violations(&self) -> Vec<String> {
-        let Some(axe) = std::env::var_os("AXE").and_then(|path| std::fs::read_to_string(path).ok()) else {
-            return Vec::new();
-        };
+        let Some(axe) = axe_script() else { return Vec::new() };
         self.wait_until_idle().await;
         if self.eval("typeof axe").await == "undefined" {
             self.eval(&axe).await;
         }
-        let run = "axe.run().then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact)) \
+        // Every rule still runs. `resultTypes` only keeps axe from describing each element that passed.
+        let run = "axe.run(document, { resultTypes: ['violations'] }) \
+            .then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact)) \
             .map(v => v.id + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 120)).join(' | ')))";
         let found = self.eval(run).await;
         found.as_array().into_iter().flatten().map(ToString::to_string).collect()

@@ -1,47 +1,43 @@
 //! Lessons walked by keyboard with the primary button, in the simulator and on a live cluster.
 //!
-//! A run walks a sample. `LESSON=NAME,NAME` walks those lessons at both widths, and a full run walks all.
+//! A run walks a fixed list. `LESSON=NAME,NAME` walks those lessons at both widths, and a full run walks all.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
-use lab_lessons::{FOLDERS, LIST};
+use lab_lessons::LIST;
 
 use crate::{
     learner::{GOALS, Learner, bounds, set_speed},
     page::Page,
-    server::Server,
+    server::{Server, skip},
 };
 
 const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 
-/// The lessons of the most common scenes. A default test run works through one of them at each window width.
-const LESSONS: [&str; 6] =
-    ["keys", "kill-the-leader", "stop-the-world", "kill-the-controller", "last-value", "paid-twice"];
+/// The lessons that are walked on a desktop unless this is a full run. With `ON_A_PHONE`, they cover four common scenes.
+const ON_A_DESKTOP: &[&str] = &["stop-the-world", "last-value"];
+const ON_A_PHONE: &[&str] = &["kill-the-leader", "paid-twice"];
 
-/// Returns the lessons to test at the first or second window width (`parity` 0 or 1). By default, that is one of
-/// `LESSONS` and one other lesson, both picked by hashing the lesson texts. The environment variable `LESSON` or a full
-/// test run overrides this.
-fn lessons(parity: usize) -> Vec<String> {
-    let mut all: Vec<&str> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name).collect();
+/// Returns the lessons to walk: those `listed`, unless the environment variable `LESSON` or a full test run selects
+/// others.
+fn lessons(listed: &[&str]) -> Vec<String> {
+    let all: Vec<String> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name.to_owned()).collect();
     match std::env::var("LESSON") {
-        Ok(names) if names != "all" => return names.split(',').map(String::from).collect(),
+        Ok(names) if names != "all" => names.split(',').map(String::from).collect(),
         Err(_) if !crate::is_full_run() => {
-            let mut hasher = DefaultHasher::new();
-            FOLDERS.iter().for_each(|folder| (parity, folder.lesson, folder.words).hash(&mut hasher));
-            all.retain(|name| !LESSONS.contains(name));
-            let other = all[hasher.finish() as usize % all.len()];
-            all = vec![LESSONS[hasher.finish() as usize % (LESSONS.len() / 2) * 2 + parity], other];
+            for name in listed {
+                assert!(all.iter().any(|known| known == name), "there is no lesson {name} to walk");
+            }
+            skip::unavailable(&format!("--full for {} other lessons", all.len() - listed.len()));
+            listed.iter().map(ToString::to_string).collect()
         }
-        _ => {}
+        _ => all,
     }
-    all.into_iter().map(String::from).collect()
 }
 
-async fn walk_lessons(width: u32, height: u32, parity: usize) {
+async fn walk_lessons(width: u32, height: u32, listed: &[&str]) {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), width, height).await;
     let mut problems = Vec::new();
-    for name in lessons(parity) {
+    for name in lessons(listed) {
         println!("{name}, {width} pixels wide");
         page.goto(&server.url(&format!("/#lesson={name}"))).await;
         problems.extend(Learner::begin(&page, &name, width).await.walk().await);
@@ -52,12 +48,12 @@ async fn walk_lessons(width: u32, height: u32, parity: usize) {
 
 #[tokio::test]
 async fn lessons_are_walked_on_a_desktop() {
-    walk_lessons(1440, 900, 0).await;
+    walk_lessons(1440, 900, ON_A_DESKTOP).await;
 }
 
 #[tokio::test]
 async fn lessons_are_walked_on_a_phone() {
-    walk_lessons(390, 844, 1).await;
+    walk_lessons(390, 844, ON_A_PHONE).await;
 }
 
 /// Script that logs the key, value and position of an in-flight record each time it is rendered, until the record

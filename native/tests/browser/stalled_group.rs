@@ -31,7 +31,7 @@ async fn the_blocking_record_is_found_and_skipped() {
     recover(&server, server.bootstrap.as_deref().unwrap(), &kafka).await;
 }
 
-/// A module of its own, so that the default run always samples the test above.
+/// The same test against Apache Kafka.
 mod apache_kafka {
     use super::{Kafka, Server, recover, skip, start_broker};
 

@@ -5,7 +5,7 @@ use std::fs::File;
 use crate::{
     page::Page,
     palette::{Colour, Image, Palette, TRANSPARENT},
-    server::Server,
+    server::{Server, skip},
 };
 
 pub const CLOCK: &str = include_str!("clock.js");
@@ -17,7 +17,7 @@ const LEADER: &str = "+document.querySelector('[aria-label=\"Partition orders-0\
 
 #[tokio::test]
 async fn record_the_home_page() {
-    let Ok(file) = std::env::var("ANIMATION") else { return println!("skipped: this is `cargo xtask animation`") };
+    let Ok(file) = std::env::var("ANIMATION") else { return skip::unavailable("`cargo xtask animation`") };
     let server = Server::serve().expect("the animation is recorded in Chromium");
     let page = Page::open(&server.url("/#course"), WIDTH, 900).await;
     page.before_each_load(CLOCK).await;

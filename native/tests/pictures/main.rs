@@ -17,7 +17,7 @@ use std::{fs::File, path::Path};
 
 use page::Page;
 use palette::{Colour, Image, Palette, distance};
-use server::Server;
+use server::{Server, skip};
 
 /// The largest difference in a red, green or blue value, out of 255, at which a screenshot's pixel still matches the
 /// reference picture.
@@ -59,7 +59,7 @@ const SCREENS: &[Screen] = &[
 
 #[tokio::test]
 async fn screens_match_their_pictures() {
-    let Ok(mode) = std::env::var("PICTURES") else { return println!("skipped: this is `cargo xtask pictures`") };
+    let Ok(mode) = std::env::var("PICTURES") else { return skip::unavailable("`cargo xtask pictures`") };
     let server = Server::serve().expect("pictures are taken by Chromium");
     let mut others = Vec::new();
     for (name, (width, height), look, address, acts) in SCREENS.iter().copied() {

@@ -15,7 +15,7 @@ const FILE_VARIABLE: &str = "LAB_SKIPPED";
 #[track_caller]
 pub fn missing_tool(tool: &str) {
     let must_run = env::var("CI").is_ok_and(|ci| ci == "true") && env::var_os(FILE_VARIABLE).is_none();
-    assert!(!must_run, "this test needs {tool}, and CI may not skip it. `cargo xtask test` installs the tools.");
+    assert!(!must_run, "this test needs {tool}, and CI may not skip it. `cargo xtask tools` installs the tools.");
     report(tool, "tool");
 }
 
