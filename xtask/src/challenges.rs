@@ -22,11 +22,14 @@ use self::{
     programs::{Language, Program},
 };
 use crate::{
-    commit, interrupt,
+    interrupt,
     lab::{self, Build},
     results::Origin,
-    tools::{self, which},
+    tools::which,
 };
+
+/// The trial of `kafka-lab chaos` that the test stage runs without `--full`. Most others take minutes on a busy machine.
+const STAGE_TRIAL: &str = "spring-retry/as-it-is";
 
 const USAGE: &str = "\
 cargo xtask challenges [NAME[/PROGRAM]]... [OPTIONS]
@@ -36,7 +39,7 @@ cargo xtask challenges [NAME[/PROGRAM]]... [OPTIONS]
   --start N       the first seed (default: 1)
   --jobs N        the number of runs at a time (default: three for each core)
   --quick         grade a wrong program only in the round that it must fail
-  --sample        the programs, the chaos trial and the seed that the test stage chooses for this commit
+  --sample        the programs in xtask/challenges/stage-list.txt and one chaos trial, as the test stage runs them
   --short-list    two or three right and three wrong programs of each challenge, from xtask/challenges/short-list.txt
   --init          check a `challenge init` project of each language instead, with its own commands
   --chaos         run `kafka-lab chaos` on the example applications instead; NAME is an example
@@ -123,52 +126,69 @@ pub(crate) fn challenges(args: &[String]) -> Result<()> {
     interrupt::check()
 }
 
-/// Runs the test stage: the commit's sample, or every suite if `is_full`. Returns the executables that are missing,
-/// whose languages it left out.
-pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Vec<&'static str>> {
+/// What the test stage was able to grade on this machine.
+pub(crate) struct Coverage {
+    pub has_run: bool,
+    /// The executables that are missing, whose languages the stage left out.
+    pub missing_tools: Vec<&'static str>,
+}
+
+/// Runs the test stage: its fixed list, or every suite if `is_full`.
+pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Coverage> {
     let missing = |language: &Language| language.tools().iter().copied().filter(|tool| which(tool).is_none());
     let languages: Vec<Language> = Language::ALL.into_iter().filter(|it| missing(it).next().is_none()).collect();
+    let missing_tools = Language::ALL.iter().flat_map(missing).collect();
+    if languages.is_empty() {
+        return Ok(Coverage { has_run: false, missing_tools });
+    }
     let suites: &[Suite] =
         if is_full { &[Suite::Challenges, Suite::Projects, Suite::Chaos] } else { &[Suite::Challenges] };
     for &suite in suites.iter().filter(|suite| **suite != Suite::Chaos || languages.contains(&Language::Java)) {
         let options = Options { suite, is_sample: !is_full, ..Options::parse(&[])? };
         summary::ensure_expected(&run(&options, binary, &languages)?)?;
     }
-    Ok(Language::ALL.iter().flat_map(missing).collect())
+    Ok(Coverage { has_run: true, missing_tools })
+}
+
+/// Returns the checks that the test stage leaves to `--full`, as (number, kind).
+pub(crate) fn left_to_full() -> Result<[(usize, &'static str); 3]> {
+    Ok([
+        (programs::all()?.len() - programs::stage_list()?.len(), "other programs"),
+        (chaos::trials(&[])?.len() - 1, "other chaos trials"),
+        (Language::ALL.len(), "starter projects"),
+    ])
 }
 
 fn run(options: &Options, binary: &Path, languages: &[Language]) -> Result<Vec<grade::Outcome>> {
-    let commit = commit::current(&tools::shell()?)?;
+    let is_stage = options.is_sample && options.filters.is_empty();
     let selected = || -> Result<Vec<Program>> {
-        // Clients have races of their own, so the sample takes only programs whose verdict has held over many seeds.
-        let is_short = options.is_sample && options.filters.is_empty();
-        let filters = if is_short { programs::short_list()? } else { options.filters.clone() };
+        let filters = if is_stage { programs::stage_list()? } else { options.filters.clone() };
         let mut programs = programs::select(programs::all()?, &filters)?;
         programs.retain(|program| languages.contains(&program.language));
-        Ok(if options.is_sample { programs::sample(programs, &commit) } else { programs })
+        Ok(programs)
     };
     let scratch = tempfile::tempdir()?;
     let jobs = match options.suite {
-        Suite::Challenges if options.is_sample && options.filters.is_empty() && languages.contains(&Language::Java) => {
+        Suite::Challenges if is_stage && languages.contains(&Language::Java) => {
             // The trial takes longest, so it starts first.
-            let mut jobs = chaos::jobs(chaos::sample(chaos::trials(&[])?, &commit))?;
+            let mut jobs = chaos::jobs(chaos::trials(&[STAGE_TRIAL.into()])?)?;
             jobs.extend(prepare(binary, selected()?)?);
             jobs
         }
         Suite::Challenges => {
-            // Mixing the challenges spreads the load of those that have three brokers.
+            // The order of the programs' names mixes the challenges, which spreads the load of those that have three brokers.
             let mut jobs = prepare(binary, selected()?)?;
-            jobs.sort_by_cached_key(|job| commit::rank(&job.name(), &commit));
+            jobs.sort_by(|a, b| a.program.cmp(&b.program));
             jobs
         }
-        Suite::Projects => projects::jobs(binary, &selected()?, &commit, scratch.path())?,
+        Suite::Projects => projects::jobs(binary, &selected()?, scratch.path())?,
         Suite::Chaos => chaos::jobs(chaos::trials(&options.filters)?)?,
     };
     if options.only_lists {
         jobs.iter().for_each(|job| println!("{}\n  {}", job.name(), job.command.join(" ")));
         return Ok(Vec::new());
     }
-    let start = options.start.unwrap_or(if options.is_sample { commit::rank("seed", &commit) % 1_000_000 } else { 1 });
+    let start = options.start.unwrap_or(1);
     let outcomes = grade::Campaign::new(binary.into(), options)?.run(&jobs, start..start + options.seeds)?;
     println!("\n{}", summary::table(&outcomes));
     Ok(outcomes)

@@ -4,7 +4,6 @@ mod avro;
 mod bench;
 mod cargo;
 mod challenges;
-mod commit;
 mod compare;
 mod compat;
 mod dist;
@@ -41,7 +40,10 @@ cargo xtask lab [--check] [--http HOST:PORT]   build and serve the page; a reloa
 cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
 cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist (--site: only the site; --check: test the archive; --check-install: test cargo install)
-cargo xtask test [STAGE]... [--full]           run every check (or the named stages); --full: all seeds and lessons, not a sample
+cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
+cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
+cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the summary to docs/results)
+cargo xtask test STAGE... [--full]             run only the named stages
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them
 cargo xtask animation                          record the home page into docs/home.png, the README's animation
 cargo xtask tools                              install missing tools

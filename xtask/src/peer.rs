@@ -226,15 +226,19 @@ mod tests {
     #[test]
     fn maven_projects_use_the_reference_release() {
         let sh = crate::tools::shell().unwrap();
-        let poms = xshell::cmd!(sh, "git ls-files *pom.xml").quiet().read().unwrap();
+        let files = crate::tidy::files(&crate::root()).unwrap();
         let mut checked = 0;
-        for pom in poms.lines() {
+        for pom in files.iter().filter(|file| file.to_string_lossy().ends_with("pom.xml")) {
             let text = sh.read_file(pom).unwrap();
             let expected = if text.contains(">connect-file<") { CONNECTORS_VERSION } else { VERSION };
             for dependency in text.split("<groupId>org.apache.kafka</groupId>").skip(1) {
                 let dependency = dependency.split("</dependency>").next().unwrap();
                 let is_managed = !dependency.contains("<version>");
-                assert!(is_managed || dependency.contains(&format!(">{expected}<")), "{pom} does not use {expected}");
+                assert!(
+                    is_managed || dependency.contains(&format!(">{expected}<")),
+                    "{} does not use {expected}",
+                    pom.display()
+                );
                 checked += 1;
             }
         }

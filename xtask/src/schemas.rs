@@ -21,6 +21,9 @@ use crate::{
     tools::{print_status, which},
 };
 
+/// The description of everything that [`compare`] checks.
+pub const ALL_CHECKS: &str = "the schemas and configuration keys";
+
 /// The Apache Kafka jars whose JSON message schemas Kafka Lab implements.
 const JARS: [&str; 6] = [
     "kafka-clients",
@@ -38,10 +41,10 @@ const RENAMED: [(&str, &str); 1] = [("generation_id", "generation_id_or_member_e
 /// `args` may hold the directory of Kafka's jars.
 ///
 /// Returns `None` if everything was checked. If the jars or Java are missing, returns a description of the checks that
-/// were skipped.
+/// were skipped, which is [`ALL_CHECKS`] if none ran.
 pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     let Some(jars) = find_jars(args.first().map(Path::new))? else {
-        return Ok(Some("the schemas and configuration keys"));
+        return Ok(Some(ALL_CHECKS));
     };
     let kafka = read_jars(&jars)?;
     let sh = Shell::new()?;

@@ -1,14 +1,16 @@
 //! Runs of the simulation fuzzer, on all cores and with all assertions: the test stage, and the long campaign
 //! `cargo xtask swarm`.
 
-use std::path::Path;
+use std::{
+    hash::{DefaultHasher, Hash, Hasher},
+    path::Path,
+};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use xshell::{Shell, cmd};
 
 use crate::{
-    commit,
     lab::{self, Build},
     results::{self, Origin},
     tools,
@@ -69,7 +71,8 @@ pub fn swarm(args: &[String]) -> Result<()> {
 
 /// The `fuzz` stage of `cargo xtask test`.
 pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
-    let commit = commit::current(sh)?;
+    // A source tree without git has no commit, and always tries the same seeds.
+    let commit = cmd!(sh, "git rev-parse HEAD").quiet().ignore_stderr().read().unwrap_or_default();
     for (family, seeds) in FAMILIES {
         for range in ranges(family, if is_full { seeds } else { seeds.div_ceil(DIVISOR) }, &commit) {
             fuzz(sh, &Build::Checked.binary(), family, range)?;
@@ -82,7 +85,9 @@ pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
 /// between commits. The others depend on the `commit`, so that each commit tries new ones.
 fn ranges(family: &str, seeds: u64, commit: &str) -> [(u64, u64); 2] {
     let fixed = seeds.div_ceil(5);
-    [(0, fixed), (fixed + commit::rank(family, commit) % 1_000_000_000, seeds - fixed)]
+    let mut hasher = DefaultHasher::new();
+    (family, commit).hash(&mut hasher);
+    [(0, fixed), (fixed + hasher.finish() % 1_000_000_000, seeds - fixed)]
 }
 
 fn fuzz(sh: &Shell, binary: &Path, scenario: &str, (start, seeds): (u64, u64)) -> Result<()> {

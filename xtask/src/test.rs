@@ -1,131 +1,208 @@
-//! `cargo xtask test`: runs the stages, then prints the duration of each and the checks that were skipped.
+//! `cargo xtask test`: the table of stages, and the order in which they run.
+//!
+//! Which tests run depends only on the command line. The commit decides nothing but the fuzzer's seeds.
 
-mod sample;
+mod native;
 mod skips;
 mod stages;
+mod summary;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use xshell::{Shell, cmd};
 use xtask_page::page::{self, Profile};
 
-use self::skips::Skip;
+use self::{
+    Phase::{Background, First, Last, RealTime},
+    Set::{Extended, Full, Quick},
+    skips::Skip,
+    summary::Report,
+};
 use crate::{
     cargo, compat, invariants,
     lab::{self, Build},
+    results::Origin,
     tidy,
     tools::{self, Tools, print_status},
-    zoo,
 };
 
-/// One stage of `cargo xtask test`, as (name, function that runs it). The function returns the checks that it had to
-/// skip.
-type Stage = (&'static str, fn(&Shell) -> Result<Vec<Skip>>);
-
-/// The test stages that run first, each of which keeps all CPU cores busy. They are ordered so that mistakes are found
-/// as cheaply as possible.
-const FIRST: &[Stage] = &[
-    ("format", stages::format),
-    ("tidy", |_| complete(tidy::tidy())),
-    ("invariants", |_| complete(invariants::check())),
-    // Also builds the binary's libraries in parallel.
-    ("page", stages::page),
-    ("binary", |sh| complete(lab::build_binary(sh, Build::Checked))),
-    ("core", stages::core),
-    ("zoo", |_| complete(zoo::sample())),
-    ("schemas", stages::schemas),
-    ("snippets", stages::snippets),
-    ("frameworks", stages::frameworks),
+/// Every stage. Within a phase they run in this order, which finds mistakes as cheaply as possible.
+const STAGES: &[Stage] = &[
+    stage("format", Quick, First, stages::format),
+    stage("tidy", Quick, First, |_| complete(tidy::tidy())),
+    stage("invariants", Quick, First, |_| complete(invariants::check())),
+    // Also builds the binary, in parallel.
+    stage("page", Extended, First, stages::page),
+    stage("binary", Quick, First, |sh| complete(lab::build_binary(sh, Build::Checked))),
+    stage("core", Quick, First, stages::core),
+    stage("zoo", Extended, First, stages::zoo),
+    stage("schemas", Extended, First, stages::schemas),
+    stage("snippets", Extended, First, stages::snippets),
+    stage("frameworks", Full, First, stages::frameworks),
+    stage("cluster", Quick, RealTime, |sh| complete(native::cluster(sh))),
+    stage("native", Extended, RealTime, |sh| complete(native::remaining(sh))),
+    stage("examples", Extended, RealTime, stages::examples),
+    stage("challenges", Extended, RealTime, stages::challenges),
+    stage("browser", Extended, RealTime, stages::browser),
+    // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
+    stage("lint", Extended, Background, stages::lint),
+    stage("fuzz", Quick, Background, stages::fuzz),
+    stage("lessons", Quick, Background, stages::lessons),
+    stage("clippy", Extended, Background, stages::clippy),
+    stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
+    stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
+    stage("web", Extended, Background, stages::web),
+    stage("macos", Full, Background, stages::macos),
+    // Needs free ports, and the test runner that `web` installs.
+    stage("wasm", Extended, Last, stages::wasm),
+    stage("lab", Extended, Last, stages::lab),
 ];
 
-/// The test stages that run real clusters and wait in real time, which leaves CPU cores idle. They run one at a time,
-/// so that they do not compete for ports.
-const REAL_TIME: &[Stage] = &[
-    ("native", stages::native),
-    ("examples", stages::examples),
-    ("challenges", stages::challenges),
-    ("browser", stages::browser),
-];
-
-/// The test stages that run at the same time as the [`REAL_TIME`] stages, on the CPU cores that those leave idle. They
-/// run at the lowest priority, so they must not depend on timing.
-const BACKGROUND: &[Stage] = &[
-    // First, because it also installs and compiles the client libraries that `challenges` needs.
-    ("lint", stages::lint),
-    ("fuzz", stages::fuzz),
-    ("lessons", stages::lessons),
-    ("clippy", stages::clippy),
-    ("docs", stages::docs),
-    ("compat", |_| complete(compat::check(&Build::Checked.binary()))),
-    ("web", stages::web),
-    ("macos", stages::macos),
-];
-
-/// The test stages that run after all others have finished. The `wasm` stage must wait because it needs free ports and
-/// the test runner that the `web` stage installs.
-const LAST: &[Stage] = &[
-    ("wasm", stages::wasm),
-    ("lab", |sh| complete(lab::check_page(&Build::Checked.binary()).and_then(|()| lab::check_server(sh)))),
-];
-
-/// The environment variable that `cargo xtask test --full` sets. It makes the tests cover every seed, lesson, window
-/// size and theme instead of a sample. The tests in `native` read it too.
+/// The environment variable that `cargo xtask test --full` sets. It makes the stages and their tests cover every
+/// mutation, program, lesson, window size and theme instead of a fixed list.
 const FULL: &str = "LAB_FULL";
 
-/// The result of one stage of `cargo xtask test`: its duration, the checks that it skipped, and whether it passed.
-struct Report {
+struct Stage {
     name: &'static str,
-    time: Duration,
-    skips: Vec<Skip>,
-    result: Result<()>,
+    set: Set,
+    phase: Phase,
+    run: Check,
 }
 
-/// The state of one run of `cargo xtask test`: its command-line options, and which external tools are available.
-struct Run<'a> {
-    /// The names of the test stages selected on the command line. If the list is empty, all stages run.
+/// The function that runs a stage. It returns the checks that it skipped.
+type Check = fn(&Shell) -> Result<Vec<Skip>>;
+
+/// The command that runs a stage. `--full` runs all three sets, and a stage that is named runs whatever its set.
+#[derive(Clone, Copy, PartialEq)]
+enum Set {
+    /// `cargo xtask test`, which needs only Rust and installs nothing.
+    Quick,
+    /// `cargo xtask test --extended`, which CI runs after the quick set.
+    Extended,
+    /// Only `cargo xtask test --full`.
+    Full,
+}
+
+/// When a stage runs.
+#[derive(Clone, Copy, PartialEq)]
+enum Phase {
+    /// Before the others, one at a time, because each keeps all CPU cores busy.
+    First,
+    /// One at a time, so that their real clusters do not compete for ports. They wait in real time, which leaves CPU
+    /// cores idle.
+    RealTime,
+    /// Beside the real-time stages and at the lowest priority, so these must not depend on timing.
+    Background,
+    /// After all others have finished.
+    Last,
+}
+
+const fn stage(name: &'static str, set: Set, phase: Phase, run: Check) -> Stage {
+    Stage { name, set, phase, run }
+}
+
+/// The command line of `cargo xtask test`.
+struct Options<'a> {
+    /// The stages that were named. If there are none, `set` selects the stages.
     names: Vec<&'a str>,
-    is_full: bool,
+    set: Set,
+    records: bool,
+}
+
+impl<'a> Options<'a> {
+    fn parse(args: &'a [String]) -> Result<Self> {
+        let mut options = Self { names: Vec::new(), set: Quick, records: false };
+        for arg in args {
+            match arg.as_str() {
+                "--extended" | "--full" if options.set != Quick => bail!("give only one of --extended and --full"),
+                "--extended" => options.set = Extended,
+                "--full" => options.set = Full,
+                "--record" => options.records = true,
+                name if STAGES.iter().any(|stage| stage.name == name) => options.names.push(name),
+                unknown => {
+                    let known: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
+                    bail!("unknown stage {unknown}; choose from {}", known.join(", "));
+                }
+            }
+        }
+        ensure!(options.set != Extended || options.names.is_empty(), "give either --extended or the names of stages");
+        let is_complete = options.set == Full && options.names.is_empty();
+        ensure!(is_complete || !options.records, "--record needs --full, and no names of stages");
+        Ok(options)
+    }
+
+    fn selects(&self, stage: &Stage) -> bool {
+        if self.names.is_empty() { self.set == Full || self.set == stage.set } else { self.names.contains(&stage.name) }
+    }
+}
+
+/// One run of `cargo xtask test`: its options, and which external tools are available.
+struct Run<'a> {
+    options: &'a Options<'a>,
     tools: Tools,
 }
 
-/// Runs `cargo xtask test`: the test stages named in `args`, or all stages if it names none. With `--full` in `args`,
-/// the stages test everything instead of a sample.
+/// Runs `cargo xtask test` with the arguments `args`.
 pub fn test(args: &[String]) -> Result<()> {
-    let names: Vec<&str> = args.iter().map(String::as_str).filter(|arg| *arg != "--full").collect();
-    let known: Vec<&str> = [FIRST, REAL_TIME, BACKGROUND, LAST].concat().iter().map(|(name, _)| *name).collect();
-    if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
-        bail!("unknown stage {unknown}; choose from {}", known.join(", "));
-    }
+    let options = Options::parse(args)?;
+    let origin = options.records.then(Origin::now).transpose()?;
     let started = Instant::now();
-    let run = Run { is_full: names.len() < args.len(), names, tools: tools::ensure_all()? };
-    let mut reports = vec![Report { name: "tools", time: started.elapsed(), skips: Vec::new(), result: Ok(()) }];
-    reports.extend(run.in_order(FIRST));
-    let have_passed = |reports: &[Report]| reports.iter().all(|report| report.result.is_ok());
-    if have_passed(&reports) {
-        std::thread::scope(|scope| {
-            let background = scope.spawn(|| run.in_order(BACKGROUND));
-            reports.extend(run.in_order(REAL_TIME));
-            reports.extend(background.join().expect("a stage returns its errors"));
-        });
+    let needs_tools = STAGES.iter().any(|stage| options.selects(stage) && stage.set != Quick);
+    let tools = if needs_tools { tools::ensure_all()? } else { Tools { unavailable: Vec::new() } };
+    if needs_tools {
+        println!("preparing the tools took {:.1} s", started.elapsed().as_secs_f64());
     }
-    if have_passed(&reports) {
-        reports.extend(run.in_order(LAST));
+    let mut reports = Run { options: &options, tools }.all_phases();
+    let is_whole_set = options.names.is_empty();
+    if is_whole_set && options.set == Extended {
+        reports.extend(names(Full).into_iter().map(Report::left_to_full));
     }
-    summarize(reports, started.elapsed())
+    let total = started.elapsed();
+    summary::print(&reports, total)?;
+    if is_whole_set && options.set == Quick {
+        let [extended, full] = [Extended, Full].map(|set| names(set).join(", "));
+        println!("not run: {extended} (`cargo xtask test --extended`); {full} (`cargo xtask test --full`)");
+    }
+    match origin {
+        Some(origin) => origin.record("tests", "Stages", "test --full --record", &summary::markdown(&reports, total)),
+        None => Ok(()),
+    }
+}
+
+/// Returns the names of the stages in `set`.
+fn names(set: Set) -> Vec<&'static str> {
+    STAGES.iter().filter(|stage| stage.set == set).map(|stage| stage.name).collect()
 }
 
 impl Run<'_> {
-    /// Runs those of `stages` that the command line selected, in order, stopping after the first failure. Returns a
-    /// report for each stage that ran.
-    fn in_order(&self, stages: &[Stage]) -> Vec<Report> {
-        let mut reports: Vec<Report> = Vec::new();
-        for stage @ (name, _) in stages.iter().filter(|(name, _)| self.names.is_empty() || self.names.contains(name)) {
-            print_status(name);
-            let (begun, mut skips) = (Instant::now(), Vec::new());
+    /// Runs the selected stages, and returns a report for each that ran. After a failure, no further phase starts.
+    fn all_phases(&self) -> Vec<Report> {
+        let has_failure = |reports: &[Report]| reports.iter().any(|report| report.result.is_err());
+        let mut reports = self.phase(First);
+        if !has_failure(&reports) {
+            std::thread::scope(|scope| {
+                let background = scope.spawn(|| self.phase(Background));
+                reports.extend(self.phase(RealTime));
+                reports.extend(background.join().expect("a stage returns its errors"));
+            });
+        }
+        if !has_failure(&reports) {
+            reports.extend(self.phase(Last));
+        }
+        reports
+    }
+
+    /// Runs the selected stages of `phase` in order, and stops after the first failure.
+    fn phase(&self, phase: Phase) -> Vec<Report> {
+        let mut reports = Vec::new();
+        for stage in STAGES.iter().filter(|stage| stage.phase == phase && self.options.selects(stage)) {
+            print_status(stage.name);
+            let begun = Instant::now();
+            let mut skips = Vec::new();
             let result = self.stage(stage, &mut skips);
             let has_failed = result.is_err();
-            reports.push(Report { name, time: begun.elapsed(), skips, result });
+            reports.push(Report { name: stage.name, time: begun.elapsed(), skips, result });
             if has_failed {
                 break;
             }
@@ -133,15 +210,16 @@ impl Run<'_> {
         reports
     }
 
-    /// Runs one test stage, and appends the checks that the stage or its tests skipped to `skips`. In CI, also fails if
-    /// a check was skipped for lack of a tool that could have been installed.
-    fn stage(&self, (_, run): &Stage, skips: &mut Vec<Skip>) -> Result<()> {
-        let (sh, file) = (tools::shell()?, tempfile::NamedTempFile::new()?);
+    /// Runs one stage, and appends the checks that the stage or its tests skipped to `skips`. In CI, also fails if a
+    /// check was skipped for lack of a tool that could have been installed.
+    fn stage(&self, stage: &Stage, skips: &mut Vec<Skip>) -> Result<()> {
+        let sh = tools::shell()?;
+        let file = tempfile::NamedTempFile::new()?;
         sh.set_var(skips::FILE_VARIABLE, file.path());
-        if self.is_full {
+        if self.options.set == Full {
             sh.set_var(FULL, "1");
         }
-        let result = run(&sh);
+        let result = (stage.run)(&sh);
         skips.extend(skips::read(file.path())?);
         skips.extend(result?);
         skips.sort();
@@ -150,26 +228,9 @@ impl Run<'_> {
     }
 }
 
-/// Converts a test stage's `result` into the usual form, a list of skipped checks. The list is always empty.
+/// Converts the `result` of a stage that skips nothing itself into the usual form, a list of skipped checks.
 fn complete<T>(result: Result<T>) -> Result<Vec<Skip>> {
     result.map(|_| Vec::new())
-}
-
-/// Prints each test stage's duration and skipped checks. If any stage failed, returns an error that combines their
-/// errors.
-fn summarize(reports: Vec<Report>, total: Duration) -> Result<()> {
-    let (mut errors, mut skipped) = (Vec::new(), 0);
-    for Report { name, time, skips, result } in reports {
-        println!("{name:<12} {:>7.1} s  {}", time.as_secs_f64(), if result.is_err() { "FAILED" } else { "" });
-        skips.iter().for_each(|skip| println!("    {skip}"));
-        skipped += skips.len();
-        errors.extend(result.err().map(|error| format!("stage {name}: {error:#}")));
-    }
-    if !errors.is_empty() {
-        bail!(errors.join("\n"));
-    }
-    println!("all stages passed in {:.0} s, with {skipped} check(s) skipped", total.as_secs_f64());
-    Ok(())
 }
 
 /// Runs `cargo xtask pictures`, which compares screenshots of the web page with the reference pictures, or replaces
@@ -197,4 +258,27 @@ fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     page::build(&sh, Profile::Quick)?;
     let test = cmd!(sh, "cargo test").args(cargo::HOST).args(["--test", "pictures", "--", "--nocapture", filter]);
     Ok(test.env(variable, value).quiet().run()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn selected(line: &str) -> Result<Vec<&'static str>> {
+        let args: Vec<String> = line.split_whitespace().map(String::from).collect();
+        let options = Options::parse(&args)?;
+        Ok(STAGES.iter().filter(|stage| options.selects(stage)).map(|stage| stage.name).collect())
+    }
+
+    #[test]
+    fn the_command_line_selects_a_set_or_the_named_stages() {
+        assert_eq!(selected("").unwrap(), names(Quick));
+        assert_eq!(selected("--extended").unwrap(), names(Extended));
+        assert_eq!(selected("--full --record").unwrap().len(), STAGES.len());
+        assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
+        assert_eq!(selected("native --full").unwrap(), ["native"]);
+        for line in ["nothing", "--record", "--full --record core", "--extended core", "--extended --full"] {
+            assert!(selected(line).is_err(), "{line}");
+        }
+    }
 }

@@ -11,7 +11,7 @@ use anyhow::{Result, bail, ensure};
 pub fn tidy() -> Result<()> {
     let mut complaints = Vec::new();
     let files = files(&crate::root())?;
-    ensure!(!files.is_empty(), "git lists no files");
+    ensure!(!files.is_empty(), "found no source files");
     let mut tuples = Vec::new();
     for file in files {
         let Ok(text) = std::fs::read_to_string(crate::root().join(&file)) else { continue };
@@ -22,14 +22,38 @@ pub fn tidy() -> Result<()> {
     if complaints.is_empty() { Ok(()) } else { bail!("tidy:\n  {}", complaints.join("\n  ")) }
 }
 
-/// Returns the files that git tracks, and the untracked files that it does not ignore.
+/// Returns the files that git tracks, and the untracked files that it does not ignore. Without git, returns every file
+/// outside the directories of generated files.
 pub fn files(root: &Path) -> Result<Vec<PathBuf>> {
+    if !root.join(".git").exists() || crate::tools::which("git").is_none() {
+        return files_below(root, Path::new(""));
+    }
     let out = std::process::Command::new("git")
         .args(["ls-files", "--cached", "--others", "--exclude-standard"])
         .current_dir(root)
         .output()?;
     ensure!(out.status.success(), "git ls-files failed: {}", String::from_utf8_lossy(&out.stderr));
     Ok(String::from_utf8_lossy(&out.stdout).lines().map(PathBuf::from).filter(|f| root.join(f).is_file()).collect())
+}
+
+/// Returns the files below `directory`. It and the results are relative to `root`.
+fn files_below(root: &Path, directory: &Path) -> Result<Vec<PathBuf>> {
+    const GENERATED: [&str; 6] = [".git", ".pytest_cache", ".ruff_cache", "__pycache__", "node_modules", "target"];
+    let mut files = Vec::new();
+    for entry in std::fs::read_dir(root.join(directory))? {
+        let entry = entry?;
+        if GENERATED.iter().any(|name| entry.file_name() == *name) {
+            continue;
+        }
+        let path = directory.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            files.extend(files_below(root, &path)?);
+        } else {
+            files.push(path);
+        }
+    }
+    files.sort();
+    Ok(files)
 }
 
 /// Returns a file's text without its trailing test module.

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
-pub use xtask_page::tools::{WASM, has_target, print_status, shell};
-use xtask_page::tools::{cargo_home, ensure_target, home};
+pub use xtask_page::tools::{WASM, ensure_target, print_status, shell};
+use xtask_page::tools::{cargo_home, home};
 
 pub const MACOS: &str = "aarch64-apple-darwin";
 /// The accessibility checker that the browser tests run in the page.
-pub const AXE: &str = "axe-core";
+const AXE: &str = "axe-core";
 /// The name under which `Tools::unavailable` lists Apache Kafka's jars. They are unavailable if Java or Maven is
 /// missing; otherwise `peer::jars` downloads them on first use.
 pub const KAFKA_JARS: &str = "Kafka's jars";
@@ -70,7 +70,6 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
 pub fn ensure_all() -> Result<Tools> {
     let (sh, mut tools) = (shell()?, Tools { unavailable: Vec::new() });
     ensure_target(&sh, WASM)?;
-    tools.record(&[MACOS], ensure_target(&sh, MACOS));
     let (missing, packages): (Vec<_>, Vec<_>) = PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
     if !missing.is_empty() {
         tools.record(&missing, apt_install(&sh, &packages));

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
-    cargo, commit,
+    cargo,
     lab::{self, Build},
     results::{self, Origin},
 };
@@ -223,8 +223,18 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("FetchBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
 ];
 
-/// The number of bugs that `cargo xtask test` injects. The commit chooses them.
-const SAMPLE: usize = 8;
+/// The bugs that the `zoo` stage injects without `--full`. Each is in another component, and is detected within
+/// seconds. The last one is detected by a test instead of the fuzzer.
+const STAGE: [&str; 8] = [
+    "CommitWithoutMajority",
+    "FencedInIsr",
+    "RetryAckedEarly",
+    "AbortedValueCounts",
+    "AssignedBeforeRevoked",
+    "OpenTransactionRead",
+    "UnfinishedCopyKept",
+    "RetryBehindNewer",
+];
 
 /// A bug that mutation testing can inject, as listed by `kafka-lab zoo`: its name, component and description.
 struct Bug {
@@ -264,11 +274,7 @@ impl fmt::Display for Detector {
 pub fn zoo(names: &[String]) -> Result<()> {
     let program = build()?;
     let all = bugs(&program)?;
-    if let Some(unknown) = names.iter().find(|name| all.iter().all(|bug| bug.name != **name)) {
-        let known: Vec<&str> = all.iter().map(|bug| bug.name.as_str()).collect();
-        bail!("unknown bug {unknown}; choose from {}", known.join(", "));
-    }
-    let chosen: Vec<&Bug> = all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect();
+    let chosen = select(&all, names)?;
     let origin = if names.is_empty() { Origin::if_committed() } else { None };
     let hunts = detect_all(&program, &chosen, SEEDS)?;
     if let Some(origin) = origin {
@@ -277,14 +283,25 @@ pub fn zoo(names: &[String]) -> Result<()> {
     ensure_all_detected(&chosen, &hunts)
 }
 
-/// Runs mutation testing on a sample of the bugs, as a stage of `cargo xtask test`. The commit chooses the sample, so
-/// that successive commits cover every bug.
-pub fn sample() -> Result<()> {
-    let commit = commit::current(&shell()?)?;
-    let mut names: Vec<String> = bugs(&build()?)?.into_iter().map(|bug| bug.name).collect();
-    names.sort_by_cached_key(|name| commit::rank(name, &commit));
-    names.truncate(SAMPLE);
-    zoo(&names).with_context(|| format!("repeat with `cargo xtask zoo {}`", names.join(" ")))
+/// Runs the `zoo` stage of `cargo xtask test`: the bugs in [`STAGE`], or all if `is_full`. Returns the number of bugs
+/// that it left out.
+pub fn stage(is_full: bool) -> Result<usize> {
+    let program = build()?;
+    let all = bugs(&program)?;
+    let names = if is_full { Vec::new() } else { STAGE.map(String::from).to_vec() };
+    let chosen = select(&all, &names).context("update STAGE in xtask/src/zoo.rs")?;
+    let hunts = detect_all(&program, &chosen, SEEDS)?;
+    ensure_all_detected(&chosen, &hunts).context("repeat with `cargo xtask zoo BUG`")?;
+    Ok(all.len() - chosen.len())
+}
+
+/// Returns the bugs with these `names`, or `all` if there are no names.
+fn select<'a>(all: &'a [Bug], names: &[String]) -> Result<Vec<&'a Bug>> {
+    if let Some(unknown) = names.iter().find(|name| all.iter().all(|bug| bug.name != **name)) {
+        let known: Vec<&str> = all.iter().map(|bug| bug.name.as_str()).collect();
+        bail!("unknown bug {unknown}; choose from {}", known.join(", "));
+    }
+    Ok(all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect())
 }
 
 fn shell() -> Result<Shell> {

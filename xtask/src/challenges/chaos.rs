@@ -11,10 +11,7 @@ use super::{
     grade::Job,
     programs::Expected,
 };
-use crate::{
-    commit::rank,
-    tools::{self, print_status},
-};
+use crate::tools::{self, print_status};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -45,12 +42,6 @@ pub(super) fn trials(filters: &[String]) -> Result<Vec<Trial>> {
     });
     ensure!(!trials.is_empty(), "no trial matches. Write EXAMPLE[/NAME], as in spring-retry.");
     Ok(trials)
-}
-
-/// Keeps one trial without options, chosen by the `commit`. The others take minutes on a busy machine.
-pub(super) fn sample(mut trials: Vec<Trial>, commit: &str) -> Vec<Trial> {
-    trials.retain(|trial| trial.options.is_empty());
-    trials.into_iter().min_by_key(|it| rank(&format!("{}/{}", it.example, it.name), commit)).into_iter().collect()
 }
 
 pub(super) fn jobs(trials: Vec<Trial>) -> Result<Vec<Job>> {

@@ -9,8 +9,6 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::commit::rank;
-
 const STARTERS: &str = "xtask/challenges/starters.toml";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -186,16 +184,18 @@ pub(super) fn select(mut programs: Vec<Program>, filters: &[String]) -> Result<V
 
 /// Returns the filters for two or three right and three wrong programs of each challenge.
 pub(super) fn short_list() -> Result<Vec<String>> {
-    let list = fs::read_to_string(crate::root().join("xtask/challenges/short-list.txt"))?;
-    Ok(list.split_whitespace().map(String::from).collect())
+    read_list("short-list.txt")
 }
 
-/// Keeps one right and one wrong program of each challenge, chosen by the `commit`.
-pub(super) fn sample(mut programs: Vec<Program>, commit: &str) -> Vec<Program> {
-    let class = |program: &Program| (program.challenge.clone(), program.expected != Expected::Passes);
-    programs.sort_by_cached_key(|it| (class(it), rank(&format!("{}/{}", it.challenge, it.name), commit)));
-    programs.dedup_by_key(|program| class(program));
-    programs
+/// Returns the filters for the programs that the test stage grades without `--full`: one right and one wrong program of
+/// each challenge. Clients have races of their own, so all are from the short list, whose verdicts held over many seeds.
+pub(super) fn stage_list() -> Result<Vec<String>> {
+    read_list("stage-list.txt")
+}
+
+fn read_list(name: &str) -> Result<Vec<String>> {
+    let list = fs::read_to_string(crate::root().join("xtask/challenges").join(name))?;
+    Ok(list.split_whitespace().map(String::from).collect())
 }
 
 #[cfg(test)]
@@ -230,12 +230,13 @@ mod tests {
     }
 
     #[test]
-    fn each_sample_covers_every_challenge_and_commits_cover_the_short_list() {
-        let challenges: BTreeSet<_> = all().unwrap().into_iter().map(|program| program.challenge).collect();
-        let all = select(all().unwrap(), &short_list().unwrap()).unwrap();
-        assert_eq!(sample(all.clone(), "a").len(), 2 * challenges.len());
-        let sampled = (0..300).flat_map(|commit| names(&sample(all.clone(), &commit.to_string())));
-        assert_eq!(sampled.collect::<BTreeSet<_>>().len(), all.len());
+    fn the_stage_grades_a_right_and_a_wrong_program_of_every_challenge_from_the_short_list() {
+        let class = |program: &Program| (program.challenge.clone(), program.expected == Expected::Passes);
+        let short = select(all().unwrap(), &short_list().unwrap()).unwrap();
+        let stage = select(short, &stage_list().unwrap()).unwrap();
+        assert_eq!(stage.len(), stage_list().unwrap().len());
+        let classes = |programs: &[Program]| programs.iter().map(class).collect::<BTreeSet<_>>();
+        assert_eq!(classes(&stage), classes(&all().unwrap()));
     }
 
     #[test]

@@ -10,10 +10,7 @@ use super::{
     grade::Job,
     programs::{Language, Program},
 };
-use crate::{
-    commit::rank,
-    tools::{self, print_status},
-};
+use crate::tools::{self, print_status};
 
 /// The commands in `lessons/challenges/starters/LANGUAGE/starter.toml`.
 #[derive(Deserialize)]
@@ -22,12 +19,10 @@ struct Commands {
     run: String,
 }
 
-/// Sets up one project of each language in `scratch`. The `commit` chooses its challenge among the starters in `programs`.
-pub(super) fn jobs(binary: &Path, programs: &[Program], commit: &str, scratch: &Path) -> Result<Vec<Job>> {
-    let chosen = Language::ALL.into_iter().filter_map(|language| {
-        let starters = programs.iter().filter(|program| program.is_starter() && program.language == language);
-        starters.min_by_key(|program| rank(&format!("{}/{}", program.challenge, program.name), commit))
-    });
+/// Sets up one project of each language in `scratch`, from the first starter in `programs` that has the language.
+pub(super) fn jobs(binary: &Path, programs: &[Program], scratch: &Path) -> Result<Vec<Job>> {
+    let starter = |language| programs.iter().find(|program| program.is_starter() && program.language == language);
+    let chosen = Language::ALL.into_iter().filter_map(starter);
     let jobs = chosen.map(|starter| set_up(binary, starter, scratch)).collect::<Result<Vec<_>>>()?;
     ensure!(!jobs.is_empty(), "--init needs a starter, but none is selected");
     Ok(jobs)

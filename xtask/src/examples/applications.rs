@@ -84,7 +84,8 @@ pub fn examples(args: &[String]) -> Result<()> {
     selected.iter().try_for_each(|application| application.check(&sh, &binary))
 }
 
-fn select(args: &[String]) -> Result<Vec<&'static Application>> {
+/// Returns the application that `args` names, or all if it names none.
+pub fn select(args: &[String]) -> Result<Vec<&'static Application>> {
     let names = APPLICATIONS.map(|application| application.name).join(", ");
     match args {
         [] => Ok(APPLICATIONS.iter().collect()),

@@ -1,5 +1,5 @@
-//! Checks that did not run because something is missing. The summary names each one, and CI rejects those whose tool
-//! could have been installed.
+//! Checks that did not run, because something is missing or because only `--full` runs them. The summary names each
+//! one, and CI rejects those whose tool could have been installed.
 
 use std::{fmt, path::Path};
 
@@ -10,6 +10,9 @@ use crate::tools::Tools;
 /// The environment variable that holds the path of the file to which tests append the checks that they skip (see
 /// `native/tests/support/skip.rs`).
 pub(super) const FILE_VARIABLE: &str = "LAB_SKIPPED";
+
+/// The check that a stage reports as skipped if it did nothing. The summary then does not count the stage as passed.
+pub(super) const WHOLE_STAGE: &str = "the whole stage";
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Skip {
@@ -23,6 +26,19 @@ pub(super) struct Skip {
 impl Skip {
     pub(super) fn missing_tool(check: &str, tool: &str) -> Self {
         Self { check: check.into(), needs: tool.into(), is_tool: true }
+    }
+
+    /// Returns the skip of a check that `needs` something that xtask cannot install.
+    pub(super) fn unavailable(check: &str, needs: &str) -> Self {
+        Self { check: check.into(), needs: needs.into(), is_tool: false }
+    }
+
+    pub(super) fn left_to_full(check: &str) -> Self {
+        Self::unavailable(check, "--full")
+    }
+
+    pub(super) fn is_whole_stage(&self) -> bool {
+        self.check == WHOLE_STAGE
     }
 }
 

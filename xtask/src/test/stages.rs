@@ -3,13 +3,27 @@
 use anyhow::{Result, bail};
 use xshell::{Cmd, Shell, cmd};
 
-use super::{FULL, sample, skips::Skip};
+use super::{
+    FULL,
+    skips::{Skip, WHOLE_STAGE},
+};
 use crate::{
     cargo, challenges, examples, frameworks,
     lab::{self, Build},
-    lint, peer, recording, schemas, snippets, swarm,
-    tools::{self, which},
+    lint, recording, schemas, snippets, swarm,
+    tools::{self, print_status, which},
+    zoo,
 };
+
+/// The example application that the `examples` stage runs without `--full`. The `challenges` stage runs the Spring one.
+const APPLICATION: &str = "streams-word-count";
+
+/// The only unit test that runs another program, which is git.
+const GIT_TEST: &str = "results::tests::a_changed_checkout_has_no_origin";
+
+fn is_full(sh: &Shell) -> bool {
+    sh.var_os(FULL).is_some()
+}
 
 pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
     cmd!(sh, "cargo fmt --all --check").quiet().run()?;
@@ -31,21 +45,25 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
 
 /// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
-    swarm::stage(sh, sh.var_os(FULL).is_some())?;
+    swarm::stage(sh, is_full(sh))?;
     Ok(Vec::new())
 }
 
+/// Solves every lesson in the simulator, and checks its questions.
 pub(super) fn lessons(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
-    let effort = ["--seeds", "2", "--moments", "4"];
-    if sh.var_os(FULL).is_some() {
-        cmd!(sh, "nice -n 19 {binary} lesson check {effort...}").run()?;
-        return Ok(Vec::new());
-    }
-    for name in sample::lessons(sh)? {
-        cmd!(sh, "nice -n 19 {binary} lesson check {name} {effort...}").quiet().run()?;
-    }
+    let seeds = if is_full(sh) { "2" } else { "1" };
+    cmd!(sh, "nice -n 19 {binary} lesson check --seeds {seeds} --moments 4").run()?;
     Ok(Vec::new())
+}
+
+pub(super) fn zoo(sh: &Shell) -> Result<Vec<Skip>> {
+    Ok(left_to_full(zoo::stage(is_full(sh))?, "other mutations").into_iter().collect())
+}
+
+/// Returns the one skip that stands for `count` checks that only `--full` runs, if there are any.
+fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
+    (count > 0).then(|| Skip::left_to_full(&format!("{count} {checks}")))
 }
 
 /// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
@@ -58,12 +76,17 @@ pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     cargo::test_checked(sh).arg("--doc").run()?;
     // Test the tasks alone, as they were built: with other packages their dependencies would get different features
     // and be recompiled.
-    cmd!(sh, "cargo test --package xtask --package xtask-page").quiet().run()?;
+    let tasks = cmd!(sh, "cargo test --package xtask --package xtask-page").quiet();
+    if which("git").is_none() {
+        tasks.args(["--", "--skip", GIT_TEST]).run()?;
+        return Ok(vec![Skip::unavailable(GIT_TEST, "git")]);
+    }
+    tasks.run()?;
     Ok(Vec::new())
 }
 
 /// Returns the names of a package's integration tests, if any.
-fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result<Vec<String>> {
+pub(super) fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result<Vec<String>> {
     let directory = package.join("tests");
     if !sh.path_exists(package.join("Cargo.toml")) || !sh.path_exists(&directory) {
         return Ok(Vec::new());
@@ -73,26 +96,24 @@ fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result<Vec<String
     Ok(paths.iter().filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect())
 }
 
-fn test_flags(names: &[String]) -> impl Iterator<Item = String> {
+pub(super) fn test_flags(names: &[String]) -> impl Iterator<Item = String> {
     names.iter().map(|name| format!("--test={name}"))
 }
 
 pub(super) fn schemas(_: &Shell) -> Result<Vec<Skip>> {
-    Ok(schemas::compare(&[])?.map(|skipped| Skip::missing_tool(skipped, tools::KAFKA_JARS)).into_iter().collect())
+    let Some(skipped) = schemas::compare(&[])? else { return Ok(Vec::new()) };
+    let check = if skipped == schemas::ALL_CHECKS { WHOLE_STAGE } else { skipped };
+    Ok(vec![Skip::missing_tool(check, tools::KAFKA_JARS)])
 }
 
 pub(super) fn snippets(_: &Shell) -> Result<Vec<Skip>> {
     let has_run = snippets::check(&Build::Checked.binary())?;
-    Ok(if has_run { Vec::new() } else { missing("the lessons' Java", &["java", "javac", "mvn"]) })
+    Ok(if has_run { Vec::new() } else { missing(WHOLE_STAGE, &["java", "javac", "mvn"]) })
 }
 
-/// Runs the real Java frameworks and Apache Avro, but only with `--full`. The `core` stage compares the lab with their
-/// recorded output.
-pub(super) fn frameworks(sh: &Shell) -> Result<Vec<Skip>> {
-    if sh.var_os(FULL).is_none() {
-        return Ok(Vec::new());
-    }
-    let skips = missing("the comparison with the Java frameworks", &["java", "javac", "mvn"]);
+/// Runs the real Java frameworks and Apache Avro. The `core` stage compares the lab with their recorded output.
+pub(super) fn frameworks(_: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing(WHOLE_STAGE, &["java", "javac", "mvn"]);
     if skips.is_empty() {
         frameworks::frameworks(&[])?;
         crate::avro::avro(&[])?;
@@ -106,83 +127,92 @@ fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
     programs.iter().filter(|name| which(name).is_none()).map(|name| Skip::missing_tool(check, name)).collect()
 }
 
-/// Runs the `native` package's integration tests, which start real processes on the loopback interface. Always returns
-/// an empty list, because these tests report skipped checks in a file instead.
-pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
-    peer::jars()?;
-    peer::connector_jars()?;
-    let mut names = integration_tests(sh, "native".as_ref())?;
-    names.retain(|name| name != "browser" && name != "pictures");
-    cargo::test_checked(sh).args(test_flags(&names)).env("KAFKA_LAB", Build::Checked.binary()).run()?;
-    Ok(Vec::new())
+/// Runs `check` if all `programs` are installed, and returns whether it ran. Otherwise adds the skips of the check
+/// `name` to `skips`.
+fn run_or_skip(
+    name: &str,
+    programs: &[&str],
+    skips: &mut Vec<Skip>,
+    check: impl FnOnce() -> Result<()>,
+) -> Result<bool> {
+    let missing = missing(name, programs);
+    if !missing.is_empty() {
+        skips.extend(missing);
+        return Ok(false);
+    }
+    check()?;
+    Ok(true)
+}
+
+/// Marks the stage as skipped in `skips` unless at least one of its checks `has_run`.
+fn skipped_unless(has_run: bool, mut skips: Vec<Skip>) -> Vec<Skip> {
+    if !has_run {
+        skips.push(Skip::unavailable(WHOLE_STAGE, "the tools of at least one check"));
+    }
+    skips
 }
 
 pub(super) fn examples(sh: &Shell) -> Result<Vec<Skip>> {
+    let binary = Build::Checked.binary();
     let mut skips = Vec::new();
+    let mut has_run = false;
     for (name, programs, check) in examples::CHECKS {
-        let missing = missing(name, programs);
-        if missing.is_empty() {
-            check(sh, &Build::Checked.binary())?;
-        }
-        skips.extend(missing);
+        has_run |= run_or_skip(name, programs, &mut skips, || check(sh, &binary))?;
     }
-    let all = &examples::applications::APPLICATIONS;
-    let applications = if sh.var_os(FULL).is_some() { all } else { sample::application(sh, all)? };
-    for application in applications {
-        let missing = missing(&format!("the example {}", application.name), application.programs);
-        if missing.is_empty() {
-            application.check(sh, &Build::Checked.binary())?;
-        }
-        skips.extend(missing);
+    let names = if is_full(sh) { Vec::new() } else { vec![APPLICATION.to_owned()] };
+    let applications = examples::applications::select(&names)?;
+    for application in &applications {
+        let name = format!("the example {}", application.name);
+        has_run |= run_or_skip(&name, application.programs, &mut skips, || application.check(sh, &binary))?;
     }
-    Ok(skips)
+    let others = examples::applications::APPLICATIONS.len() - applications.len();
+    skips.extend(left_to_full(others, "other example applications"));
+    Ok(skipped_unless(has_run, skips))
 }
 
 pub(super) fn challenges(sh: &Shell) -> Result<Vec<Skip>> {
-    let lacking = challenges::stage(&Build::Checked.binary(), sh.var_os(FULL).is_some())?;
-    Ok(missing("some of the challenges' programs", &lacking))
+    let coverage = challenges::stage(&Build::Checked.binary(), is_full(sh))?;
+    let mut skips = missing("some of the challenges' programs", &coverage.missing_tools);
+    if !is_full(sh) {
+        for (count, checks) in challenges::left_to_full()? {
+            skips.extend(left_to_full(count, checks));
+        }
+    }
+    Ok(skipped_unless(coverage.has_run, skips))
 }
 
 pub(super) fn lint(sh: &Shell) -> Result<Vec<Skip>> {
     let mut skips = Vec::new();
+    let mut has_run = false;
     for (name, programs, check) in lint::CHECKS {
-        let missing = missing(&format!("the {name} lint"), programs);
-        if missing.is_empty() {
-            check(sh)?;
-        }
-        skips.extend(missing);
+        has_run |= run_or_skip(&format!("the {name} lint"), programs, &mut skips, || check(sh))?;
+    }
+    Ok(skipped_unless(has_run, skips))
+}
+
+/// Tests the page in Chromium, locating elements by role and name. Without axe-core, each test that uses it reports a
+/// skip.
+pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing(WHOLE_STAGE, &["chromium", "chromedriver"]);
+    if skips.is_empty() {
+        let axe = Some(tools::axe_script()).filter(|script| script.is_file());
+        let test = cargo::test_checked(sh).arg("--test=browser").env("KAFKA_LAB", Build::Checked.binary());
+        test.envs(axe.iter().map(|script| ("AXE", script))).run()?;
     }
     Ok(skips)
 }
 
-/// Tests the page in Chromium, locating elements by role and name.
-pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
-    let skips = missing("the browser tests", &["chromium", "chromedriver"]);
-    if !skips.is_empty() {
-        return Ok(skips);
-    }
-    let axe = Some(tools::axe_script()).filter(|script| script.is_file());
-    let test = || cargo::test_checked(sh).args(["--test=browser", "--"]).env("KAFKA_LAB", Build::Checked.binary());
-    let names = match sh.var_os(FULL) {
-        Some(_) => Vec::new(),
-        None => sample::browser_tests(sh, &test().arg("--list").read()?)?,
-    };
-    test().arg("--exact").args(names).envs(axe.iter().map(|script| ("AXE", script))).run()?;
-    Ok(if axe.is_some() { Vec::new() } else { vec![Skip::missing_tool("the accessibility checks", tools::AXE)] })
-}
-
-/// Renders the libraries' documentation, but only with `--full`. The `compat` stage reports the same warnings.
-pub(super) fn docs(sh: &Shell) -> Result<Vec<Skip>> {
-    if sh.var_os(FULL).is_some() {
-        cargo::doc(sh).run()?;
-    }
+/// Checks that the binary and `cargo xtask lab` serve the page.
+pub(super) fn lab(sh: &Shell) -> Result<Vec<Skip>> {
+    lab::check_page(&Build::Checked.binary())?;
+    lab::check_server(sh)?;
     Ok(Vec::new())
 }
 
 /// Runs the web page's unit tests as WASM under Node. Rendering is not covered here, because the `browser` stage tests
 /// it.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
-    let skips = missing("the page's unit tests", &["node"]);
+    let skips = missing(WHOLE_STAGE, &["node"]);
     if skips.is_empty() {
         test_wasm(sh)?.args(["--bin", "lab-web"]).run()?;
     }
@@ -192,7 +222,7 @@ pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
 /// Checks in Node.js that the WASM build behaves like the native build. It runs the same scripted simulations, and
 /// replays a saved simulation and the recorded inputs of real nodes.
 pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
-    let skips = missing("the comparison of WASM and native hashes", &["node"]);
+    let skips = missing(WHOLE_STAGE, &["node"]);
     if !skips.is_empty() {
         return Ok(skips);
     }
@@ -218,13 +248,11 @@ fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
 }
 
 /// Checks that the `kafka-lab` binary compiles for macOS, along with the xtask code that `cargo install` runs to build
-/// the web page. Runs only with `--full`, because it checks every crate and dependency again.
+/// the web page.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
-    if sh.var_os(FULL).is_none() {
-        return Ok(Vec::new());
-    }
-    if !tools::has_target(sh, tools::MACOS)? {
-        return Ok(vec![Skip::missing_tool("the macOS build", tools::MACOS)]);
+    if let Err(error) = tools::ensure_target(sh, tools::MACOS) {
+        print_status(&format!("{error:#}"));
+        return Ok(vec![Skip::unavailable(WHOLE_STAGE, &format!("the target {}", tools::MACOS))]);
     }
     let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", tools::MACOS]);
     // Replaces ring's build script, which needs a C compiler for macOS. A check links nothing.

@@ -1,0 +1,69 @@
+//! The integration tests of the `native` package, divided between the stages `cluster` and `native`.
+//!
+//! Only the tests of `cluster` are listed. The `native` stage runs every test that `cluster` does not, so a new test
+//! cannot be left out of both.
+
+use anyhow::{Result, ensure};
+use xshell::{Cmd, Shell};
+
+use super::stages::{integration_tests, test_flags};
+use crate::{cargo, lab::Build, peer};
+
+/// The test executable that the two stages share.
+const SUITE: &str = "suite";
+
+/// The test executable that `cluster` runs whole.
+const LIBRARY: &str = "test_cluster";
+
+/// The test executables that belong to the `browser` stage and to `cargo xtask pictures`.
+const IN_CHROMIUM: [&str; 2] = ["browser", "pictures"];
+
+/// The tests of the suite that `cluster` runs, by the start of their names. They may need nothing but the lab's binary:
+/// no page, other client, privilege or download.
+const CLUSTER: &[&str] = &[
+    "client_commands::",
+    "cluster::",
+    "dev::all_topics_exist_when_it_is_ready",
+    "registry::api::",
+    "starting::",
+    "tls::",
+    "tool_programs::",
+];
+
+/// The exceptions to [`CLUSTER`], which use kcat or an S3 server.
+const EXCEPTIONS: &[&str] = &["cluster::kcat_", "cluster::tiered::"];
+
+/// The `cluster` stage: real clusters with the lab's own clients.
+pub(super) fn cluster(sh: &Shell) -> Result<()> {
+    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(cluster_tests(sh)?).run();
+    let library = test(sh, &[LIBRARY.into()]).run();
+    Ok(suite.and(library)?)
+}
+
+/// The `native` stage: all other tests of real processes.
+pub(super) fn remaining(sh: &Shell) -> Result<()> {
+    peer::jars()?;
+    peer::connector_jars()?;
+    let mut executables = integration_tests(sh, "native".as_ref())?;
+    executables.retain(|name| name != SUITE && name != LIBRARY && !IN_CHROMIUM.contains(&name.as_str()));
+    let others = test(sh, &executables).run();
+    let skipped = cluster_tests(sh)?.into_iter().map(|name| format!("--skip={name}"));
+    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(skipped).run();
+    Ok(others.and(suite)?)
+}
+
+fn test<'a>(sh: &'a Shell, executables: &[String]) -> Cmd<'a> {
+    cargo::test_checked(sh).args(test_flags(executables)).env("KAFKA_LAB", Build::Checked.binary())
+}
+
+/// Returns the full names of the suite's tests that `cluster` runs.
+fn cluster_tests(sh: &Shell) -> Result<Vec<String>> {
+    let list = test(sh, &[SUITE.into()]).args(["--", "--list"]).read()?;
+    let names: Vec<&str> = list.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+    for start in CLUSTER.iter().chain(EXCEPTIONS) {
+        let exists = names.iter().any(|name| name.starts_with(start));
+        ensure!(exists, "no test's name starts with {start}; update the lists in xtask/src/test/native.rs");
+    }
+    let is_in = |starts: &[&str], name: &str| starts.iter().any(|start| name.starts_with(start));
+    Ok(names.into_iter().filter(|name| is_in(CLUSTER, name) && !is_in(EXCEPTIONS, name)).map(String::from).collect())
+}
