@@ -1,6 +1,6 @@
 //! Alert rules that a learner writes. A rule is judged by simulating the lesson's trials, and evaluating it in each.
 
-use lab_core::{
+use lab_sim::{
     goal::{Evidence, Expr, Scope, Value},
     sim::{Scenario, World},
 };
@@ -120,7 +120,7 @@ impl Progress {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::view::ClusterView;
+    use lab_runtime::view::ClusterView;
 
     use super::*;
 

@@ -3,11 +3,11 @@
 
 use std::mem::discriminant;
 
-use lab_core::{
+use lab_common::random;
+use lab_runtime::trace::{Event, EventKind};
+use lab_sim::{
     goal::{Evidence, Value},
-    random,
     sim::World,
-    trace::{Event, EventKind},
 };
 
 use crate::{
@@ -174,7 +174,7 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
 
 #[cfg(test)]
 mod tests {
-    use lab_core::sim::World;
+    use lab_sim::sim::World;
 
     use super::*;
     use crate::{

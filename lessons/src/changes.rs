@@ -2,8 +2,8 @@
 
 use std::mem::discriminant;
 
-use lab_core::{
-    id::{NodeKind, TopicPartition},
+use lab_common::id::{NodeKind, TopicPartition};
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, GroupEvent, Names, PipelineEvent},
     view::ClusterView,

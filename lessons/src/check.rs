@@ -26,7 +26,7 @@ use std::{
 };
 
 use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::sim::Scenario;
+use lab_sim::sim::Scenario;
 use serde::Serialize;
 
 use self::sentences::UnshownSentences;

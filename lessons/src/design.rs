@@ -5,7 +5,7 @@ mod trial;
 
 use std::collections::BTreeMap;
 
-use lab_core::goal::Expr;
+use lab_sim::goal::Expr;
 use serde::Deserialize;
 
 pub use trial::{Report, Trial, Verdict};

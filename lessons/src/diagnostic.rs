@@ -1,6 +1,6 @@
 //! Lesson diagnostics: file, line, problem and fix hint.
 
-use lab_core::{goal::GoalError, sim::ScenarioError};
+use lab_sim::{goal::GoalError, sim::ScenarioError};
 use thiserror::Error;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Error)]

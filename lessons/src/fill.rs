@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::goal::{Evidence, Expr, GoalError, Scope, Value};
+use lab_sim::goal::{Evidence, Expr, GoalError, Scope, Value};
 
 /// The named values that a lesson's `{placeholders}` and goal expressions can refer to.
 #[derive(Clone, Debug, Default, PartialEq)]

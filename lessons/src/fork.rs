@@ -1,6 +1,7 @@
 //! Executes script lines against a simulated world. A question's lines run in a fork, which is a copy of the world.
 
-use lab_core::{goal::Evidence, sim::World, view::Action};
+use lab_runtime::view::Action;
+use lab_sim::{goal::Evidence, sim::World};
 
 use crate::{
     Variables,

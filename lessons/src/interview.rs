@@ -6,7 +6,7 @@ mod selection;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::sim::{Scenario, Session, World};
+use lab_sim::sim::{Scenario, Session, World};
 use serde::{Deserialize, Serialize};
 
 pub use self::selection::{question_count, select};

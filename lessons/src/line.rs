@@ -1,6 +1,8 @@
 //! Parses a line of a script, an offer or a fork: an action in console syntax, or a wait.
 
-use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
+use lab_common::id::NodeId;
+use lab_runtime::view::Action;
+use lab_sim::{goal::Expr, sim::read_action};
 
 use crate::alert::Rule;
 

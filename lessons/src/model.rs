@@ -10,7 +10,8 @@ mod template;
 use std::collections::BTreeMap;
 
 use lab_common::sorted::SortedMap;
-use lab_core::{goal::Expr, seam::Time};
+use lab_runtime::seam::Time;
+use lab_sim::goal::Expr;
 
 pub(crate) use self::scenes::step_lines;
 use self::{former::Former, reader::Reader};

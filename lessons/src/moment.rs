@@ -1,6 +1,6 @@
 //! Recreates the cluster's state at the start of a step, for links into the middle of a lesson.
 
-use lab_core::sim::{Scenario, Session, World};
+use lab_sim::sim::{Scenario, Session, World};
 
 use crate::{
     Lesson, Progress, SceneStep,

@@ -1,6 +1,6 @@
 //! Judges a learner's position after a move: what is still unmet, and whether the lesson can be finished from there.
 
-use lab_core::sim::World;
+use lab_sim::sim::World;
 
 use crate::{
     Lesson, Progress, SceneStep, Step, StepKind,

@@ -2,16 +2,16 @@
 //! the cluster view holds all of its output. For example, a plain `--describe` of a topic is not, because it also
 //! prints the topic ID.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    tool::{
-        admin::{CommittedOffset, Member, PartitionOffsets},
-        format::{self, Table},
-    },
-    view::{ClusterView, GroupView, MemberView, PartitionView},
-    wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition,
+use lab_client::tool::{
+    admin::{CommittedOffset, Member, PartitionOffsets},
+    format::{self, Table},
 };
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedSet,
+};
+use lab_protocol::wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition;
+use lab_runtime::view::{ClusterView, GroupView, MemberView, PartitionView};
 
 /// A parsed `kafka-topics.sh` or `kafka-consumer-groups.sh` command. A quiz question shows the output that this command
 /// would print for the simulated cluster.
@@ -140,7 +140,7 @@ fn members(group: &GroupView) -> Vec<Member> {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::sim::{Scenario, World};
+    use lab_sim::sim::{Scenario, World};
 
     use super::*;
 
@@ -153,7 +153,7 @@ mod tests {
         let mut world = World::new(Scenario::parse("sandbox").expect("a scenario"), 1);
         world.run_for(15_000);
         assert_eq!(command.run(&world.view()), "");
-        world.act(&lab_core::view::Action::Kill { node: NodeId(1) }).expect("it runs");
+        world.act(&lab_runtime::view::Action::Kill { node: NodeId(1) }).expect("it runs");
         world.run_for(13_000);
         let printed = command.run(&world.view());
         let kafka = "\tTopic: orders\tPartition: 1\tLeader: 2\tReplicas: 1,2,3\tIsr: 2,3\tElr: \tLastKnownElr: ";

@@ -1,12 +1,9 @@
 //! A learner's progress through a lesson: the current step, goals and hints. Driven by views and events of a simulated
 //! or real cluster.
 
-use lab_core::{
-    goal::{Evidence, Expr, Value},
-    id::TopicPartition,
-    trace::Event,
-    view::ClusterView,
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::{trace::Event, view::ClusterView};
+use lab_sim::goal::{Evidence, Expr, Value};
 
 use crate::{Goal, Lesson, Part, StepKind, Variables, line};
 

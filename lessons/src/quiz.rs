@@ -1,10 +1,9 @@
 //! Computed questions: the world is forked, the question's actions run in the fork, and the answer is evaluated there.
 //! The wrong options are the answers that known misconceptions give for the same state.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
+use lab_common::{random, sorted::SortedSet};
+use lab_sim::{
     goal::{Evidence, Expr, Value},
-    random,
     sim::World,
 };
 use thiserror::Error;

@@ -2,10 +2,8 @@
 //! it. The simulation uses the lesson's scenario, with the seed whose facts best match the real cluster's. Remaining
 //! differences are shown to the learner.
 
-use lab_core::{
-    seam::Time,
-    sim::{Scenario, Session, World},
-};
+use lab_runtime::seam::Time;
+use lab_sim::sim::{Scenario, Session, World};
 
 use crate::{
     Lesson, Progress, Template, Variables,
@@ -64,7 +62,7 @@ fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Diff
     world.set_checking(false);
     world.run_until(lesson.begins_at);
     let simulated = Progress::begin(lesson, &world.view()).facts;
-    let differs = |(name, value): (&String, &lab_core::goal::Value)| {
+    let differs = |(name, value): (&String, &lab_sim::goal::Value)| {
         let real = facts.0.get(name)?;
         let (simulated, real) = (value.to_string(), real.to_string());
         (simulated != real).then(|| Difference { name: name.clone(), simulated, real })

@@ -1,9 +1,9 @@
 //! The comparison on a lesson's last card: the same cluster run in two ways, and the figures measured in each run.
 
-use lab_core::{
+use lab_runtime::trace::Event;
+use lab_sim::{
     goal::{Evidence, Expr},
     sim::{Scenario, Session, World},
-    trace::Event,
 };
 
 use crate::{

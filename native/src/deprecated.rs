@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab_core::{command::ConsumerCommand, seam::Machine};
+use lab_runtime::{command::ConsumerCommand, seam::Machine};
 
 use crate::{
     base::{

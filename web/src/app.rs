@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use gloo::{events::EventListener, timers::callback::Timeout};
-use lab_common::sorted::SortedSet;
-use lab_core::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedSet};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::HtmlElement;

@@ -1,7 +1,9 @@
 //! What crosses between the grader and its driver. A run is one process of the program, numbered from 0.
 
 use bytes::Bytes;
-use lab_core::{id::NodeId, view::Action, wire::api::ApiKey};
+use lab_common::id::NodeId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::view::Action;
 
 #[derive(Clone, Debug)]
 pub enum Input {

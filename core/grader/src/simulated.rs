@@ -7,13 +7,8 @@ use std::collections::VecDeque;
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::{Buf, Bytes, BytesMut};
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    hash::child_seed,
-    id::NodeId,
-    sim::{Scenario, Session, World, broker_endpoint},
-    time::Time,
-};
+use lab_common::{hash::child_seed, id::NodeId, sorted::SortedMap, time::Time};
+use lab_sim::sim::{Scenario, Session, World, broker_endpoint};
 use serde::{Deserialize, Serialize};
 
 use crate::{Challenge, Exit, Grader, Input, Output, Signal, report::RoundReport};

@@ -1,10 +1,9 @@
-//! Items of release 0.1.0 that have since been replaced, as thin wrappers. `paths` puts them in their former modules.
+//! Items of release 0.1.0 that have since been replaced, as thin wrappers. `released` puts them in their former modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
 pub(crate) mod batch;
 pub(crate) mod configs;
 pub(crate) mod group;
-pub(crate) mod paths;
 pub mod validate;
 
 #[cfg(test)]

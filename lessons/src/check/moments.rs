@@ -1,7 +1,8 @@
 //! Samples the moments at which a learner may be asked a question: along each script's path, especially after a step
 //! completes, and during an idle run. Each path runs only once, because a moment is a clone of the world.
 
-use lab_core::{goal::Evidence, random, sim::World};
+use lab_common::random;
+use lab_sim::{goal::Evidence, sim::World};
 
 use crate::{Lesson, Progress, Step};
 

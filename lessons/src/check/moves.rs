@@ -1,10 +1,8 @@
 //! Plays a lesson as the page does, and tries wrong and random moves in each `act` step. Every move must get a reply,
 //! and every prediction must have evidence.
 
-use lab_core::{
-    random,
-    sim::{Scenario, World},
-};
+use lab_common::random;
+use lab_sim::sim::{Scenario, World};
 
 use super::Check;
 use crate::{Changes, Outlook, Progress, SCENE_VERBS, SceneStep, Step, StepKind, outlook::Rehearsal, quiz};
@@ -106,6 +104,6 @@ fn buttons(run: &Rehearsal<'_>, step: &Step, is_incident: bool) -> Vec<String> {
     let nodes = || view.nodes.iter().map(|node| node.id).chain(view.clients.iter().map(|client| client.who().id));
     let lines = verbs.iter().flat_map(|verb| nodes().map(move |node| format!("{verb} {node}")));
     let is_possible =
-        |line: &String| lab_core::sim::read_action(line).is_ok_and(|action| run.world.clone().act(&action).is_ok());
+        |line: &String| lab_sim::sim::read_action(line).is_ok_and(|action| run.world.clone().act(&action).is_ok());
     lines.filter(is_possible).collect()
 }

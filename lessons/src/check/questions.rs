@@ -1,9 +1,7 @@
 //! Checks that each question has a computable answer whenever it can be asked, and that the answer matches Kafka's.
 
-use lab_core::{
-    random,
-    sim::{Scenario, World},
-};
+use lab_common::random;
+use lab_sim::sim::{Scenario, World};
 
 use super::{
     Check,

@@ -1,7 +1,7 @@
 //! Runs a lesson on one seed: idle, then with each right and each wrong script. Each script must have its declared
 //! outcome.
 
-use lab_core::{
+use lab_sim::{
     goal::Evidence,
     sim::{Scenario, World},
 };

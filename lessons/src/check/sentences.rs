@@ -1,6 +1,6 @@
 //! Finds sentences that are never shown because their values are never all set on any right path.
 
-use lab_core::goal::Evidence;
+use lab_sim::goal::Evidence;
 
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};

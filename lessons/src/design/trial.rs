@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab_core::{
+use lab_sim::{
     goal::{Evidence, Value},
     sim::{Scenario, Session, World},
 };

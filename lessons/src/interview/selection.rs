@@ -3,8 +3,7 @@
 use std::cmp::Reverse;
 
 use fastrand::Rng;
-use lab_common::sorted::SortedMap;
-use lab_core::random;
+use lab_common::{random, sorted::SortedMap};
 
 use super::{InterviewOptions, Round, Turn};
 use crate::{Lesson, Template, answers::Answer};

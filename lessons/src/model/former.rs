@@ -1,6 +1,6 @@
 //! A lesson's layout in release 0.2.0, so that a learner's saved position still opens after the lesson is rewritten.
 
-use lab_core::sim::Scenario;
+use lab_sim::sim::Scenario;
 
 use super::{Lesson, Step, reader::Reader};
 use crate::{merged, raw::RawFormer};

@@ -2,7 +2,8 @@
 //! location.
 
 use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::{goal::Expr, seam::Time, sim::Scenario};
+use lab_runtime::seam::Time;
+use lab_sim::{goal::Expr, sim::Scenario};
 use toml::Spanned;
 
 use super::{Goal, Lesson, REGIONS, Script, Step, StepKind, scenes};

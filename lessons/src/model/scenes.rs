@@ -2,7 +2,7 @@
 //! what-if comparison.
 
 use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::sim::Scenario;
+use lab_sim::sim::Scenario;
 use toml::Spanned;
 
 use super::{Script, Step, StepKind, reader::Reader};

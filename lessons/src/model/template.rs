@@ -1,7 +1,7 @@
 //! Reads and validates a question template: its variables, lines, options and pinned case.
 
 use lab_common::sorted::SortedSet;
-use lab_core::{goal::Expr, sim::Scenario};
+use lab_sim::{goal::Expr, sim::Scenario};
 use toml::Spanned;
 
 use super::{AnsweredBy, Choice, Pinned, Template, reader::Reader};

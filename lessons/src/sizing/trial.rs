@@ -2,11 +2,9 @@
 
 use std::fmt::Write as _;
 
-use lab_core::{
-    id::NodeId,
-    sim::{Scenario, World},
-    view::{Action, ClusterView, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ClusterView, ProcessState};
+use lab_sim::sim::{Scenario, World};
 
 use super::{Case, Plan, Traffic};
 

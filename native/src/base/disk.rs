@@ -15,7 +15,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget, mount_of};
+use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget, mount_of};
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
 /// descriptor costs kernel memory, and reopening a file is cheap.
@@ -122,7 +122,7 @@ impl FileDisk {
     }
 
     /// Returns a handle that fsyncs `target` when it is run. The fsync blocks, so run the handle on another thread. The
-    /// driver uses this to perform a state machine's [`lab_core::seam::Output::Sync`] request.
+    /// driver uses this to perform a state machine's [`lab_runtime::seam::Output::Sync`] request.
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),

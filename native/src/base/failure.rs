@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use lab_core::{printable::printable, wire::error::ErrorCode};
+use lab_common::printable::printable;
+use lab_protocol::wire::error::ErrorCode;
 
 /// The exit code of a usage error.
 const USAGE_CODE: u8 = 2;

@@ -94,7 +94,7 @@ pub(crate) fn shown(url: &str) -> String {
     if port.is_some_and(|port| port.parse::<u16>().is_err()) || may_continue_password {
         return INVALID_URL.into();
     }
-    lab_core::printable::printable(&format!("{scheme}{address}{path}")).into_owned()
+    lab_common::printable::printable(&format!("{scheme}{address}{path}")).into_owned()
 }
 
 /// Returns the cause of a failed request, without its URL.

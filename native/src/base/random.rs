@@ -1,6 +1,8 @@
 //! Random values from the operating system.
 
-use lab_core::{id::Uuid, live::to_hex, security::Secret};
+use lab_common::id::Uuid;
+use lab_protocol::security::Secret;
+use lab_runtime::live::to_hex;
 
 /// Returns a random number from the operating system.
 pub fn random_u64() -> u64 {

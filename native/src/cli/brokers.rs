@@ -12,12 +12,14 @@ use std::{
 };
 
 use clap::Args;
-use lab_core::{
+use lab_client::tool::admin::{BROKER, Destination, Transport, alter_configs};
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    describe_log_dirs::DescribeLogDirsRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
+};
+use lab_runtime::{
     command::admin::reassign,
-    id::NodeId,
-    tool::admin::{BROKER, Destination, Transport, alter_configs},
     view::{Action, ActiveView, NodeState},
-    wire::{describe_log_dirs::DescribeLogDirsRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest},
 };
 use serde_json::json;
 
@@ -218,7 +220,7 @@ pub(super) fn replace_disk(args: &ReplaceArgs) -> Outcome {
         cluster.change(BrokerChange::ReplaceDisk { node, force: true, disk: args.disk })?;
     } else {
         cluster.await_fencing(node)?;
-        let fault = lab_core::view::DirectoryFault::Replace;
+        let fault = lab_runtime::view::DirectoryFault::Replace;
         cluster.act(args.disk.map_or(Action::DiskReplace { node }, |directory| Action::Directory {
             node,
             directory,

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use clap::Args;
-use lab_core::metadata::topic_name;
 use lab_grader::{Chaos, Grader, Identity, Report};
+use lab_server::metadata::topic_name;
 
 use super::{
     dev, duration_ms,

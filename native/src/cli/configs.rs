@@ -1,11 +1,9 @@
 //! `configs describe|set|unset`, for a topic or a broker.
 
 use clap::{Args, Subcommand};
-use lab_core::{
-    config::table::Scope,
-    metadata::configs::without_effect,
-    tool::admin::{BROKER, DEFAULT_CONFIG, TOPIC, Transport, alter_configs, describe_configs},
-};
+use lab_client::tool::admin::{BROKER, DEFAULT_CONFIG, TOPIC, Transport, alter_configs, describe_configs};
+use lab_protocol::config::table::Scope;
+use lab_server::metadata::configs::without_effect;
 use serde_json::json;
 
 use super::{Bootstrap, pair, print};
@@ -111,7 +109,7 @@ fn describe(bootstrap: &Target, resource: &Resource, all: bool, as_json: bool) -
             .collect();
         print::json(&values);
     } else {
-        let row = |c: &lab_core::wire::describe_configs::DescribeConfigsResourceResult| {
+        let row = |c: &lab_protocol::wire::describe_configs::DescribeConfigsResourceResult| {
             vec![
                 c.name.clone(),
                 c.value.clone().unwrap_or_else(|| "(hidden)".into()),

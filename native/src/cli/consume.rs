@@ -14,13 +14,13 @@ use lab_browse::{
     Filter,
     records::{Cursor, Schemas, State},
 };
-use lab_core::{
+use lab_client::{
     client::{ConsumerConfig, FetchedRecord, GroupProtocol},
-    command::OffsetReset,
-    id::TopicPartition,
     tool::{ConsumeCommand, ConsumeEvent, ConsumeOptions, Out, Polled, Tool},
-    wire::error::ErrorCode,
 };
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::command::OffsetReset;
 
 use self::output::Output;
 use super::{
@@ -215,7 +215,7 @@ fn wait_for_topic(bootstrap: &Target, topic: &str) -> Outcome {
 }
 
 pub(super) fn run(args: &ConsumeArgs) -> Outcome {
-    let bootstrap = args.bootstrap.target_as(lab_core::tool::ClientRole::Consumer)?;
+    let bootstrap = args.bootstrap.target_as(lab_client::tool::ClientRole::Consumer)?;
     let filter = args.filter.clone().unwrap_or_default();
     let decoder = args.decoder()?;
     if !args.exit && std::io::stderr().is_terminal() {

@@ -3,10 +3,8 @@
 use std::{path::Path, time::Duration};
 
 use clap::Args;
-use lab_core::{
-    id::NodeId,
-    view::{Action, DirectoryFault, RemoteStorageFault},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, DirectoryFault, RemoteStorageFault};
 use serde_json::json;
 
 use super::{OneNode, Running, duration_ms, print};

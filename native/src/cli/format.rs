@@ -8,7 +8,7 @@ use std::{
 };
 
 use clap::Args;
-use lab_core::{
+use lab_server::{
     metadata::{
         configs::KRAFT_VERSION,
         features::{KAFKA_FEATURES, SUPPORTED, metadata_version_level},
@@ -146,7 +146,7 @@ pub(super) fn is_only_voter(config: &ServerConfig) -> bool {
 }
 
 pub(super) fn check_cluster_id(id: &str) -> Outcome {
-    if lab_core::id::Uuid::parse(id).is_none() {
+    if lab_common::id::Uuid::parse(id).is_none() {
         return Err(Failure::usage(format!("invalid --cluster-id {id}: expected 22 characters of URL-safe base64")));
     }
     Ok(())

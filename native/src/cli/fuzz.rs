@@ -14,7 +14,7 @@ use std::{
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
-use lab_core::sim::{
+use lab_sim::sim::{
     fuzz::{self, Shrink},
     reach::{Reach, Row},
 };

@@ -7,14 +7,14 @@ mod trend;
 use std::collections::BTreeMap;
 
 use clap::Subcommand;
-use lab_core::{
-    id::TopicPartition,
+use lab_client::tool::admin::{
+    self, GroupDescription, LATEST, Member, OnPartitionError, PartitionOffsets, Transport, with_group_coordinator,
+};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     metrics::LagStatus,
-    tool::admin::{
-        self, GroupDescription, LATEST, Member, OnPartitionError, PartitionOffsets, Transport, with_group_coordinator,
-    },
     view::{GroupType, MemberTasks, TaskId},
-    wire::error::ErrorCode,
 };
 use serde_json::{Value, json};
 

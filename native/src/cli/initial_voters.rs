@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use lab_core::{
-    id::{NodeId, Uuid},
+use lab_common::id::{NodeId, Uuid};
+use lab_server::{
     metadata::configs::KRAFT_VERSION,
     raft::{ReplicaKey, VoterNode},
 };

@@ -3,12 +3,12 @@
 use std::{io::ErrorKind, path::Path, time::Instant};
 
 use clap::{Args, Subcommand};
-use lab_core::goal::{Words, vocabulary};
 use lab_lessons::{
     FOLDERS, Lesson, LessonFiles, check, course, coverage,
     exercise::{self, Exercise},
     merged,
 };
+use lab_sim::goal::{Words, vocabulary};
 use serde::Serialize;
 
 use crate::{

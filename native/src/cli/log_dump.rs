@@ -4,10 +4,8 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use clap::Subcommand;
-use lab_core::{
-    metadata::record::MetadataRecord,
-    wire::batch::{Batch, batches},
-};
+use lab_protocol::wire::batch::{Batch, batches};
+use lab_server::metadata::record::MetadataRecord;
 use serde_json::{Value, json};
 
 use super::print;

@@ -45,10 +45,8 @@ mod zoo;
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
-use lab_core::{
-    id::NodeId,
-    view::{Action, DirectoryFault},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, DirectoryFault};
 
 use self::selection::{Bootstrap, DEV_BOOTSTRAP, DEV_DIR, Dir};
 use crate::{

@@ -6,7 +6,7 @@ use std::{
 };
 
 use clap::Args;
-use lab_core::node::BOOTSTRAP_CHECKPOINT;
+use lab_server::node::BOOTSTRAP_CHECKPOINT;
 use tracing::{info, warn};
 
 use super::format;

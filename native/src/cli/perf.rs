@@ -12,10 +12,8 @@ use std::{
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use hdrhistogram::Histogram;
-use lab_core::{
-    client::{Acks, ConsumerConfig, ProducerConfig, Record},
-    command::OffsetReset,
-};
+use lab_client::client::{Acks, ConsumerConfig, ProducerConfig, Record};
+use lab_runtime::command::OffsetReset;
 use serde_json::{Value, json};
 use tokio::{select, time::timeout};
 

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, io::Write};
 
-use lab_core::printable::printable;
+use lab_common::printable::printable;
 use serde::Serialize;
 
 pub(super) use crate::client::records::lines::to_json;

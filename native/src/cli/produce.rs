@@ -6,7 +6,7 @@ use std::{ffi::OsString, io::IsTerminal, os::unix::ffi::OsStrExt};
 
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
-use lab_core::{
+use lab_client::{
     client::{Acks, Delivery, Producer, ProducerConfig},
     tool::{Ending, Out, Parsed, ProduceCommand, Tool},
 };
@@ -111,7 +111,7 @@ pub(super) fn run(args: &ProduceArgs) -> Outcome {
     if args.key_separator.as_ref().is_some_and(|separator| separator.is_empty()) {
         return Err(Failure::usage("--key-separator must not be empty"));
     }
-    let target = args.bootstrap.target_as(lab_core::tool::ClientRole::Producer)?;
+    let target = args.bootstrap.target_as(lab_client::tool::ClientRole::Producer)?;
     let parser = Parser::new(args, &target)?;
     let Target { bootstrap, security } = target;
     let mut config = ProducerConfig {

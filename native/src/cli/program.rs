@@ -14,12 +14,9 @@ use std::{
     time::Duration,
 };
 
-use lab_core::{
-    id::NodeId,
-    printable::printable,
-    seam::{Ctx, Input, Outbox},
-    tool::{Stream, Tool},
-};
+use lab_client::tool::{Stream, Tool};
+use lab_common::{id::NodeId, printable::printable};
+use lab_runtime::seam::{Ctx, Input, Outbox};
 use tokio::{
     select,
     task::{JoinHandle, spawn_blocking},

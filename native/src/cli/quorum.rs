@@ -1,7 +1,8 @@
 //! `quorum describe`: shows the metadata quorum's leader and each replica's progress.
 
 use clap::Subcommand;
-use lab_core::{tool::admin::describe_quorum, wire::describe_quorum::ReplicaState};
+use lab_client::tool::admin::describe_quorum;
+use lab_protocol::wire::describe_quorum::ReplicaState;
 use serde_json::json;
 
 use super::{Bootstrap, print};

@@ -3,8 +3,8 @@
 use std::{path::Path, time::Instant};
 
 use clap::Args;
-use lab_core::{
-    printable::printable,
+use lab_common::printable::printable;
+use lab_sim::{
     recording::{Recording, ReplayError},
     sim::{Session, World},
 };

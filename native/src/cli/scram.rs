@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use lab_core::{
+use lab_protocol::{
     security::{Mechanism, scram},
     wire::metadata_records::UserScramCredentialRecord,
 };

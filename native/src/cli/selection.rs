@@ -83,7 +83,7 @@ impl Bootstrap {
     }
 
     /// Like [`Self::target`], for a producer or consumer, whose records some client properties would change.
-    pub(super) fn target_as(&self, role: lab_core::tool::ClientRole) -> Outcome<Target> {
+    pub(super) fn target_as(&self, role: lab_client::tool::ClientRole) -> Outcome<Target> {
         let security = self.client_config()?.map(|file| Security::from_file_as(&file, role)).transpose()?;
         Ok(Target { security: security.unwrap_or_default(), bootstrap: self.address()? })
     }

@@ -9,8 +9,8 @@ use std::{
 };
 
 use clap::Args;
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_sim::{
     recording::Recording,
     sim::{Scenario, World},
 };

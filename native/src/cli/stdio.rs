@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use lab_core::tool::Stream;
+use lab_client::tool::Stream;
 use rustix::{fs::FileType, io::Errno};
 use tokio::{io::Interest, net::unix::pipe};
 

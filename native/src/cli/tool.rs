@@ -4,12 +4,11 @@ mod host;
 mod storage;
 
 use clap::Args;
-use lab_core::{
+use lab_client::{
     client::AdminConfig,
-    id::NodeId,
-    printable::printable,
     tool::{Tool, catalog, is_storage_tool, is_tool_name},
 };
+use lab_common::{id::NodeId, printable::printable};
 
 use super::{
     Bootstrap,

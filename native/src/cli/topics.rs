@@ -1,7 +1,7 @@
 //! `topics list|create|describe|alter|delete`.
 
 use clap::Subcommand;
-use lab_core::tool::admin::{delete_topic, describe_topics};
+use lab_client::tool::admin::{delete_topic, describe_topics};
 use serde_json::json;
 
 use super::{Bootstrap, pair, print};

@@ -4,10 +4,8 @@
 use std::{io::Write, panic, process::exit, sync::mpsc, thread, time::Duration};
 
 use clap::Args;
-use lab_core::{
-    sim::fuzz,
-    zoo::{BUGS, Bug, IS_ENABLED, has},
-};
+use lab_common::zoo::{BUGS, Bug, IS_ENABLED, has};
+use lab_sim::sim::fuzz;
 
 use crate::base::failure::{Failure, Outcome};
 

@@ -13,12 +13,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    command::{AdminOutcome, AdminSender},
-    id::Endpoint,
-    seam::Part,
+use lab_client::tool::admin::{self, Destination, OFFSETS_BY_NAME, Transport};
+use lab_common::id::Endpoint;
+use lab_protocol::{
     security::SecurityProtocol,
-    tool::admin::{self, Destination, OFFSETS_BY_NAME, Transport},
     wire::{
         api::{ApiKey, Request},
         api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
@@ -30,6 +28,10 @@ use lab_core::{
         metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker},
         offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponseGroup},
     },
+};
+use lab_runtime::{
+    command::{AdminOutcome, AdminSender},
+    seam::Part,
 };
 
 use self::secure::Stream;

@@ -6,20 +6,22 @@ mod tally;
 use std::{ops::Deref, time::Duration};
 
 use bytes::Bytes;
-use lab_core::{
+use lab_client::{
     client::{
         ClientConfig, Consumer, ConsumerConfig, Delivery, FetchedRecord, Producer, ProducerConfig, Record, SendError,
     },
-    command::{AdminCommand, Command, ConsumerCommand},
-    id::NodeId,
-    job::JobResult,
-    program::{Process, Program},
-    seam::{Ctx, Input, Machine, Numbering, Outbox},
     tool::{Tool, ToolConfig, admin::delete_records},
+};
+use lab_common::id::NodeId;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    command::{AdminCommand, Command, ConsumerCommand},
+    job::JobResult,
+    seam::{Ctx, Input, Machine, Numbering, Outbox},
     trace::Event,
     view::{Action, ClientView, ConsumerView, ProducerView},
-    wire::error::ErrorCode,
 };
+use lab_sim::program::{Process, Program};
 use tokio::{
     runtime::Builder,
     task::LocalSet,

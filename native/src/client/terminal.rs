@@ -1,12 +1,12 @@
-//! Runs core's implementation of Kafka's CLI tools ([`lab_core::tool`]) against a real cluster, for the live page's
+//! Runs core's implementation of Kafka's CLI tools ([`lab_client::tool`]) against a real cluster, for the live page's
 //! console.
 
-use lab_core::{
+use lab_client::{
     client::AdminConfig,
-    id::NodeId,
     tool::{INTERRUPT, ToolConfig, is_tool},
-    view::TerminalCommand,
 };
+use lab_common::id::NodeId;
+use lab_runtime::view::TerminalCommand;
 use tokio::{
     select,
     sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel},

@@ -4,22 +4,20 @@
 use std::{collections::HashMap, net::SocketAddr};
 
 use bytes::Bytes;
-use lab_core::{
-    id::NodeId,
-    wire::{
-        api::{ApiKey, Request},
-        describe_cluster::DescribeClusterRequest,
-        fetch::FetchRequest,
-        find_coordinator::FindCoordinatorRequest,
-        frame::{parse_response, response_parts},
-        metadata::MetadataRequest,
-        produce::ProduceRequest,
-        records::Records,
-        share_acknowledge::ShareAcknowledgeRequest,
-        share_fetch::ShareFetchRequest,
-    },
-};
+use lab_common::id::NodeId;
 use lab_grader::Input;
+use lab_protocol::wire::{
+    api::{ApiKey, Request},
+    describe_cluster::DescribeClusterRequest,
+    fetch::FetchRequest,
+    find_coordinator::FindCoordinatorRequest,
+    frame::{parse_response, response_parts},
+    metadata::MetadataRequest,
+    produce::ProduceRequest,
+    records::Records,
+    share_acknowledge::ShareAcknowledgeRequest,
+    share_fetch::ShareFetchRequest,
+};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, BufReader},
     net::{TcpListener, TcpStream},

@@ -8,8 +8,8 @@ use std::{
 };
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use lab_core::security::Secret;
 use lab_formats::{Format, Schema};
+use lab_protocol::security::Secret;
 use lab_schema::Level;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};

@@ -39,7 +39,7 @@ pub(crate) fn router(
 /// Logs a warning if the cluster would reject the registry's transactions. Blocks for a few seconds in that case.
 pub(crate) fn check_transactions(target: Target) {
     if let Err(error) = store::probe_coordinator(Arc::new(move || Ok(target.clone()))) {
-        tracing::warn!("writes will fail until this is fixed: {}", lab_core::printable::printable(&error.message));
+        tracing::warn!("writes will fail until this is fixed: {}", lab_common::printable::printable(&error.message));
     }
 }
 

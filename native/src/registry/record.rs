@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use lab_core::live::to_hex;
 use lab_formats::Format;
+use lab_runtime::live::to_hex;
 use lab_schema::Level;
 use regex_lite::Regex;
 use serde::{Deserialize, Serialize};

@@ -17,12 +17,11 @@ mod ready;
 
 use std::{fmt, path::Path, time::Duration};
 
-pub use lab_core::{id::NodeId, view::Action};
-use lab_core::{
-    id::{Endpoint, NodeKind},
-    metadata::topic_name,
-    view::NodeState,
-};
+pub use lab_common::id::NodeId;
+use lab_common::id::{Endpoint, NodeKind};
+pub use lab_runtime::view::Action;
+use lab_runtime::view::NodeState;
+use lab_server::metadata::topic_name;
 
 pub use lab_grader::fault::RequestFault;
 

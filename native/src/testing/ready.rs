@@ -2,15 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use lab_core::{
-    id::Endpoint,
-    wire::{
-        create_topics::{CreatableTopic, CreateTopicsRequest},
-        find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
-        init_producer_id::InitProducerIdRequest,
-        list_groups::ListGroupsRequest,
-        list_transactions::ListTransactionsRequest,
-    },
+use lab_common::id::Endpoint;
+use lab_protocol::wire::{
+    create_topics::{CreatableTopic, CreateTopicsRequest},
+    find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
+    init_producer_id::InitProducerIdRequest,
+    list_groups::ListGroupsRequest,
+    list_transactions::ListTransactionsRequest,
 };
 
 use crate::{

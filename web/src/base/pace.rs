@@ -4,7 +4,7 @@
 //! hop takes [`HOP_MS`]. While none is in flight, playback speeds up. Hops of routine traffic, long after the last
 //! notable event, are shown faster. The page displays both speed factors. Neither affects the simulation itself.
 
-use lab_core::seam::Time;
+use lab_runtime::seam::Time;
 
 /// The wall-clock time, in milliseconds, that a message takes to cross the screen in slow motion. Playback uses slow
 /// motion for a short time after a user action or a notable event.

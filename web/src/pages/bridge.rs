@@ -3,7 +3,7 @@
 use std::{cell::LazyCell, rc::Rc};
 
 use js_sys::{Function, JSON, Object, Promise, Reflect};
-use lab_core::view::Action;
+use lab_runtime::view::Action;
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
 
 use crate::state::{

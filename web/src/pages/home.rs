@@ -3,11 +3,9 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{Action, ProcessState},
-};
+use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::Scene;
+use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 

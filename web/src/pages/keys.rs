@@ -1,9 +1,7 @@
 //! Keyboard shortcuts. Each has a visible control as well, and all of them can be switched off.
 
-use lab_core::{
-    id::NodeId,
-    view::{Action, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 

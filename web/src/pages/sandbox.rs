@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{Action, ClusterView};
 use lab_lessons::{SCENE_VERBS, Scene};
+use lab_runtime::view::{Action, ClusterView};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 

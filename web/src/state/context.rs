@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::goal::ProcessingAnomaly;
+use lab_sim::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
 use crate::state::{

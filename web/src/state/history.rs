@@ -1,8 +1,8 @@
 //! The single store of user-visible events, read by the timeline, the caption, the event list and screen reader
 //! announcements.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
 };
@@ -139,7 +139,7 @@ mod tests {
         let event = |ms: u64| {
             let kind =
                 if ms == 5 { EventKind::Killed } else { EventKind::GroupStable { group: "g".into(), generation: 1 } };
-            Event { id: lab_core::id::EventId::new(node, ms), at: Time::from_ms(ms), node, cause: None, kind }
+            Event { id: lab_common::id::EventId::new(node, ms), at: Time::from_ms(ms), node, cause: None, kind }
         };
         let mut history = EventHistory::default();
         history.extend((0..count as u64).map(event).collect(), count, false);

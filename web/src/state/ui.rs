@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::id::{EventId, NodeId, TopicPartition};
+use lab_common::id::{EventId, NodeId, TopicPartition};
 use lab_lessons::Scene;
 use yew::prelude::*;
 

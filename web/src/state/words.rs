@@ -1,12 +1,12 @@
 //! Parses console commands, which match those of the CLI: `kill 1`, `cut 1 101 --one-way`, `produce orders alice
 //! hello`.
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, ProducerCommand},
-    id::NodeId,
-    sim::read_action,
     view::{Action, ClusterView},
 };
+use lab_sim::sim::read_action;
 
 use crate::state::model;
 
@@ -245,7 +245,7 @@ fn split(line: &str) -> Vec<String> {
 mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use lab_core::view::{ClientView, ConsumerView};
+    use lab_runtime::view::{ClientView, ConsumerView};
 
     use super::*;
 

@@ -3,19 +3,19 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::{
+use lab_common::{
     id::{ConnId, Uuid},
-    seam::{Ctx, Input, Machine, Output, Part, Time},
-    wire::{
-        api::ApiKey,
-        error::ErrorCode,
-        fetch::{FetchRequest, FetchResponse},
-        frame::{RequestHead, decode_body, parse_request, parse_response, peek_correlation_id},
-        produce::{ProduceRequest, TopicProduceResponse},
-        records::Records,
-    },
+    sorted::SortedMap,
 };
+use lab_protocol::wire::{
+    api::ApiKey,
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse},
+    frame::{RequestHead, decode_body, parse_request, parse_response, peek_correlation_id},
+    produce::{ProduceRequest, TopicProduceResponse},
+    records::Records,
+};
+use lab_runtime::seam::{Ctx, Input, Machine, Output, Part, Time};
 
 use super::{
     Effect, RequestFault,

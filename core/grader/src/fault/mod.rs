@@ -4,10 +4,8 @@ mod injector;
 mod own_clients;
 pub(crate) mod reject;
 
-use lab_core::{
-    id::Listener,
-    wire::{api::ApiKey, error::ErrorCode},
-};
+use lab_common::id::Listener;
+use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 use serde::{Deserialize, Serialize};
 
 pub use self::{

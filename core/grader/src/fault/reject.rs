@@ -1,37 +1,35 @@
 //! The error response to a request, and the topics that a request names (Kafka: `AbstractRequest.getErrorResponse`).
 
 use bytes::Bytes;
-use lab_core::{
-    id::Uuid,
-    wire::{
-        add_offsets_to_txn::*,
-        add_partitions_to_txn::*,
-        api::{ApiKey, Request},
-        consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse},
-        create_topics::*,
-        end_txn::*,
-        error::ErrorCode,
-        fetch::{FetchRequest, FetchResponse, FetchableTopicResponse, PartitionData},
-        find_coordinator::*,
-        frame::{RequestHead, decode_body, response_parts, try_request_parts},
-        heartbeat::*,
-        init_producer_id::*,
-        join_group::*,
-        leave_group::*,
-        list_groups::*,
-        list_offsets::*,
-        metadata::*,
-        offset_commit::*,
-        offset_fetch::*,
-        produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse, TopicProduceData, TopicProduceResponse},
-        records::Records,
-        share_acknowledge::{ShareAcknowledgeRequest, ShareAcknowledgeResponse},
-        share_fetch::{ShareFetchRequest, ShareFetchResponse},
-        share_group_heartbeat::*,
-        streams_group_heartbeat::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse},
-        sync_group::*,
-        txn_offset_commit::*,
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    add_offsets_to_txn::*,
+    add_partitions_to_txn::*,
+    api::{ApiKey, Request},
+    consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse},
+    create_topics::*,
+    end_txn::*,
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse, FetchableTopicResponse, PartitionData},
+    find_coordinator::*,
+    frame::{RequestHead, decode_body, response_parts, try_request_parts},
+    heartbeat::*,
+    init_producer_id::*,
+    join_group::*,
+    leave_group::*,
+    list_groups::*,
+    list_offsets::*,
+    metadata::*,
+    offset_commit::*,
+    offset_fetch::*,
+    produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse, TopicProduceData, TopicProduceResponse},
+    records::Records,
+    share_acknowledge::{ShareAcknowledgeRequest, ShareAcknowledgeResponse},
+    share_fetch::{ShareFetchRequest, ShareFetchResponse},
+    share_group_heartbeat::*,
+    streams_group_heartbeat::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse},
+    sync_group::*,
+    txn_offset_commit::*,
 };
 
 /// A topic as a request names it: by name, or by ID in newer versions (KIP-516).
@@ -262,7 +260,7 @@ fn txn_offset_commit(request: TxnOffsetCommitRequest, error_code: i16) -> TxnOff
 
 #[cfg(test)]
 mod tests {
-    use lab_core::wire::frame::parse_response;
+    use lab_protocol::wire::frame::parse_response;
 
     use super::*;
 

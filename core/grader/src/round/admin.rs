@@ -2,24 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
-    random,
-    view::Action,
-    wire::{
-        api::Request,
-        consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, LEAVE_EPOCH},
-        create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        error::ErrorCode,
-        find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
-        frame::{parse_response, request_parts},
-        init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
-        leave_group::{LeaveGroupRequest, MemberIdentity},
-        metadata::{MetadataRequest, MetadataResponse},
-        records::Records,
-    },
+use lab_common::{id::NodeId, random, sorted::SortedMap};
+use lab_protocol::wire::{
+    api::Request,
+    consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, LEAVE_EPOCH},
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    error::ErrorCode,
+    find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
+    frame::{parse_response, request_parts},
+    init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
+    leave_group::{LeaveGroupRequest, MemberIdentity},
+    metadata::{MetadataRequest, MetadataResponse},
+    records::Records,
 };
+use lab_runtime::view::Action;
 
 use super::{call::Member, state::Partition, tasks::Lab};
 use crate::{

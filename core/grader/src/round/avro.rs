@@ -1,7 +1,8 @@
 //! The Avro schema of an order, the compatible changes to it, and orders in Confluent's wire format.
 
 use bytes::Bytes;
-use lab_core::{random, wire::primitive::Writer};
+use lab_common::random;
+use lab_protocol::wire::primitive::Writer;
 use serde_json::{Value, json};
 
 const DEFAULT_CURRENCY: &str = "EUR";

@@ -3,25 +3,23 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_core::{
-    id::Uuid,
-    wire::{
-        add_offsets_to_txn::AddOffsetsToTxnRequest,
-        add_partitions_to_txn::AddPartitionsToTxnRequest,
-        api::ApiKey,
-        batch::{Record, batches},
-        consumer_group_heartbeat::ConsumerGroupHeartbeatRequest,
-        end_txn::EndTxnRequest,
-        fetch::FetchRequest,
-        frame::{RequestHead, decode_body},
-        init_producer_id::InitProducerIdRequest,
-        join_group::JoinGroupRequest,
-        leave_group::LeaveGroupRequest,
-        offset_commit::OffsetCommitRequest,
-        produce::ProduceRequest,
-        sync_group::SyncGroupRequest,
-        txn_offset_commit::TxnOffsetCommitRequest,
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    add_offsets_to_txn::AddOffsetsToTxnRequest,
+    add_partitions_to_txn::AddPartitionsToTxnRequest,
+    api::ApiKey,
+    batch::{Record, batches},
+    consumer_group_heartbeat::ConsumerGroupHeartbeatRequest,
+    end_txn::EndTxnRequest,
+    fetch::FetchRequest,
+    frame::{RequestHead, decode_body},
+    init_producer_id::InitProducerIdRequest,
+    join_group::JoinGroupRequest,
+    leave_group::LeaveGroupRequest,
+    offset_commit::OffsetCommitRequest,
+    produce::ProduceRequest,
+    sync_group::SyncGroupRequest,
+    txn_offset_commit::TxnOffsetCommitRequest,
 };
 
 use super::state::Partition;

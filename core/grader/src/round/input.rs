@@ -1,18 +1,15 @@
 //! Generates a round's records from its seed, and writes them to the input topic.
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    client::partition_for_key,
-    random,
-    wire::{
-        add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
-        batch::BatchBuilder,
-        end_txn::EndTxnRequest,
-        find_coordinator::TRANSACTION,
-        init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-    },
+use lab_client::client::partition_for_key;
+use lab_common::{random, sorted::SortedMap};
+use lab_protocol::wire::{
+    add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
+    batch::BatchBuilder,
+    end_txn::EndTxnRequest,
+    find_coordinator::TRANSACTION,
+    init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
 };
 
 use super::{
@@ -131,7 +128,7 @@ impl Lab {
         self.init_transactions(TRANSACTIONAL_ID).await.map(drop)
     }
 
-    async fn input_leaders(&self) -> Result<Vec<lab_core::id::NodeId>, String> {
+    async fn input_leaders(&self) -> Result<Vec<lab_common::id::NodeId>, String> {
         let topic = self.state().challenge.input.topic.clone();
         Ok(self.leaders(&[topic]).await?.into_values().collect())
     }

@@ -1,6 +1,6 @@
 //! The verdict of a round. The history checker finds the anomalies, and the challenge says which of them are allowed.
 
-use lab_core::history::{Anomaly, Checker, Kind, Numbering, Operation, PartitionId, Position, RecordId, Sink};
+use lab_history::{Anomaly, Checker, Kind, Numbering, Operation, PartitionId, Position, RecordId, Sink};
 
 use super::{
     endpoint::{Post, lines},

@@ -3,17 +3,13 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
-    wire::{
-        batch::{Batch, EndMarker, Record, batches},
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchTopic},
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
+use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_protocol::wire::{
+    batch::{Batch, EndMarker, Record, batches},
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchTopic},
+    list_offsets::{EARLIEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
-use lab_protocol::wire::list_offsets::EARLIEST;
 
 use super::{
     admin::check,

@@ -29,8 +29,7 @@ mod explain;
 mod judge;
 mod violation;
 
-use lab_common::sorted::SortedMap;
-use lab_core::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 
 pub use self::chaos::{Chaos, Identity};
 use self::{

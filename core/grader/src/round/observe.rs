@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::wire::{
+use lab_protocol::wire::{
     api::{ApiKey, Request as Api},
     batch::batches,
     consumer_group_heartbeat::ConsumerGroupHeartbeatRequest,

@@ -3,11 +3,8 @@
 use std::{collections::VecDeque, rc::Rc};
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
-    wire::{error::ErrorCode, frame::parse_request},
-};
+use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_protocol::wire::{error::ErrorCode, frame::parse_request};
 
 use super::{
     call::{self, Call, Request},

@@ -3,8 +3,10 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::hash::{child_seed, java_hash};
+use lab_common::{
+    hash::{child_seed, java_hash},
+    sorted::SortedMap,
+};
 
 use super::{
     Cluster, chaos::Traffic, endpoint::EndpointState, logs::Log, observe::Observed, programs::Programs,

@@ -7,11 +7,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    config::NodeConfig,
-    disk::{DiskResult, mount_of},
-    node::log_dirs,
-};
+use lab_protocol::config::NodeConfig;
+use lab_server::node::log_dirs;
+use lab_storage::disk::{DiskResult, mount_of};
 
 use super::{FileDisk, disk_error};
 

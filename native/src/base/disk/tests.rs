@@ -1,9 +1,9 @@
 //! Tests of `FileDisk`: the common `Disk` contract, and behaviour specific to the file system.
 
-use lab_core::{
+use lab_protocol::wire::batch::BatchBuilder;
+use lab_storage::{
     disk::suite,
     log::{Log, LogConfig},
-    wire::batch::BatchBuilder,
 };
 
 use super::*;
@@ -137,12 +137,12 @@ fn a_log_lives_in_files_and_comes_back() {
     let (log, recovery) = Log::open(&mut disk, "orders-0", LogConfig::default(), false).unwrap();
     assert_eq!((log.log_end_offset(), recovery.cut_bytes, log.last_epoch()), (100, 0, Some(3)));
     let fetched = log.read(&disk, 17, 1000, 100, true).unwrap();
-    let lab_core::seam::Part::File(slice) = &fetched.parts[0] else { panic!("a slice of a file") };
+    let lab_runtime::seam::Part::File(slice) = &fetched.parts[0] else { panic!("a slice of a file") };
     // The slice ends at the size limit, in the middle of a batch, like Kafka's `FileRecords.slice`. Its first batch
     // starts at the requested offset.
     let bytes = disk.read_slice(slice).unwrap();
     assert_eq!(bytes.len(), 1000);
-    let first = lab_core::wire::batch::batches(&bytes).next().unwrap();
+    let first = lab_protocol::wire::batch::batches(&bytes).next().unwrap();
     assert_eq!(first.unwrap().header.base_offset, 17);
 }
 

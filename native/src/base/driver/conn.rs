@@ -9,11 +9,9 @@ use std::{
 };
 
 use bytes::{Buf, Bytes};
-use lab_core::{
-    disk::FileSlice,
-    id::{ConnId, NodeId},
-    seam::{Part, Time},
-};
+use lab_common::id::{ConnId, NodeId};
+use lab_runtime::seam::{Part, Time};
+use lab_storage::disk::FileSlice;
 use tokio::{
     net::TcpStream,
     sync::Notify,

@@ -5,10 +5,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use lab_core::{
-    id::{Endpoint, NodeId},
-    view::RemoteStorageFault,
-};
+use lab_common::id::{Endpoint, NodeId};
+use lab_runtime::view::RemoteStorageFault;
 use serde::{Deserialize, Serialize};
 
 /// The injected network faults (cut or delayed links) that a node must apply. Faults name nodes by ID, but outbound

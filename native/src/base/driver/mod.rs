@@ -27,13 +27,13 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    disk::{DiskError, DiskResult},
-    id::{ConnId, EventId, NodeId, Token},
+use lab_common::id::{ConnId, EventId, NodeId, Token};
+use lab_runtime::{
     job::{Job, JobResult},
     seam::{Ctx, Input, Listener, Machine, Now, Numbering, Outbox, Output, Part, Time},
     trace::{Event, EventKind},
 };
+use lab_storage::disk::{DiskError, DiskResult};
 use tokio::{
     net::TcpSocket,
     sync::Notify,

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{id::NodeId, printable::printable};
+use lab_common::{id::NodeId, printable::printable};
 use tracing::{debug, info};
 
 use super::{

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::Token,
+use lab_common::id::Token;
+use lab_runtime::{
     remote::{RemoteError, RemoteRequest},
     seam::{Input, Machine, Part},
 };

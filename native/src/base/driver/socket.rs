@@ -2,10 +2,8 @@
 
 use std::{io, net::SocketAddr, ops::ControlFlow, rc::Rc, sync::Arc, time::Duration};
 
-use lab_core::{
-    id::{ConnId, Endpoint},
-    seam::{Input, Listener, Machine},
-};
+use lab_common::id::{ConnId, Endpoint};
+use lab_runtime::seam::{Input, Listener, Machine};
 use tokio::{
     io::Interest,
     net::{TcpListener, TcpSocket, TcpStream},

@@ -8,10 +8,8 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    id::{ConnId, Endpoint},
-    job::JobResult,
-};
+use lab_common::id::{ConnId, Endpoint};
+use lab_runtime::job::JobResult;
 use tokio::{runtime::Builder, task::LocalSet};
 
 use super::*;

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::printable::printable;
+use lab_common::printable::printable;
 use tracing::warn;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(10);

@@ -3,7 +3,7 @@
 
 use std::{thread, time::Duration};
 
-use lab_core::security::{Secret, listener::JWKS_URL};
+use lab_protocol::security::{Secret, listener::JWKS_URL};
 use serde_json::Value;
 use tracing::{info, warn};
 use ureq::Agent;

@@ -7,7 +7,7 @@ mod token;
 
 use std::{str::FromStr, time::Duration};
 
-use lab_core::{
+use lab_protocol::{
     config::value,
     security::{Mechanism, file_path, jaas, listener},
 };

@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::security::{Secret, SecretSource};
+use lab_protocol::security::{Secret, SecretSource};
 
 use crate::base::{
     driver::throttle::{self, Category},

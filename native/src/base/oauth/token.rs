@@ -10,10 +10,8 @@ use base64::{
     Engine,
     prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD},
 };
-use lab_core::{
-    printable::printable,
-    security::{Secret, listener::TOKEN_URL},
-};
+use lab_common::printable::printable;
+use lab_protocol::security::{Secret, listener::TOKEN_URL};
 use serde_json::Value;
 use tracing::warn;
 use ureq::Agent;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::security::{
+use lab_protocol::security::{
     Mechanism, Secret, file_path,
     jaas::{self, LoginModule},
 };

@@ -3,7 +3,8 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use lab_core::{config::value, id::Endpoint};
+use lab_common::id::Endpoint;
+use lab_protocol::config::value;
 
 use super::{BadValue, Reader, bad};
 

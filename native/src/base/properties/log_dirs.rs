@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use lab_core::{broker, config::NodeConfig, config::value, controller};
+use lab_protocol::config::{NodeConfig, value};
+use lab_server::{broker, controller};
 
 use super::ServerConfig;
 

@@ -19,15 +19,13 @@ use std::{
     path::PathBuf,
 };
 
-use lab_core::{
-    config::{
-        AdvertisedListener, NodeConfig, Voter, fields,
-        table::{self, Scope},
-        value,
-    },
-    id::{Endpoint, NodeId},
-    metadata::{configs::Layers, dynamic_config},
+use lab_common::id::{Endpoint, NodeId};
+use lab_protocol::config::{
+    AdvertisedListener, NodeConfig, Voter, fields,
+    table::{self, Scope},
+    value,
 };
+use lab_server::metadata::{configs::Layers, dynamic_config};
 use thiserror::Error;
 
 use self::environment::Environment;

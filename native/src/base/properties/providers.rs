@@ -8,7 +8,7 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
-use lab_core::config::value;
+use lab_protocol::config::value;
 use regex_lite::Regex;
 
 use super::{BadValue, java, security};

@@ -2,7 +2,7 @@
 
 use std::{cell::LazyCell, collections::BTreeMap};
 
-use lab_core::security::{
+use lab_protocol::security::{
     Mechanism, Secret, file_path,
     listener::{self, JWKS_URL, TOKEN_URL},
 };

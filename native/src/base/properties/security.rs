@@ -1,16 +1,15 @@
 //! The security settings of `server.properties`. A node does not start with a restriction that it cannot enforce.
 
-use lab_core::{
+use lab_protocol::{
     acl,
     config::{
         table::{self, Scope},
         value,
     },
-    metadata::configs::is_sensitive,
-    node,
-    seam::Listener,
     security::{Mechanism, SecurityProtocol, listener},
 };
+use lab_runtime::seam::Listener;
+use lab_server::{metadata::configs::is_sensitive, node};
 
 use super::{
     BadValue, LISTENERS, PROTOCOL_MAP, ServerConfig, bad, environment::Environment, providers::PROVIDERS, sasl,

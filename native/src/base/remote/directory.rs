@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::remote::{RemoteError, RemoteResult};
+use lab_runtime::remote::{RemoteError, RemoteResult};
 
 use super::{ObjectStore, Piece, Upload, transfer::Progress};
 

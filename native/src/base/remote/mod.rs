@@ -13,7 +13,7 @@ mod transfer;
 use std::{sync::Arc, thread, time::Duration};
 
 use bytes::Bytes;
-use lab_core::{
+use lab_runtime::{
     remote::{RemoteError, RemoteRequest, RemoteResult},
     view::RemoteStorageFault,
 };

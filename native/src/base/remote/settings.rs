@@ -215,7 +215,7 @@ pub(crate) fn hide_secrets(properties: &mut Properties) {
     let is_client_secret =
         |key: &str| key.contains("remote.log.metadata.") && [".sasl.", ".ssl."].iter().any(|word| key.contains(word));
     let is_hidden = |key: &str| key.starts_with(&prefix) || key.starts_with("rsm.") || is_client_secret(key);
-    let is_kafkas = |key: &str| lab_core::config::table::broker_key(key).is_some();
+    let is_kafkas = |key: &str| lab_protocol::config::table::broker_key(key).is_some();
     properties.iter_mut().filter(|(key, _)| is_hidden(key) && !is_kafkas(key)).for_each(|(_, value)| value.clear());
 }
 

@@ -9,9 +9,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
+use lab_common::printable::printable;
+use lab_protocol::{
     config::NodeConfig,
-    printable::printable,
     security::{SecurityProtocol, listener},
 };
 use rustls::{

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::config::value;
+use lab_protocol::config::value;
 
 use super::{config, principal::MappingRules};
 

@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::PartitionView,
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::PartitionView;
 use serde::Serialize;
 
 use crate::base::failure::{Failure, Outcome};

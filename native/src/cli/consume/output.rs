@@ -9,7 +9,7 @@ use std::{
 };
 
 use lab_browse::records::{ExportFormat, State};
-use lab_core::printable::printable;
+use lab_common::printable::printable;
 
 use super::{ConsumeArgs, print, schemas};
 use crate::client::records::{Decoded, Record, lines};

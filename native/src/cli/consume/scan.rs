@@ -3,7 +3,8 @@
 use std::{io::ErrorKind, sync::atomic::AtomicUsize, thread};
 
 use lab_browse::Filter;
-use lab_core::{command::OffsetReset, tool::Stream};
+use lab_client::tool::Stream;
+use lab_runtime::command::OffsetReset;
 
 use super::{ConsumeArgs, Output, print, require};
 use crate::{

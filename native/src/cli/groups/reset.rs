@@ -8,10 +8,8 @@ use std::{
 
 use clap::Args;
 use lab_browse::groups::{Change, Method, Plan};
-use lab_core::{
-    command::OffsetReset,
-    tool::admin::{OffsetsFile, ResetTarget},
-};
+use lab_client::tool::admin::{OffsetsFile, ResetTarget};
+use lab_runtime::command::OffsetReset;
 use serde_json::json;
 
 use super::{connect, number};

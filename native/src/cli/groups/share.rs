@@ -2,10 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{self, GroupDescription, LATEST, OnPartitionError},
-};
+use lab_client::tool::admin::{self, GroupDescription, LATEST, OnPartitionError};
+use lab_common::id::TopicPartition;
 use serde_json::json;
 
 use super::{leaders, number, print_heading, to_json};

@@ -2,11 +2,9 @@
 
 use std::{collections::BTreeMap, thread, time::Duration};
 
-use lab_core::{
-    id::TopicPartition,
-    metrics::{LagSample, LagStatus},
-    tool::admin::{self, GroupDescription, LATEST, OnPartitionError},
-};
+use lab_client::tool::admin::{self, GroupDescription, LATEST, OnPartitionError};
+use lab_common::id::TopicPartition;
+use lab_runtime::metrics::{LagSample, LagStatus};
 
 use super::leaders;
 use crate::{base::failure::Outcome, client::admin::Connections};

@@ -12,15 +12,13 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    client::{Acks, ProducerConfig},
-    id::Uuid,
-    wire::{
-        batch::BatchBuilder,
-        error::ErrorCode,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-        produce::{PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData},
-    },
+use lab_client::client::{Acks, ProducerConfig};
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    batch::BatchBuilder,
+    error::ErrorCode,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    produce::{PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData},
 };
 use tokio::{task::spawn_blocking, time::timeout};
 

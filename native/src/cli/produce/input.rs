@@ -3,7 +3,7 @@
 use std::os::unix::ffi::OsStrExt;
 
 use bytes::Bytes;
-use lab_core::client::Record;
+use lab_client::client::Record;
 
 use super::{Input, ProduceArgs, Property, bytes};
 use crate::{

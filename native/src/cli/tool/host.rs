@@ -2,11 +2,9 @@
 
 use std::{cell::RefCell, fs::File, io::Read};
 
-use lab_core::{
-    id::Endpoint,
-    security::{Secret, SecurityProtocol},
-    tool::Host,
-};
+use lab_client::tool::Host;
+use lab_common::id::Endpoint;
+use lab_protocol::security::{Secret, SecurityProtocol};
 
 use crate::{
     base::{

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Parser;
-use lab_core::{
+use lab_server::{
     metadata::{
         configs::METADATA_VERSION,
         features::{METADATA_VERSION_LEVEL, level_name},

@@ -8,11 +8,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
-    id::Endpoint,
-    tool::admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient},
-    wire::{api::Request, metadata::MetadataResponse},
-};
+use lab_client::tool::admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient};
+use lab_common::id::Endpoint;
+use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 
 use super::{Client, Security, Target, kafka_error, metadata_request, open_socket_with};
 use crate::base::failure::{Failure, Outcome};

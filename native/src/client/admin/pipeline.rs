@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use lab_core::wire::{
+use lab_protocol::wire::{
     api::ApiKey,
     produce::{ProduceRequest, ProduceResponse},
 };

@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use lab_browse::read_only::{Coordinator, Effect, effect};
-use lab_core::{
-    group::OFFSETS_TOPIC,
-    tool::admin::Transport,
-    transaction::TRANSACTION_STATE_TOPIC,
-    wire::{error::ErrorCode, list_groups::ListGroupsRequest, list_transactions::ListTransactionsRequest},
+use lab_client::tool::admin::Transport;
+use lab_protocol::wire::{
+    error::ErrorCode, list_groups::ListGroupsRequest, list_transactions::ListTransactionsRequest,
 };
+use lab_server::{group::OFFSETS_TOPIC, transaction::TRANSACTION_STATE_TOPIC};
 
 use super::{Connections, Target};
 use crate::base::failure::{Failure, Outcome};

@@ -6,8 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
-    id::Endpoint,
+use lab_common::id::Endpoint;
+use lab_protocol::{
     security::exchange::ClientExchange,
     wire::{api::ApiKey, sasl_authenticate::SaslAuthenticateRequest, sasl_handshake::SaslHandshakeRequest},
 };

@@ -2,11 +2,9 @@
 
 use std::path::Path;
 
-use lab_core::{
-    printable::printable,
-    security::{ClientSecurity, Mechanism, Secret, SecurityProtocol, listener::TOKEN_URL},
-    tool::ClientRole,
-};
+use lab_client::tool::ClientRole;
+use lab_common::printable::printable;
+use lab_protocol::security::{ClientSecurity, Mechanism, Secret, SecurityProtocol, listener::TOKEN_URL};
 use tracing::warn;
 
 use crate::base::{

@@ -1,6 +1,7 @@
 //! Counts the outcomes of a producer's records.
 
-use lab_core::{client::Delivery, wire::error::ErrorCode};
+use lab_client::client::Delivery;
+use lab_protocol::wire::error::ErrorCode;
 
 /// The number of records with each outcome.
 #[derive(Clone, Debug, Default)]

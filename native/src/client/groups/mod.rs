@@ -6,16 +6,14 @@ mod streams;
 use std::collections::BTreeSet;
 
 use lab_browse::groups::Kind;
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{self, AdminError, Destination, GroupDescription, Leaders, Offsets, Transport},
-    view::GroupType,
-    wire::{
-        consumer_group_describe::ConsumerGroupDescribeRequest, describe_groups::DescribeGroupsRequest,
-        error::ErrorCode, list_groups::ListGroupsRequest, offset_fetch::OffsetFetchResponseGroup,
-        share_group_describe::ShareGroupDescribeRequest, streams_group_describe::StreamsGroupDescribeRequest,
-    },
+use lab_client::tool::admin::{self, AdminError, Destination, GroupDescription, Leaders, Offsets, Transport};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    consumer_group_describe::ConsumerGroupDescribeRequest, describe_groups::DescribeGroupsRequest, error::ErrorCode,
+    list_groups::ListGroupsRequest, offset_fetch::OffsetFetchResponseGroup,
+    share_group_describe::ShareGroupDescribeRequest, streams_group_describe::StreamsGroupDescribeRequest,
 };
+use lab_runtime::view::GroupType;
 
 use crate::{
     base::failure::{Failure, Outcome},

@@ -9,19 +9,16 @@ use std::{
 };
 
 use lab_browse::groups::{Change, Method, MovingTarget, Plan};
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::GroupDescription,
-    tool::admin::{
-        self, AdminError, CommittedOffset, CommittedOffsets, Destination, EARLIEST, LATEST, Member, Offsets,
-        OffsetsFile, OnPartitionError, ResetTarget, Transport, with_group_coordinator,
-    },
-    view::GroupType,
-    wire::{
-        error::ErrorCode,
-        leave_group::{LeaveGroupRequest, MemberIdentity},
-    },
+use lab_client::tool::admin::{
+    self, AdminError, CommittedOffset, CommittedOffsets, Destination, EARLIEST, GroupDescription, LATEST, Member,
+    Offsets, OffsetsFile, OnPartitionError, ResetTarget, Transport, with_group_coordinator,
 };
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    leave_group::{LeaveGroupRequest, MemberIdentity},
+};
+use lab_runtime::view::GroupType;
 
 use super::{Progress, find, is_share, leaders, no_offsets};
 use crate::{

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{Destination, GroupDescription, Member, MemberProgress, Transport},
-    view::{GroupType, MemberTasks, TaskId, Tasks},
-    wire::{
-        metadata::MetadataResponse,
-        streams_group_describe::{Assignment, DescribedGroup, StreamsGroupDescribeRequest, Subtopology},
-        streams_group_heartbeat::TaskIds,
-    },
+use lab_client::tool::admin::{Destination, GroupDescription, Member, MemberProgress, Transport};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    metadata::MetadataResponse,
+    streams_group_describe::{Assignment, DescribedGroup, StreamsGroupDescribeRequest, Subtopology},
+    streams_group_heartbeat::TaskIds,
 };
+use lab_runtime::view::{GroupType, MemberTasks, TaskId, Tasks};
 
 use crate::{
     base::failure::Outcome,

@@ -4,8 +4,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use lab_browse::records::Schemas;
-use lab_core::{client::Record as NewRecord, live::from_hex};
+use lab_client::client::Record as NewRecord;
 use lab_formats::{Envelope, Format, Schema, SchemaId};
+use lab_runtime::live::from_hex;
 
 use super::{record::Headers, subjects::Subjects};
 use crate::registry::client::{Client, ClientError};

@@ -6,12 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_browse::records::State;
-use lab_core::wire::{
-    batch::{self, Batch, BatchError, EndMarker},
+use lab_protocol::wire::{
+    batch::{self, AbortedFilter, Batch, BatchError, EndMarker},
     describe_producers::{DescribeProducersRequest, TopicRequest},
     fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
 };
-use lab_protocol::wire::batch::AbortedFilter;
 
 use crate::{
     base::failure::{Failure, Outcome},

@@ -4,7 +4,7 @@ use std::{collections::VecDeque, ops::Range, time::Instant};
 
 use bytes::Bytes;
 use lab_browse::records::State;
-use lab_core::wire::batch::{Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT};
+use lab_protocol::wire::batch::{Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT};
 
 use super::{
     Decoder, Query,

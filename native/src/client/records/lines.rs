@@ -7,7 +7,9 @@ use lab_browse::{
     json,
     records::{ExportFormat, State},
 };
-use lab_core::{client::Record as NewRecord, live::to_hex, printable::printable};
+use lab_client::client::Record as NewRecord;
+use lab_common::printable::printable;
+use lab_runtime::live::to_hex;
 use serde::{
     Serialize,
     de::{DeserializeOwned, IgnoredAny},

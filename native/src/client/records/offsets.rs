@@ -3,14 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{Transport, describe_topics},
-    wire::{
-        error::ErrorCode,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-        metadata::MetadataResponseTopic,
-    },
+use lab_client::tool::admin::{Transport, describe_topics};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    metadata::MetadataResponseTopic,
 };
 
 use crate::{

@@ -7,10 +7,8 @@ use lab_browse::{
     filter::{Fields, HeaderTest},
     records::State,
 };
-use lab_core::{
-    client::FetchedRecord,
-    wire::batch::{BatchHeader, BorrowedRecord},
-};
+use lab_client::client::FetchedRecord;
+use lab_protocol::wire::batch::{BatchHeader, BorrowedRecord};
 
 use super::codec::{Decoded, Decoder, Reading, Role};
 

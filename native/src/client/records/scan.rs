@@ -11,7 +11,7 @@ use lab_browse::{
     Filter,
     records::{Cursor, Seek},
 };
-use lab_core::wire::{error::ErrorCode, fetch::PartitionData};
+use lab_protocol::wire::{error::ErrorCode, fetch::PartitionData};
 
 use super::{
     Decoder,

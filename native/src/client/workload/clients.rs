@@ -5,14 +5,14 @@
 use std::{collections::BTreeMap, thread, time::Duration};
 
 use bytes::Bytes;
-use lab_core::{
-    client::Record,
-    id::NodeId,
+use lab_client::client::Record;
+use lab_common::id::NodeId;
+use lab_runtime::{
     seam::Time,
-    sim::{Scenario, Traffic},
     trace::{Event, EventKind},
     view::{Action, ClientView},
 };
+use lab_sim::sim::{Scenario, Traffic};
 use tokio::{
     select,
     sync::{mpsc, oneshot},

@@ -1,8 +1,8 @@
 //! A consumer or application of a lesson on a real cluster. It can be started, stopped, killed and restarted like a
 //! process. A kill closes its sockets and cancels its timers without leaving the group.
 
-use lab_core::{
-    client::ClientConfig,
+use lab_client::client::ClientConfig;
+use lab_runtime::{
     command::ConsumerCommand,
     seam::{Numbering, Time},
     trace::{Event, EventKind},

@@ -6,11 +6,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
-    sim::Scenario,
-    view::Action,
-    wire::{delete_groups::DeleteGroupsRequest, error::ErrorCode, list_groups::ListGroupsRequest},
-};
+use lab_protocol::wire::{delete_groups::DeleteGroupsRequest, error::ErrorCode, list_groups::ListGroupsRequest};
+use lab_runtime::view::Action;
+use lab_sim::sim::Scenario;
 
 use crate::{
     base::failure::{Failure, Outcome},

@@ -6,17 +6,14 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{PartitionView, RecordView, ReplicaView, replication_factor},
-    wire::{
-        batch,
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{
+    batch,
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
+    list_offsets::{LATEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
-use lab_protocol::wire::list_offsets::LATEST;
+use lab_runtime::view::{PartitionView, RecordView, ReplicaView, replication_factor};
 
 use crate::{base::failure::Outcome, client::admin::Client};
 

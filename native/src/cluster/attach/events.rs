@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::{
-    id::{EventId, NodeId},
+use lab_common::id::{EventId, NodeId};
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{ActiveView, ClusterView, GroupView, PartitionView},
 };

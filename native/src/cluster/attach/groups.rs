@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    tool::admin::{self, GroupDescription, Member, Offsets},
-    view::{GroupType, GroupView, MemberView, PositionView, Reconciliation, SharePartitionView},
-    wire::{
-        describe_share_group_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup},
-        list_groups::{ListGroupsRequest, ListedGroup},
-    },
+use lab_client::tool::admin::{self, GroupDescription, Member, Offsets};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{
+    describe_share_group_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup},
+    list_groups::{ListGroupsRequest, ListedGroup},
 };
+use lab_runtime::view::{GroupType, GroupView, MemberView, PositionView, Reconciliation, SharePartitionView};
 
 use crate::{
     base::failure::Outcome,

@@ -9,11 +9,11 @@ pub(crate) mod read_only;
 
 use std::{sync::Arc, time::Duration};
 
-use lab_core::{
+use lab_grader::fault::PAGE_CLIENT_ID;
+use lab_runtime::{
     live::UnsupportedFeature,
     view::{Action, ClusterView},
 };
-use lab_grader::fault::PAGE_CLIENT_ID;
 use tokio::{
     sync::{broadcast, mpsc, watch},
     time::{MissedTickBehavior, interval},
@@ -41,7 +41,7 @@ pub struct Attached {
     observer: Observer,
     inbox: mpsc::UnboundedReceiver<Message>,
     view: watch::Sender<Arc<ClusterView>>,
-    events: broadcast::Sender<Arc<Vec<lab_core::trace::Event>>>,
+    events: broadcast::Sender<Arc<Vec<lab_runtime::trace::Event>>>,
 }
 
 impl Attached {
@@ -107,7 +107,7 @@ async fn poll_cluster(
     mut observer: Observer,
     mut watched: watch::Receiver<i32>,
     view: watch::Sender<Arc<ClusterView>>,
-    events: broadcast::Sender<Arc<Vec<lab_core::trace::Event>>>,
+    events: broadcast::Sender<Arc<Vec<lab_runtime::trace::Event>>>,
 ) {
     let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);

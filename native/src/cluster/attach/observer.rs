@@ -6,20 +6,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
-    id::{Endpoint, NodeId, NodeKind, TopicPartition},
+use lab_common::id::{Endpoint, NodeId, NodeKind, TopicPartition};
+use lab_protocol::wire::{
+    describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
+    describe_quorum::{DescribeQuorumRequest, PartitionData, ResponsePartitionData, TopicData},
+    error::ErrorCode,
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
+    metadata::MetadataResponse,
+};
+use lab_runtime::{
     seam::Time,
     trace::QuorumRole,
     view::{
         ActiveView, BrokerView, ClusterView, ControllerView, NodeView, PartitionView, ProcessState, RegistrationView,
-    },
-    wire::{
-        describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
-        describe_quorum::{DescribeQuorumRequest, PartitionData, ResponsePartitionData, TopicData},
-        error::ErrorCode,
-        list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
-        metadata::MetadataResponse,
     },
 };
 use tracing::warn;
@@ -401,7 +401,7 @@ fn add_controllers(
 
 #[cfg(test)]
 mod tests {
-    use lab_core::wire::describe_quorum::ReplicaState;
+    use lab_protocol::wire::describe_quorum::ReplicaState;
 
     use super::*;
 

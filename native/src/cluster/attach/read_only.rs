@@ -1,6 +1,6 @@
 //! Tells the page that its cluster is read-only. [`crate::client::admin::read_only`] enforces it.
 
-use lab_core::live::UnsupportedFeature;
+use lab_runtime::live::UnsupportedFeature;
 
 use crate::{client::admin::read_only::REASON, cluster::supervisor::Handle};
 

@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 
 use lab_browse::cluster::{Broker, Cluster, DescribeCluster, DescribeSettings, Setting, Settings};
-use lab_core::{
-    id::Endpoint,
-    tool::admin::{BROKER, TOPIC, Transport, describe_configs},
-    wire::list_groups::ListGroupsRequest,
-};
+use lab_client::tool::admin::{BROKER, TOPIC, Transport, describe_configs};
+use lab_common::id::Endpoint;
+use lab_protocol::wire::list_groups::ListGroupsRequest;
 
 use super::{Routes, Session, subjects, topics};
 use crate::{

@@ -4,7 +4,7 @@ use lab_browse::{
     json,
     records::{self, Content, Format, PREVIEW_BYTES, SchemaRef},
 };
-use lab_core::live::to_hex;
+use lab_runtime::live::to_hex;
 use serde::de::IgnoredAny;
 
 use super::subjects::schema_ref;

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use lab_browse::produce::{Acks, Payload, PreviewProduce, Produce, ProducePreview, Produced};
-use lab_core::client::{self, ProducerConfig, Record, partition_for_key};
+use lab_client::client::{self, ProducerConfig, Record, partition_for_key};
 
 use super::{Routes, Session};
 use crate::{

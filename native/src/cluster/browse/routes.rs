@@ -12,7 +12,7 @@ use axum::{
     routing::post,
 };
 use lab_browse::{ApiError, Call};
-use lab_core::wire::error::ErrorCode;
+use lab_protocol::wire::error::ErrorCode;
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
 use super::{Browser, Session};

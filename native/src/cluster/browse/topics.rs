@@ -11,14 +11,12 @@ use lab_browse::{
         Topic, TopicList, TopicOrder, TopicSummary,
     },
 };
-use lab_core::{
-    id::TopicPartition,
-    tool::admin::{TOPIC, alter_configs, delete_topic},
-    wire::{
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
-        describe_log_dirs::{DescribableLogDirTopic, DescribeLogDirsRequest},
-        metadata::{MetadataResponsePartition, MetadataResponseTopic},
-    },
+use lab_client::tool::admin::{TOPIC, alter_configs, delete_topic};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
+    describe_log_dirs::{DescribableLogDirTopic, DescribeLogDirsRequest},
+    metadata::{MetadataResponsePartition, MetadataResponseTopic},
 };
 
 use self::rates::Rates;

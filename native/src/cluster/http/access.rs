@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use lab_core::security::Secret;
+use lab_protocol::security::Secret;
 use subtle::ConstantTimeEq;
 
 use crate::base::{origin::is_own_host, random::random_secret};

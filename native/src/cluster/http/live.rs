@@ -11,11 +11,11 @@ use axum::{
     http::{HeaderMap, StatusCode},
     response::{IntoResponse, Response},
 };
-use lab_core::{
+use lab_runtime::{
     live::{Changes, ClientMessage, LiveRequest, ServerMessage},
-    sim::Scenario,
     view::{Action, TerminalCommand},
 };
+use lab_sim::sim::Scenario;
 use serde::Deserialize;
 use tokio::{
     select,

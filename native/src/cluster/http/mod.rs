@@ -19,7 +19,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
-use lab_core::live::SessionInfo;
+use lab_runtime::live::SessionInfo;
 use tokio::net::TcpListener;
 
 use crate::{

@@ -10,8 +10,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{seam::Time, sim::Scenario, trace::Event};
 use lab_lessons::{Lesson, Line, Progress, Script, read_line};
+use lab_runtime::{seam::Time, trace::Event};
+use lab_sim::sim::Scenario;
 use tokio::{
     join,
     runtime::Builder,

@@ -1,7 +1,7 @@
 //! User actions on a real cluster: killing, stopping, starting and pausing nodes, and injecting link faults.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::EventKind,
     view::{Action, DirectoryFault, LinkView, ProcessState, RemoteStorageFault},
 };

@@ -2,10 +2,8 @@
 
 use std::{collections::BTreeMap, fs};
 
-use lab_core::{
-    id::{NodeId, NodeKind},
-    view::ActiveView,
-};
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::view::ActiveView;
 use serde::{Deserialize, Serialize};
 use tracing::info;
 

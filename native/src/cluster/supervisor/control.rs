@@ -12,10 +12,8 @@ use std::{
     time::Duration,
 };
 
-use lab_core::{
-    id::NodeId,
-    view::{Action, ActiveView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ActiveView};
 use serde::{Deserialize, Serialize};
 use tokio::net::UnixListener;
 

@@ -9,8 +9,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::{
-    id::NodeKind,
+use lab_common::id::NodeKind;
+use lab_protocol::{
     security::{Mechanism, Secret, scram},
     wire::metadata_records::UserScramCredentialRecord,
 };

@@ -9,12 +9,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::{
-    id::{NodeId, NodeKind},
-    node::META_PROPERTIES,
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::{
     trace::{DirectoryChange, DirectoryEvent, EventKind},
     view::{DirectoryFault, PartitionView, ProcessState},
 };
+use lab_server::node::META_PROPERTIES;
 use tracing::info;
 
 use super::{

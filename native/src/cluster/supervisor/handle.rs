@@ -6,14 +6,14 @@ use std::{
     time::Duration,
 };
 
-use lab_core::{
-    id::{EventId, NodeId},
+use lab_common::id::{EventId, NodeId};
+use lab_grader::fault::PAGE_CLIENT_ID;
+use lab_runtime::{
     live::UnsupportedFeature,
-    sim::Scenario,
     trace::Event,
     view::{Action, ActiveView, ClusterView},
 };
-use lab_grader::fault::PAGE_CLIENT_ID;
+use lab_sim::sim::Scenario;
 use tokio::{
     sync::{broadcast, mpsc, oneshot, watch},
     time::Instant,

@@ -9,11 +9,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::{
-    id::{Endpoint, NodeId, NodeKind},
-    view::Preset,
-    wire::metadata_records::UserScramCredentialRecord,
-};
+use lab_common::id::{Endpoint, NodeId, NodeKind};
+use lab_protocol::wire::metadata_records::UserScramCredentialRecord;
+use lab_runtime::view::Preset;
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
@@ -413,7 +411,7 @@ impl Layout {
         spec: &ClusterSpec,
         credentials: Option<&Credentials>,
     ) -> Outcome<Vec<u8>> {
-        if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
+        if entry.dir.join(DATA).join(lab_server::node::META_PROPERTIES).exists() {
             let (node, dir) = (entry.dir.display(), self.dir.display());
             return Err(Failure::new(format!("{node} holds the data of a node, but {dir} has no {CLUSTER_FILE}")).next(
                 "Restore the file or give another --dir. If `up` created the node, --fresh deletes it and its data.",
@@ -440,7 +438,7 @@ impl Layout {
 
     fn format_with(&self, entry: &NodeEntry, users: &[UserScramCredentialRecord]) -> Outcome {
         let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
-        if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
+        if !config.data_dir.join(lab_server::node::META_PROPERTIES).exists() {
             node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), users)?;
         }
         node::format_new_dirs(&config, &self.file.cluster_id).map(drop)

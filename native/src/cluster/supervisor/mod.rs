@@ -28,8 +28,8 @@ pub(crate) mod tiered;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use lab_core::{
-    id::{EventId, NodeId},
+use lab_common::id::{EventId, NodeId};
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{ClientView, ClusterView, LinkView},
 };
@@ -77,7 +77,7 @@ pub struct Supervisor {
     nodes: BTreeMap<NodeId, NodeProcess>,
     links: Vec<LinkView>,
     /// The injected fault of the object store, or `None` if the cluster has no tiered storage.
-    remote_storage: Option<lab_core::view::RemoteStorageFault>,
+    remote_storage: Option<lab_runtime::view::RemoteStorageFault>,
     faults: Vec<CountedFault>,
     messages: mpsc::UnboundedSender<Message>,
     inbox: mpsc::UnboundedReceiver<Message>,

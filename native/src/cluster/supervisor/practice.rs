@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::view::Action;
+use lab_runtime::view::Action;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{

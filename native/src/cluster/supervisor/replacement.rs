@@ -9,12 +9,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::{
-    id::NodeId,
-    log::checkpoint::CLEAN_SHUTDOWN,
-    node::META_PROPERTIES,
-    view::{ClusterView, NodeState, PartitionView, RegistrationView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ClusterView, NodeState, PartitionView, RegistrationView};
+use lab_server::node::META_PROPERTIES;
+use lab_storage::log::checkpoint::CLEAN_SHUTDOWN;
 
 use super::{
     Supervisor,

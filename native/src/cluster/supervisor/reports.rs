@@ -2,10 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use lab_core::{
-    id::NodeId,
-    view::{ActiveView, BrokerState, ClusterView, NodeState, NodeView, ProcessState, RemoteStorageView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ActiveView, BrokerState, ClusterView, NodeState, NodeView, ProcessState, RemoteStorageView};
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{

@@ -2,10 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use lab_core::{
-    id::NodeId,
-    view::{ClusterView, NodeState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ClusterView, NodeState};
 use serde::{Deserialize, Serialize};
 
 use crate::base::failure::{Failure, Outcome};

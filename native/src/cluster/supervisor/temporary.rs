@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, thread};
 
-use lab_core::id::{NodeId, NodeKind};
+use lab_common::id::{NodeId, NodeKind};
 use tokio::{runtime::Builder, select, sync::oneshot};
 use tracing::warn;
 

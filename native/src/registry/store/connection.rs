@@ -2,16 +2,14 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use lab_core::{
-    id::{Endpoint, Uuid},
-    wire::{
-        api::Request,
-        error::ErrorCode,
-        find_coordinator::{FindCoordinatorRequest, TRANSACTION},
-        metadata::MetadataResponse,
-    },
-};
+use lab_common::id::{Endpoint, Uuid};
 use lab_grader::fault::REGISTRY_CLIENT_ID;
+use lab_protocol::wire::{
+    api::Request,
+    error::ErrorCode,
+    find_coordinator::{FindCoordinatorRequest, TRANSACTION},
+    metadata::MetadataResponse,
+};
 
 use crate::{
     base::{

@@ -9,18 +9,12 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
-    printable::printable,
-    wire::{
-        batch::{Batch, BatchError, batches},
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
-};
+use lab_common::printable::printable;
 use lab_protocol::wire::{
-    batch::AbortedFilter,
-    list_offsets::{EARLIEST, LATEST},
+    batch::{AbortedFilter, Batch, BatchError, batches},
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchTopic, PartitionData},
+    list_offsets::{EARLIEST, LATEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
 use tracing::warn;
 

@@ -1,6 +1,6 @@
 //! Creates the topic `_schemas`, and rejects settings under which it would lose records.
 
-use lab_core::wire::{
+use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
     describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
     error::ErrorCode,

@@ -3,18 +3,16 @@
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use lab_core::{
-    id::Endpoint,
-    wire::{
-        add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
-        api::Request,
-        batch::BatchBuilder,
-        end_txn::EndTxnRequest,
-        error::ErrorCode,
-        init_producer_id::InitProducerIdRequest,
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-    },
+use lab_common::id::Endpoint;
+use lab_protocol::wire::{
+    add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic},
+    api::Request,
+    batch::BatchBuilder,
+    end_txn::EndTxnRequest,
+    error::ErrorCode,
+    init_producer_id::InitProducerIdRequest,
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
 };
 
 use super::{

@@ -2,8 +2,8 @@
 //! inherits as standard input. End of file means that the supervisor is gone, and the node then stops cleanly.
 
 use bytes::BytesMut;
-use lab_core::{
-    id::EventId,
+use lab_common::id::EventId;
+use lab_runtime::{
     trace::Event,
     view::{BrokerView, ControllerView},
 };

@@ -31,7 +31,7 @@ use crate::base::{
 pub(crate) struct EmbeddedNode {
     config: ServerConfig,
     node: Supervised,
-    events: mpsc::Receiver<Vec<lab_core::trace::Event>>,
+    events: mpsc::Receiver<Vec<lab_runtime::trace::Event>>,
     /// While the node is paused, the senders for which its threads wait.
     frozen: Vec<std::sync::mpsc::Sender<()>>,
 }

@@ -3,7 +3,7 @@
 use std::net::{SocketAddr, TcpListener as StdListener};
 
 use axum::{Router, extract::State, routing::get};
-use lab_core::id::Endpoint;
+use lab_common::id::Endpoint;
 use tokio::{
     net::TcpListener,
     sync::{mpsc, oneshot},

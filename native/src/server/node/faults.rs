@@ -6,7 +6,7 @@ use std::{
     path::PathBuf,
 };
 
-use lab_core::id::Uuid;
+use lab_common::id::Uuid;
 use lab_grader::fault::{Injector, RequestFault, Target};
 use serde::{Deserialize, Serialize};
 

@@ -2,9 +2,10 @@
 
 use std::{collections::BTreeMap, fs, path::Path};
 
-use lab_core::{
-    config::NodeConfig, disk::SyncTarget, id::Uuid, node, wire::metadata_records::UserScramCredentialRecord,
-};
+use lab_common::id::Uuid;
+use lab_protocol::{config::NodeConfig, wire::metadata_records::UserScramCredentialRecord};
+use lab_server::node;
+use lab_storage::disk::SyncTarget;
 
 use super::restrict_to_owner;
 use crate::base::{
@@ -37,7 +38,7 @@ pub(crate) fn format_with_voters(
     cluster_id: &str,
     features: &BTreeMap<String, i16>,
     credentials: &[UserScramCredentialRecord],
-    voters: &[lab_core::raft::VoterNode],
+    voters: &[lab_server::raft::VoterNode],
 ) -> Outcome<node::MetaProperties> {
     let mut disk = open_disk(config)?;
     // A formatted directory is rejected below, and must stay unchanged.

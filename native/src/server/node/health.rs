@@ -4,7 +4,7 @@
 //! them out of service for it would stop the clients that need no remote record.
 
 use axum::http::StatusCode;
-use lab_core::view::NodeState;
+use lab_runtime::view::NodeState;
 
 use super::metrics::NodeMetrics;
 

@@ -6,12 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_core::{
+use lab_common::{
     id::{NodeId, NodeKind},
     printable::printable,
-    trace::{DirectoryChange, EventKind, LogLevel},
-    wire::error::ErrorCode,
 };
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::trace::{DirectoryChange, EventKind, LogLevel};
 use tracing::{error, info, warn};
 
 use crate::base::driver::throttle::{self, Category};

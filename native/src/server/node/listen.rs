@@ -5,11 +5,9 @@ use std::{
     net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs},
 };
 
-use lab_core::{
-    id::Endpoint,
-    seam::Listener,
-    security::{SecurityProtocol, listener},
-};
+use lab_common::id::Endpoint;
+use lab_protocol::security::{SecurityProtocol, listener};
+use lab_runtime::seam::Listener;
 use tokio::net::TcpSocket;
 
 use crate::base::{

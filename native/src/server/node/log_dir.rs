@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use lab_core::node::META_PROPERTIES;
+use lab_server::node::META_PROPERTIES;
 use rustix::{
     fs::{Access, access},
     io::Errno,

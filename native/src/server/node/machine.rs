@@ -3,19 +3,16 @@
 
 use std::{cell::RefCell, rc::Rc, sync::Arc, thread};
 
-use lab_core::{
-    broker::Broker,
-    controller::Controller,
-    disk::Disk,
-    id::{ConnId, EventId, NodeId, NodeKind},
+use lab_common::id::{ConnId, EventId, NodeId, NodeKind};
+use lab_grader::fault::Injector;
+use lab_runtime::{
     job::{Job, JobResult},
-    metadata::image::MetadataImage,
-    node::StartError,
     seam::{Ctx, Input, Machine, Now, Outbox},
-    sim::facts::TopicNames,
     trace::Event,
 };
-use lab_grader::fault::Injector;
+use lab_server::{broker::Broker, controller::Controller, metadata::image::MetadataImage, node::StartError};
+use lab_sim::sim::facts::TopicNames;
+use lab_storage::disk::Disk;
 use tokio::{
     net::TcpSocket,
     runtime::Builder,

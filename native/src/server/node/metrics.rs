@@ -5,8 +5,8 @@ use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     metrics::{Source, write_text},
     view::{BrokerState, NodeState},
 };
@@ -197,7 +197,7 @@ where
 
 #[cfg(test)]
 mod tests {
-    use lab_core::{
+    use lab_runtime::{
         stats::{BrokerStats, ReplicationStats},
         view::{ActiveView, BrokerView, ControllerView, FollowerView, ReplicaView},
     };

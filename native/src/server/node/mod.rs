@@ -28,7 +28,10 @@ use std::{
     time::Duration,
 };
 
-use lab_core::{broker::Broker, controller::Controller, id::EventId, program::Program, seam::Listener};
+use lab_common::id::EventId;
+use lab_runtime::seam::Listener;
+use lab_server::{broker::Broker, controller::Controller};
+use lab_sim::program::Program;
 use tokio::{
     net::UnixStream,
     runtime::Builder,
@@ -294,7 +297,7 @@ fn start(
     ports: Ports,
     options: &Options,
     clock: Clock,
-    events: &mpsc::Sender<Vec<lab_core::trace::Event>>,
+    events: &mpsc::Sender<Vec<lab_runtime::trace::Event>>,
     locks: &[DirLock],
 ) -> Outcome<Vec<Running>> {
     let mut node = config.node.clone();

@@ -3,12 +3,12 @@
 
 use std::{fs, path::Path};
 
-use lab_core::{
+use lab_server::{
     broker, controller,
-    disk::{Disk, MemDisk},
     metadata::{configs, features},
     node::{self, BOOTSTRAP_CHECKPOINT, META_PROPERTIES, MetaProperties, StartError},
 };
+use lab_storage::disk::{Disk, MemDisk};
 
 use super::stored_metadata::StoredMetadata;
 use crate::base::{

@@ -4,9 +4,9 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use lab_core::{
+use lab_common::id::Uuid;
+use lab_protocol::{
     config::table::{self, Scope},
-    id::Uuid,
     wire::{
         annotate::{FrameKind, Note, annotate},
         api::ApiKey,
@@ -134,16 +134,14 @@ fn content(frame: &Bytes, note: &Note) -> Range<usize> {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::{
-        seam::Part,
-        wire::{
-            api::Request,
-            envelope::EnvelopeRequest,
-            frame,
-            incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-            sasl_authenticate::SaslAuthenticateRequest,
-        },
+    use lab_protocol::wire::{
+        api::Request,
+        envelope::EnvelopeRequest,
+        frame,
+        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+        sasl_authenticate::SaslAuthenticateRequest,
     };
+    use lab_runtime::seam::Part;
 
     use super::*;
 

@@ -9,7 +9,8 @@ use std::{
 };
 
 use hdrhistogram::Histogram;
-use lab_core::{id::ConnId, wire::api::ApiKey};
+use lab_common::id::ConnId;
+use lab_protocol::wire::api::ApiKey;
 use serde::{Deserialize, Serialize};
 
 use crate::base::driver::TappedFrame;
@@ -156,7 +157,7 @@ impl ApiMetrics {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use lab_core::seam::Time;
+    use lab_runtime::seam::Time;
 
     use super::*;
 

@@ -3,14 +3,14 @@
 
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc, time::Duration};
 
-use lab_core::{
-    config::NodeConfig,
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_grader::fault::Injector;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
     job::{Job, JobResult},
-    metadata::image::ConfigResource,
     seam::Listener,
 };
-use lab_grader::fault::Injector;
+use lab_server::metadata::image::ConfigResource;
 use tokio::{
     task::{spawn_blocking, spawn_local},
     time::sleep,

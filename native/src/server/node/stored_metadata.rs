@@ -9,16 +9,16 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::{
+use lab_protocol::wire::{
+    batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
+    control_records::KRaftVersionRecord,
+    message::Message,
+};
+use lab_server::{
     controller::METADATA_DIR,
     metadata::{configs, image::ResourceType, record::MetadataRecord},
     node::BOOTSTRAP_CHECKPOINT,
     raft::snapshot::{self, SnapshotKey},
-    wire::{
-        batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
-        control_records::KRaftVersionRecord,
-        message::Message,
-    },
 };
 
 /// The parts of the cluster metadata on disk that determine whether Kafka Lab can start a node on that data directory.

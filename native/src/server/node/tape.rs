@@ -6,13 +6,15 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use lab_core::{
+use lab_protocol::{
     config::table::{self, Kind, Scope},
-    metadata::image::{ConfigResource, MetadataImage, ResourceType},
+    wire::api::ApiKey,
+};
+use lab_runtime::seam::{Ctx, Input, Machine, Outbox, Output, Time};
+use lab_server::metadata::image::{ConfigResource, MetadataImage, ResourceType};
+use lab_sim::{
     program::Program,
     recording::{Header, Recorder, Sink},
-    seam::{Ctx, Input, Machine, Outbox, Output, Time},
-    wire::api::ApiKey,
 };
 use tracing::{error, info};
 

@@ -7,15 +7,15 @@
 use std::collections::{HashMap, VecDeque};
 
 use bytes::Bytes;
-use lab_core::{
-    id::{ConnId, EventId, NodeId},
+use lab_common::id::{ConnId, EventId, NodeId};
+use lab_protocol::wire::{annotate::FrameKind, api::ApiKey, frame};
+use lab_runtime::{
     live::to_hex,
     seam::Time,
-    sim::facts::{self, ConnFacts, Sent, TopicNames},
     trace::{Event, EventKind},
     view::ConnectedClient,
-    wire::{annotate::FrameKind, api::ApiKey, frame},
 };
+use lab_sim::sim::facts::{self, ConnFacts, Sent, TopicNames};
 use tokio::sync::mpsc;
 
 use super::{channel::CapturedFrame, redact::redact};

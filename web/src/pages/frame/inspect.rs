@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::trace::{Event, EventKind, Names};
+use lab_runtime::trace::{Event, EventKind, Names};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;

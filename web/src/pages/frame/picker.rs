@@ -1,8 +1,8 @@
 //! The controls with which a learner chooses what to view during an incident: the scene, the partition or topic, and
 //! the consumer group.
 
-use lab_core::view::ClusterView;
 use lab_lessons::Scene;
+use lab_runtime::view::ClusterView;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 

@@ -1,11 +1,11 @@
 //! The panel beside a scene: a diagram of something that no scene draws, or a node's configuration files.
 
-use lab_core::{
-    id::{NodeId, NodeKind},
+use lab_common::id::{NodeId, NodeKind};
+use lab_lessons::{Lesson, Part};
+use lab_runtime::{
     trace::Names,
     view::{ClusterView, NodeView},
 };
-use lab_lessons::{Lesson, Part};
 use yew::prelude::*;
 
 use crate::{

@@ -3,11 +3,11 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use lab_core::{seam::Time, trace::EventKind};
 use lab_lessons::{
     Lesson, Scene, Variables,
     what_if::{Measured, WhatIf},
 };
+use lab_runtime::{seam::Time, trace::EventKind};
 use yew::prelude::*;
 
 use crate::{

@@ -7,7 +7,7 @@ mod scrub;
 
 use std::rc::Rc;
 
-use lab_core::view::{ClusterView, ProducerView};
+use lab_runtime::view::{ClusterView, ProducerView};
 use yew::prelude::*;
 
 use crate::{

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{ClusterView, Headline, NodeState, NodeView};
+use lab_runtime::view::{ClusterView, Headline, NodeState, NodeView};
 use yew::prelude::*;
 
 use crate::{

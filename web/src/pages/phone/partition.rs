@@ -2,10 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::NodeId,
-    view::{ClusterView, Headline, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ClusterView, Headline, ProcessState};
 use yew::prelude::*;
 
 use crate::{

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::seam::Time;
+use lab_runtime::seam::Time;
 use yew::prelude::*;
 
 use crate::{

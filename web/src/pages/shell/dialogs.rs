@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{fidelity, seam::Listener};
+use lab_runtime::seam::Listener;
+use lab_sim::fidelity;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;

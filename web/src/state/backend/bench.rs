@@ -1,6 +1,6 @@
 //! The in-page simulator benchmark behind `window.lab.bench`. It measures wall-clock time without rendering.
 
-use lab_core::sim::{Scenario, World};
+use lab_sim::sim::{Scenario, World};
 use serde::{Deserialize, Serialize};
 
 /// The parameters of the simulator benchmark that JavaScript starts with `window.lab.bench`. Every field has a default,

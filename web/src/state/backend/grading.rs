@@ -5,12 +5,12 @@ use std::{
     rc::Rc,
 };
 
-use lab_core::sim::Session;
 use lab_grader::{
     Challenge,
     report::RoundReport,
     simulated::{Next, Simulation},
 };
+use lab_sim::sim::Session;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::{

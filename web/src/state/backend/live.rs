@@ -10,9 +10,8 @@ use std::{
 
 use bytes::Bytes;
 use gloo::timers::callback::Interval;
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::EventId,
+use lab_common::{id::EventId, sorted::SortedMap};
+use lab_runtime::{
     live::{Assembly, ClientMessage, LiveRequest, add_clients},
     seam::Time,
     trace::Event,

@@ -9,25 +9,27 @@ mod sim;
 mod worker;
 
 use bytes::Bytes;
-use lab_core::{
-    goal::Evidence,
-    id::{EventId, NodeId},
+use lab_common::id::{EventId, NodeId};
+use lab_runtime::{
     seam::Time,
-    sim::{World, write},
     trace::{Event, FrameFacts},
     view::{Action, ClusterView, TerminalCommand},
 };
+use lab_sim::{
+    goal::Evidence,
+    sim::{World, write},
+};
 
 pub use bench::{Run, bench};
-pub use lab_core::sim::{
-    Choice, Draft, Line, MEASURES, Measure, Session,
-    compare::{Comparison, Side},
-    settings, starts,
-};
 use lab_lessons::{
     Lesson, Template, Variables,
     quiz::{self, Question, QuestionError},
     stand_in,
+};
+pub use lab_sim::sim::{
+    Choice, Draft, Line, MEASURES, Measure, Session,
+    compare::{Comparison, Side},
+    settings, starts,
 };
 
 pub use live::{Live, LiveState};
@@ -37,7 +39,7 @@ pub use worker::{RunningWorker, SeedResult, Task, work};
 /// Validates the scenario `text` by simulating it briefly with `seed`. Returns the URL fragment (without `#`) that
 /// opens the scenario. If the scenario is invalid, the error tells the user what to change.
 pub fn begin(text: &str, seed: u64) -> Result<String, String> {
-    lab_core::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
+    lab_sim::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
 }
 
 /// A cluster that the page can observe and control.
@@ -99,7 +101,7 @@ pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),
-        other => super::model::with_names(view, &lab_core::sim::print_action(other)),
+        other => super::model::with_names(view, &lab_sim::sim::print_action(other)),
     }
 }
 

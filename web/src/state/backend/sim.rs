@@ -1,14 +1,16 @@
 //! The cluster simulated in this page.
 
 use bytes::Bytes;
-use lab_core::{
-    goal::Evidence,
-    id::EventId,
+use lab_client::tool::is_inspection;
+use lab_common::id::EventId;
+use lab_runtime::{
     seam::Time,
-    sim::{self, Session, World, timeline::Timeline},
-    tool::is_inspection,
     trace::{Event, EventKind, FrameFacts},
     view::{Action, ClusterView, TerminalCommand},
+};
+use lab_sim::{
+    goal::Evidence,
+    sim::{self, Session, World, timeline::Timeline},
 };
 
 use lab_lessons::{
@@ -415,7 +417,7 @@ mod tests {
     fn goals_see_events_that_the_history_has_evicted() {
         let mut sim = Sim::after("three-brokers", &[]);
         let (mut resumed, mut watching) = (Evidence::begin(&sim.view()), Evidence::begin(&sim.view()));
-        sim.act(&Action::Kill { node: lab_core::id::NodeId(1) }).unwrap();
+        sim.act(&Action::Kill { node: lab_common::id::NodeId(1) }).unwrap();
         let killed = sim.event_count();
         while sim.world().events().first() <= killed {
             sim.seek(sim.now().plus_ms(1000));

@@ -2,7 +2,7 @@
 
 use gloo::events::EventListener;
 use js_sys::Array;
-use lab_core::sim::{Outcome, Session, WhatIf};
+use lab_sim::sim::{Outcome, Session, WhatIf};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{

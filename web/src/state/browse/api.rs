@@ -5,7 +5,7 @@ use std::{cell::RefCell, fmt};
 use gloo::{timers::callback::Timeout, utils::window};
 use js_sys::{Array, Function, Object, Reflect};
 use lab_browse::{ApiError, Call};
-use lab_core::live::SessionInfo;
+use lab_runtime::live::SessionInfo;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::Response;
 

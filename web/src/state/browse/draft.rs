@@ -140,7 +140,7 @@ impl Draft {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::live::to_hex;
+    use lab_runtime::live::to_hex;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;

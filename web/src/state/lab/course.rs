@@ -3,13 +3,10 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    goal::{Evidence, Learner, ProcessingAnomaly},
-    id::TopicPartition,
-    seam::Time,
-    view::ClusterView,
-};
+use lab_common::id::TopicPartition;
 use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome};
+use lab_runtime::{seam::Time, view::ClusterView};
+use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
 
 use super::{
     demonstration::Demonstration,

@@ -1,7 +1,8 @@
 //! Plays the outcome of a question on a branch of its own: after Lock in, before the verdict, and again for "Show me".
 
-use lab_core::{id::TopicPartition, seam::Time, view::ClusterView};
+use lab_common::id::TopicPartition;
 use lab_lessons::{Change, Changes, interview};
+use lab_runtime::{seam::Time, view::ClusterView};
 
 use super::{
     course::{Course, current},

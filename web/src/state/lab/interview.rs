@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::id::TopicPartition;
+use lab_common::id::TopicPartition;
 use lab_lessons::{
     Kind, LIST, Part, Scene, SceneStep, StepKind, Template,
     answers::{self, Answer as ModelAnswer},

@@ -30,13 +30,13 @@ mod what_if;
 use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
-use lab_core::{
-    id::EventId,
+use lab_common::id::EventId;
+use lab_lessons::Scene;
+use lab_runtime::{
     seam::Time,
     trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
-use lab_lessons::Scene;
 use yew::Callback;
 
 use self::{
@@ -252,7 +252,7 @@ impl State {
 
     /// Counts `action`, which followed `seen` events, as a move in the lesson.
     fn note_action(&mut self, action: &Action, seen: usize) {
-        let only_reads = matches!(action, Action::Type { line } if lab_core::tool::is_inspection(line));
+        let only_reads = matches!(action, Action::Type { line } if lab_client::tool::is_inspection(line));
         if let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none() && !only_reads) {
             course.note_action(action, self.backend.now(), seen);
         }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::sorted::SortedMap;
-use lab_core::{
+use lab_runtime::{
     metrics::{LagHistory, LagStatus},
     seam::Time,
     view::ClusterView,

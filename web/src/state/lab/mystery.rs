@@ -1,7 +1,7 @@
 //! "Break something for me": injects a fault that stays hidden until the user has named it.
 
-use lab_core::{
-    id::{NodeId, NodeKind},
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::{
     seam::Time,
     trace::Event,
     view::{Action, ClusterView, ProcessState},

@@ -2,8 +2,8 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_core::view::ClusterView;
 use lab_lessons::Lesson;
+use lab_runtime::view::ClusterView;
 
 use super::{
     Lab, State,

@@ -1,12 +1,13 @@
 //! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
 //! cluster changes anyway, the question is withdrawn and can be asked again.
 
-use lab_core::{id::TopicPartition, seam::Time};
+use lab_common::id::TopicPartition;
 use lab_lessons::{
     Template,
     cause::cause,
     quiz::{Question, QuestionError, Reveal},
 };
+use lab_runtime::seam::Time;
 
 use super::{
     course::{Course, current},

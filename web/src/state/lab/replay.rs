@@ -1,6 +1,6 @@
 //! Replays a real node's recording in the browser, where the same program must behave identically.
 
-use lab_core::recording::{Recording, ReplayError};
+use lab_sim::recording::{Recording, ReplayError};
 use serde::Serialize;
 
 /// The result of replaying, in the browser, the inputs that a real node recorded with `kafka-lab up --record`.

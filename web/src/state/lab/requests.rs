@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::{
+use lab_runtime::{
     seam::Time,
     view::{Action, TerminalCommand},
 };

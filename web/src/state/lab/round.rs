@@ -1,6 +1,7 @@
 //! Opens a round of a challenge in the Sandbox. It is not saved, so the learner's own Sandbox stays as it is.
 
-use lab_core::{id::TopicPartition, seam::Time};
+use lab_common::id::TopicPartition;
+use lab_runtime::seam::Time;
 
 use super::{Lab, open::SEED, sandbox::Workspace};
 use crate::state::{

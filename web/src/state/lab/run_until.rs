@@ -3,12 +3,9 @@
 //! Playback at top speed is too fast to stop by hand. Here the condition is checked every few simulated milliseconds,
 //! so that the user can act at a precise moment.
 
-use lab_core::{
-    goal::{Evidence, Expr},
-    seam::Time,
-    view::ClusterView,
-};
 use lab_lessons::{Line, Variables, read_line};
+use lab_runtime::{seam::Time, view::ClusterView};
+use lab_sim::goal::{Evidence, Expr};
 
 use super::course::Course;
 use crate::state::backend::Backend;

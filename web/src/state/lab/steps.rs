@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use lab_common::sorted::SortedMap;
-use lab_core::{id::NodeId, seam::Time, view::Action};
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
+use lab_runtime::{seam::Time, view::Action};
 
 use super::{course::Course, moves::MoveReply};
 use crate::state::backend::Backend;

@@ -1,6 +1,6 @@
 //! Playback: whether simulated time advances, how fast, and when it pauses by itself.
 
-use lab_core::{
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
 };

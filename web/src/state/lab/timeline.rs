@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use lab_core::{seam::Time, trace::Event};
+use lab_runtime::{seam::Time, trace::Event};
 
 use super::monitor::Monitor;
 use crate::state::{

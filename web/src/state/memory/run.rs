@@ -2,7 +2,7 @@
 //!
 //! A run is stored under the address at which it started, such as `sandbox`, `scenario=groups` or `s=...`.
 
-use lab_core::seam::Time;
+use lab_runtime::seam::Time;
 use wasm_bindgen::JsValue;
 
 use crate::base::{

@@ -1,6 +1,7 @@
 //! The abbreviation and shape of each API on a message chip.
 
-use lab_core::{trace::FrameFacts, view::ExternalKind, wire::api::ApiKey};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{trace::FrameFacts, view::ExternalKind};
 
 /// If the network message `facts` was sent by or to a simulated external system, such as a database, returns that
 /// system's kind. Returns `None` for a Kafka protocol message.
@@ -125,7 +126,7 @@ mod tests {
     use lab_common::sorted::SortedSet;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use lab_core::seam::Listener;
+    use lab_runtime::seam::Listener;
 
     use super::*;
 

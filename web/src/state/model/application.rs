@@ -1,13 +1,13 @@
 //! Descriptions of applications that are built from processors, and of the systems outside Kafka that they use.
 
-use lab_core::{
+use lab_lessons::Lesson;
+use lab_runtime::{
     trace::Names,
     view::{
         ApplicationPhase, ApplicationView, ClusterView, ExternalKind, ExternalView, ProcessState, RecordInProgress,
         SourceKind, TopologyView, Wiring,
     },
 };
-use lab_lessons::Lesson;
 
 use super::health::{Health, Level, count};
 

@@ -1,6 +1,6 @@
 //! The problems of clients that brokers in good health do not rule out.
 
-use lab_core::{
+use lab_runtime::{
     metrics::LagStatus,
     trace::{Event, EventKind, Names},
     view::{ClusterView, Headline, InTransaction, ProcessState, ProducerView, RecordView, TransactionPhase},
@@ -88,7 +88,7 @@ fn blocked(view: &ClusterView, producer: &ProducerView) -> Option<Health> {
 
 fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientHistory<'_>) -> Option<Health> {
     let partition = Some(&headline.partition).filter(|partition| !is_internal(partition))?;
-    let log = view.replica(lab_core::id::NodeId(partition.leader), &partition.name)?;
+    let log = view.replica(lab_common::id::NodeId(partition.leader), &partition.name)?;
     if log.last_stable_offset >= log.high_watermark {
         return None;
     }

@@ -1,9 +1,7 @@
 //! Several log directories (KIP-858) in words, and the moves between them.
 
-use lab_core::{
-    id::NodeId,
-    view::{Action, BrokerView, ClusterView, DirectoryView, ReplicaView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, BrokerView, ClusterView, DirectoryView, ReplicaView};
 
 use super::{
     brokers,

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     metrics::LagStatus,
     seam::Time,
     trace::{Event, EventKind, GroupEvent},
@@ -303,7 +303,7 @@ impl Reader<'_> {
     fn non_member(&self, consumer: &ConsumerView) -> Member {
         let out =
             if self.group.is_some() && consumer.process == ProcessState::Alive { "evicted, still reading" } else { "" };
-        let share = |p: &lab_core::view::PositionView| self.share(p.name.clone(), p.position, out.into());
+        let share = |p: &lab_runtime::view::PositionView| self.share(p.name.clone(), p.position, out.into());
         let words = match consumer.process {
             ProcessState::Stopping => "leaving",
             ProcessState::Paused => "paused, and out of the group",
@@ -461,7 +461,7 @@ mod tests {
         // A receives its assignment later than the others.
         let mut sim = Sim::after("fan-out", &["slow A 1 20", "slow A 2 20", "slow A 3 20"]);
         for _ in 0..4 {
-            sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).expect("one more");
+            sim.act(&lab_runtime::view::Action::AddConsumer { consumer: None }).expect("one more");
         }
         let (end, mut idle) = (sim.now().plus_ms(5000), SortedSet::new());
         while sim.step(Step::Next, false).is_some_and(|event| event.at < end) {

@@ -1,7 +1,7 @@
 //! The cluster's health in one line: its most serious problem, and the cause.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::Names,
     view::{
         ClusterView, GroupState, GroupType, GroupView, LinkView, MemberView, NodeView, PartitionView, ProcessState,

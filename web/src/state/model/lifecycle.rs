@@ -1,11 +1,11 @@
 //! The lifecycle of one record, derived from the recorded events: sent, appended, replicated, committed, acknowledged,
 //! read.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
+use lab_common::{
     id::{EventId, NodeId},
-    trace::{Event, EventKind, GroupEvent, ShareOutcome},
+    sorted::SortedSet,
 };
+use lab_runtime::trace::{Event, EventKind, GroupEvent, ShareOutcome};
 
 use super::RecordId;
 
@@ -161,7 +161,8 @@ impl RecordTracker<'_> {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::{id::TopicPartition, seam::Time};
+    use lab_common::id::TopicPartition;
+    use lab_runtime::seam::Time;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;

@@ -24,8 +24,8 @@ pub(crate) mod subject;
 pub(crate) mod tiered;
 mod transaction;
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::Names,
     view::{
         ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
@@ -288,7 +288,8 @@ mod tests {
         let mut sim = Sim::after(&format!("sandbox,quiet,{producers}"), &[]);
         for producer in [1001, 1002].map(|id| Some(NodeId(id))) {
             let (topic, value) = ("orders".into(), "coffee".into());
-            sim.act(&lab_core::view::Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
+            sim.act(&lab_runtime::view::Action::Produce { producer, topic, partition: None, key: None, value })
+                .unwrap();
             sim.seek(sim.now().plus_ms(5000));
         }
         assert!(!is_quiescent(&sim.view()), "P1 does not know yet that it was replaced");

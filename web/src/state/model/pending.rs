@@ -1,6 +1,6 @@
 //! Descriptions of requests that take effect only when simulated time advances.
 
-use lab_core::{command::AdminCommand, view::Action};
+use lab_runtime::{command::AdminCommand, view::Action};
 
 /// Returns a short description of an action that takes effect only once simulated time advances, such as `a record for
 /// orders`. Returns `None` for an immediate action, such as a kill.

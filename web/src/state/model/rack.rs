@@ -1,10 +1,7 @@
 //! Brokers and controllers grouped by rack.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
-    id::NodeId,
-    view::{ClusterView, NodeView, ProcessState},
-};
+use lab_common::{id::NodeId, sorted::SortedSet};
+use lab_runtime::view::{ClusterView, NodeView, ProcessState};
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Rack {

@@ -1,8 +1,8 @@
 //! Moving one replica of a partition to another broker.
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::AdminCommand,
-    id::NodeId,
     view::{Action, ClusterView, PartitionView},
 };
 

@@ -1,9 +1,7 @@
 //! How far the members of a consumer group (KIP-848) are from their target assignment.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{GroupState, GroupView, MemberView},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{GroupState, GroupView, MemberView};
 
 use super::health::count;
 

@@ -1,9 +1,7 @@
 //! The view model of a record: its contents, its timestamp and producer, and the replicas that have it.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{ClusterView, InTransaction, ProcessState, RecordView, ReplicaView},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, InTransaction, ProcessState, RecordView, ReplicaView};
 
 use super::brokers;
 

@@ -1,8 +1,7 @@
 //! The metrics that the dashboard samples.
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
+use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_runtime::{
     metrics::{ConsumerMetrics, Labels, Metric, ProducerMetrics, Source},
     view::{ClientView, ClusterView},
 };

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::view::TerminalCommand;
+use lab_runtime::view::TerminalCommand;
 use yew::Reducible;
 
 const MAX_LINES: usize = 200;

@@ -1,10 +1,10 @@
 //! The page's model of a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     trace::{Event, EventKind, SecurityEvent},
     view::{AccessView, AclView, ClientView, ClusterView, ProcessState, QuotaView, SecurityView},
-    wire::api::ApiKey,
 };
 
 /// The period over which a client's byte rate is averaged, which is close to a broker's default quota window.

@@ -1,6 +1,6 @@
 //! Decides whether an event visibly changes the cluster diagram. Stepping stops only at such events.
 
-use lab_core::trace::{Event, EventKind};
+use lab_runtime::trace::{Event, EventKind};
 
 pub fn is_seen(event: &Event) -> bool {
     // These only update a node's bookkeeping.

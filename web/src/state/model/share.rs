@@ -1,7 +1,7 @@
 //! The view model of a share group (KIP-932): the delivery state of its records, and the locks that its members hold.
 
-use lab_core::{
-    id::TopicPartition,
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
     view::{ClusterView, DeliveryState, GroupView, ShareRangeView},
 };

@@ -1,9 +1,7 @@
 //! The view model of one replica's log: its offsets, its leader epochs, and its consumers' positions.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{ClusterView, Headline, InTransaction, ProcessState, RecordView, ReplicaView},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, Headline, InTransaction, ProcessState, RecordView, ReplicaView};
 
 use super::{Record, brokers, directories, isr_label, key::KeyStyle, reassign};
 

@@ -1,12 +1,12 @@
 //! The subject of a scene, and the kinds of message that it animates.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_lessons::Scene;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     trace::{FrameDetail, FrameFacts},
     view::ExternalKind,
-    wire::api::ApiKey,
 };
-use lab_lessons::Scene;
 
 const METADATA_TOPIC: &str = "__cluster_metadata";
 

@@ -1,9 +1,7 @@
 //! Tiered storage (KIP-405) in words: a replica's two tiers, and the faults of the object store.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{ClusterView, RemoteStorageFault, RemoteStorageView, ReplicaView},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{ClusterView, RemoteStorageFault, RemoteStorageView, ReplicaView};
 
 use super::{
     brokers,

@@ -1,6 +1,6 @@
 //! Labels for transaction states, as producers and coordinators report them.
 
-use lab_core::view::{ProcessState, ProducerView, TransactionPhase, TransactionView};
+use lab_runtime::view::{ProcessState, ProducerView, TransactionPhase, TransactionView};
 
 pub fn phase_label(phase: TransactionPhase) -> &'static str {
     match phase {

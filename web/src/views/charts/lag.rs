@@ -1,8 +1,10 @@
 //! Consumer lag over time, computed in the same way as on the consumer cards in the cluster diagram.
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
+use lab_common::{
     id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
+use lab_runtime::{
     trace::{Event, EventKind, GroupEvent, ShareOutcome},
     view::GroupType,
 };
@@ -133,7 +135,7 @@ fn offset_commit<'a>(event: &'a Event, id: &str) -> Option<(&'a TopicPartition, 
 
 #[cfg(test)]
 mod tests {
-    use lab_core::{seam::Time, view::Action};
+    use lab_runtime::{seam::Time, view::Action};
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;

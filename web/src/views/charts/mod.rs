@@ -6,7 +6,8 @@ pub(crate) mod series;
 
 use std::rc::Rc;
 
-use lab_core::{id::TopicPartition, seam::Time, trace::Event};
+use lab_common::id::TopicPartition;
+use lab_runtime::{seam::Time, trace::Event};
 use yew::prelude::*;
 
 use crate::state::{

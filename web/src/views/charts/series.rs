@@ -1,7 +1,7 @@
 //! The chart data: values over simulated time, computed from the events of the current branch.
 
-use lab_core::{
-    id::TopicPartition,
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
     view::ClusterView,
@@ -290,7 +290,7 @@ impl Chart {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::id::{EventId, NodeId};
+    use lab_common::id::{EventId, NodeId};
 
     use wasm_bindgen_test::wasm_bindgen_test as test;
 

@@ -1,10 +1,11 @@
 //! Tab completion for the console.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
+use lab_client::{
     client::{APPLICATION_SETTINGS, CONSUMER_SETTINGS, PRODUCER_SETTINGS, TOPOLOGY_SETTINGS},
-    id::NodeKind,
     tool,
+};
+use lab_common::{id::NodeKind, sorted::SortedSet};
+use lab_runtime::{
     trace::Names,
     view::{ClusterView, ExternalKind, SourceKind},
 };

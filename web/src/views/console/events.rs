@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::trace::Event;
+use lab_runtime::trace::Event;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

@@ -9,7 +9,7 @@ mod vary;
 
 use std::rc::Rc;
 
-use lab_core::id::TopicPartition;
+use lab_common::id::TopicPartition;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;

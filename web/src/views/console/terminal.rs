@@ -2,9 +2,9 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_core::{
+use lab_client::tool::{END_OF_INPUT, INTERRUPT, is_tool};
+use lab_runtime::{
     command::AdminCommand,
-    tool::{END_OF_INPUT, INTERRUPT, is_tool},
     view::{Action, ClientView, TerminalCommand},
 };
 use web_sys::{Element, HtmlInputElement};

@@ -3,13 +3,13 @@
 
 use std::rc::Rc;
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_protocol::config::{
+    fields::TOPIC_ACTED_ON,
+    table::{self, Scope},
+};
+use lab_runtime::{
     command::AdminCommand,
-    config::{
-        fields::TOPIC_ACTED_ON,
-        table::{self, Scope},
-    },
-    id::NodeId,
     trace::Names as _,
     view::{Action, ClusterView, LinkView},
 };

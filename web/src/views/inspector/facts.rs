@@ -2,10 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::ClusterView,
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
 use super::record;

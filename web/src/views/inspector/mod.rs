@@ -12,7 +12,7 @@ mod wire;
 
 use std::rc::Rc;
 
-use lab_core::trace::Names;
+use lab_runtime::trace::Names;
 use yew::prelude::*;
 
 use crate::{

@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{id::NodeId, view::ClusterView};
+use lab_common::id::NodeId;
+use lab_runtime::view::ClusterView;
 use yew::prelude::*;
 
 use super::why::Clause;
@@ -103,7 +104,7 @@ pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     rows
 }
 
-fn headers(record: &lab_core::view::RecordView) -> Html {
+fn headers(record: &lab_runtime::view::RecordView) -> Html {
     let header = |(name, value): &(String, String)| html! { <div class="mono">{ format!("{name}={value}") }</div> };
     html! { if record.headers.is_empty() { { "none" } } else { { for record.headers.iter().map(header) } } }
 }

@@ -1,6 +1,6 @@
 //! The inspector's section for a secured cluster: its listeners, clients, ACLs and quotas.
 
-use lab_core::view::{ClientView, SecurityView};
+use lab_runtime::view::{ClientView, SecurityView};
 use yew::prelude::*;
 
 use crate::state::{

@@ -1,7 +1,7 @@
 //! Finds the config change behind a decision. The causal chain cannot show such a change, because it follows only
 //! protocol messages.
 
-use lab_core::trace::{Event, EventKind};
+use lab_runtime::trace::{Event, EventKind};
 use yew::prelude::*;
 
 use super::why::{Clause, causes};

@@ -1,11 +1,9 @@
 //! The inspector's sections on remote storage and log directories: their state, and the Sandbox's buttons for them.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{
-        Action, BrokerView, ClusterView, DirectoryFault, DirectoryView, ProcessState, RemoteSegmentState,
-        RemoteSegmentView, RemoteStorageFault, ReplicaView,
-    },
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{
+    Action, BrokerView, ClusterView, DirectoryFault, DirectoryView, ProcessState, RemoteSegmentState,
+    RemoteSegmentView, RemoteStorageFault, ReplicaView,
 };
 use yew::prelude::*;
 

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{DirectoryChange, Event, EventKind, Names, TieredChange},
     view::ClusterView,
 };

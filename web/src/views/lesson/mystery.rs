@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::id::{NodeId, NodeKind};
+use lab_common::id::{NodeId, NodeKind};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 

@@ -1,8 +1,8 @@
 //! The steps of the tour. Completion is derived from the events, so the order of the user's actions does not matter.
 
-use lab_core::{
-    client::partition_for_key,
-    id::{NodeId, TopicPartition},
+use lab_client::client::partition_for_key;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{Action, ClusterView},
 };
@@ -141,7 +141,7 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
             match kill {
                 Some(at) => {
                     lab.play(false);
-                    lab.seek(lab_core::seam::Time(at.0.saturating_sub(1000)));
+                    lab.seek(lab_runtime::seam::Time(at.0.saturating_sub(1000)));
                 }
                 None => {
                     lab.notify_error("Nothing has been killed on this branch yet, so there is no kill to rewind to.")

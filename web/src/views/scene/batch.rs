@@ -2,7 +2,7 @@
 
 mod fields;
 
-use lab_core::view::ProducerView;
+use lab_runtime::view::ProducerView;
 use yew::prelude::*;
 
 use self::fields::BatchFields;

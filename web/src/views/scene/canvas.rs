@@ -1,6 +1,6 @@
 //! The layers of a scene, back to front: cards, wires, marks, and messages in flight.
 
-use lab_core::id::NodeId;
+use lab_common::id::NodeId;
 use yew::prelude::*;
 
 use super::{context::Cx, flight::Flight};

@@ -2,14 +2,16 @@
 
 use std::cell::{OnceCell, RefCell};
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    goal::ProcessingAnomaly,
+use lab_common::{
     id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
+use lab_lessons::{Part, Snippet};
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
 };
-use lab_lessons::{Part, Snippet};
+use lab_sim::goal::ProcessingAnomaly;
 
 use super::{flight::Flight, history::History};
 use crate::{

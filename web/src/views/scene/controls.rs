@@ -1,7 +1,7 @@
 //! The buttons on a scene's cards. A step allows only the verbs of its action; an incident and the Sandbox allow all.
 
-use lab_core::{
-    id::{NodeId, NodeKind},
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::{
     trace::Names,
     view::{Action, ProcessState},
 };

@@ -4,8 +4,7 @@
 
 use std::rc::Rc;
 
-use lab_common::sorted::SortedSet;
-use lab_core::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedSet};
 use yew::prelude::*;
 
 use super::{canvas::Canvas, context::Cx};

@@ -1,9 +1,7 @@
 //! The directories scene (KIP-858): each broker's log directories, with the replicas that they hold.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{Action, BrokerView, DirectoryFault, DirectoryView, NodeView, ProcessState, ReplicaView},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{Action, BrokerView, DirectoryFault, DirectoryView, NodeView, ProcessState, ReplicaView};
 use yew::prelude::*;
 
 use super::{

@@ -4,8 +4,8 @@
 //! live cluster cannot be slowed, and a consumer group has too much traffic for it. In those cases each frame is shown
 //! for one hop's duration after it was sent, and the hops of one record follow each other.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::{Event, EventKind, FrameFacts},
     view::{ClusterView, Payload},
 };
@@ -82,7 +82,7 @@ pub(super) fn flights(
 
 #[cfg(test)]
 mod tests {
-    use lab_core::id::TopicPartition;
+    use lab_common::id::TopicPartition;
     use lab_lessons::Scene;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 

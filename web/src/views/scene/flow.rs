@@ -1,8 +1,8 @@
 //! The flow scene: records pass the partitioner, land in their partitions and travel on to the consumers.
 
-use lab_core::{
-    client::{murmur2, partition_for_key},
-    id::{NodeId, TopicPartition},
+use lab_client::client::{murmur2, partition_for_key};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, ProducerView},
 };

@@ -1,11 +1,11 @@
 //! The facts about applications that the pipeline scene collects from past events. They are kept between frames, so
 //! that each event is read only once.
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
+use lab_common::{
     id::{NodeId, TopicPartition},
-    trace::{DropReason, Event, EventKind, PipelineEvent},
+    sorted::SortedMap,
 };
+use lab_runtime::trace::{DropReason, Event, EventKind, PipelineEvent};
 
 use crate::views::widgets::log::record::FAILED;
 

@@ -5,7 +5,7 @@
 mod axis;
 mod tasks;
 
-use lab_core::view::{ApplicationView, JoinKind, JoinView, ProcessState, TopologyView};
+use lab_runtime::view::{ApplicationView, JoinKind, JoinView, ProcessState, TopologyView};
 use yew::prelude::*;
 
 use super::{canvas::Canvas, context::Cx, controls, services::title_of, widgets};

@@ -1,7 +1,7 @@
 //! The labels of cut and slow network links, and of a broker's other faults.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::Names,
     view::{LinkView, NodeView},
 };

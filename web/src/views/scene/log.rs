@@ -1,9 +1,8 @@
 //! The log scene: a whole log in its segments, the records that retention and compaction removed, and the tables that
 //! consumers build from it.
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
+use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, ProducerView, RecordView, ReplicaView},
 };

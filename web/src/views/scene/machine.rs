@@ -1,10 +1,8 @@
 //! The machine scene: the inside of a partition's leader. The log, its flushed part and the requests are the engine's.
 //! The threads, queues and sockets are a model of Apache Kafka's broker (`SocketServer`, `KafkaRequestHandler`).
 
-use lab_core::{
-    id::NodeId,
-    view::{NodeView, ReplicaView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{NodeView, ReplicaView};
 use yew::prelude::*;
 
 use super::{

@@ -6,7 +6,7 @@ mod translation;
 
 use std::ops::Range;
 
-use lab_core::view::{ClusterView, MirrorView, MirroredPartition, ProcessState, ReplicaView};
+use lab_runtime::view::{ClusterView, MirrorView, MirroredPartition, ProcessState, ReplicaView};
 use yew::prelude::*;
 
 use super::{

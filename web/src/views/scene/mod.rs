@@ -37,7 +37,7 @@ mod windows;
 
 use std::{cell::OnceCell, rc::Rc};
 
-use lab_core::id::NodeId;
+use lab_common::id::NodeId;
 use lab_lessons::{Part, Scene, Snippet};
 use yew::prelude::*;
 

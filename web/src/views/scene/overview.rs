@@ -1,6 +1,6 @@
 //! The home page's scene: one partition on three brokers, between a producer and a consumer.
 
-use lab_core::view::{ConsumerView, NodeView, ProducerView};
+use lab_runtime::view::{ConsumerView, NodeView, ProducerView};
 use yew::prelude::*;
 
 use super::{

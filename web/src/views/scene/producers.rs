@@ -1,7 +1,7 @@
 //! Displays the outcome of producers' sends in scenes.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::{EventKind, Names},
     view::{FailureChannel, ProducerFailure, ProducerView},
 };

@@ -1,11 +1,10 @@
 //! The quorum scene: the controllers with their votes and metadata logs, and below them the brokers that fetch that log.
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
+use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     trace::{EventKind, FrameDetail, MetadataKind, QuorumRole},
     view::{BrokerView, ControllerView, NodeView, ProcessState},
-    wire::api::ApiKey,
 };
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The replicas of one partition as rows on a shared offset axis, which the replication scene and the overview both draw.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{NodeView, PartitionView, ProcessState, ReplicaView},
 };

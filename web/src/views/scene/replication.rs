@@ -1,10 +1,8 @@
 //! The replication scene: a partition's replicas inside and outside the ISR, with the producer and the controller above.
 
-use lab_core::{
-    id::NodeId,
-    view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView},
-};
+use lab_common::id::NodeId;
 use lab_lessons::Part;
+use lab_runtime::view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView};
 use yew::prelude::*;
 
 use super::{

@@ -1,7 +1,7 @@
 //! The services scene: sources on the left, destinations on the right, and between them direct calls or a topic.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{ApplicationView, ConsumerView, ProcessState, Row, ServiceView, Wiring},
 };

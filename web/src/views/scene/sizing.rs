@@ -5,7 +5,7 @@
 mod calculator;
 
 use lab_common::sorted::SortedMap;
-use lab_core::view::{ConsumerView, NetworkUse, NodeView, ProcessState};
+use lab_runtime::view::{ConsumerView, NetworkUse, NodeView, ProcessState};
 use yew::prelude::*;
 
 use self::calculator::Calculator;

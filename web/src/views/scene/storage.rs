@@ -1,8 +1,8 @@
 //! The storage scene: for each replica of a partition, the records that are only in its broker's page cache, and those
 //! on its disk. A step that highlights only the disk shows the whole log directory instead.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::{DirectoryChange, EventKind},
     view::{DirectoryFault, NodeView, PartitionView, ProcessState, RecordView, ReplicaView},
 };

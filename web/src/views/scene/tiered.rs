@@ -3,12 +3,9 @@
 mod axis;
 mod segments;
 
-use lab_core::{
-    id::NodeId,
-    view::{
-        Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView,
-        ReplicaView,
-    },
+use lab_common::id::NodeId;
+use lab_runtime::view::{
+    Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView, ReplicaView,
 };
 use yew::prelude::*;
 

@@ -4,11 +4,9 @@
 mod coordinator;
 mod partition;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView, TransactionView},
-    wire::api::ApiKey,
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView, TransactionView};
 use yew::prelude::*;
 
 use super::{

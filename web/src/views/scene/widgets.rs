@@ -1,10 +1,10 @@
 //! Pieces that several scenes use: titles, logs, timers, a producer's buffer and a consumer's list.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{ConsumerView, NodeView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
-    wire::error::ErrorCode,
 };
 use yew::prelude::*;
 

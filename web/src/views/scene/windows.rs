@@ -2,7 +2,7 @@
 //!
 //! Its height depends on the number of windows, so CSS lays it out (`static/css/windows.css`).
 
-use lab_core::view::{ApplicationView, StoreView, TopologyView, WindowedRecord};
+use lab_runtime::view::{ApplicationView, StoreView, TopologyView, WindowedRecord};
 use yew::prelude::*;
 
 use super::{canvas::Canvas, context::Cx, controls, widgets};

@@ -1,7 +1,7 @@
 //! Cards for consume-transform-produce applications: their transaction state, and the external side effects that no
 //! abort undoes.
 
-use lab_core::view::{ApplicationView, ProcessState};
+use lab_runtime::view::{ApplicationView, ProcessState};
 use yew::prelude::*;
 
 use super::ProcessButtons;
@@ -20,7 +20,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     let a = &props.application;
     let name = &a.consumer.name;
     let phase = model::phase_label(a.producer.transaction);
-    let is_fenced = a.producer.transaction == lab_core::view::TransactionPhase::Fenced;
+    let is_fenced = a.producer.transaction == lab_runtime::view::TransactionPhase::Fenced;
     let who = model::transactional_label(&a.producer).unwrap_or_else(|| "no transactions".into());
     let guarantee = if a.exactly_once { "exactly once" } else { "at least once" };
     let ends = format!("this run: {} committed, {} aborted", a.committed, a.aborted);

@@ -2,9 +2,11 @@
 
 use std::rc::Rc;
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
+use lab_common::{
     id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
+use lab_runtime::{
     seam::Time,
     trace::EventKind,
     view::{ClusterView, Headline, NodeState, NodeView, ProcessState},

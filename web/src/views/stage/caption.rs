@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::{
+use lab_runtime::{
     trace::{Event, EventKind},
     view::ClusterView,
 };

@@ -1,9 +1,7 @@
 //! Consumers without a group: each one's position and lag in every partition that it reads.
 
-use lab_core::{
-    id::NodeId,
-    view::{Action, ConsumerView, PositionView, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ConsumerView, PositionView, ProcessState};
 use yew::prelude::*;
 
 use super::{ProcessButtons, geometry::CLIENTS_HEIGHT, slow_button};

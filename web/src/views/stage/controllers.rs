@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::QuorumRole,
     view::{ClusterView, NodeView, ProcessState},
 };

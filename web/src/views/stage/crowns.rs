@@ -2,10 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{EventId, NodeId, TopicPartition},
-    trace::{Event, EventKind},
-};
+use lab_common::id::{EventId, NodeId, TopicPartition};
+use lab_runtime::trace::{Event, EventKind};
 use web_sys::Element;
 use yew::prelude::*;
 

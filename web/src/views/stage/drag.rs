@@ -6,7 +6,8 @@
 use std::{cell::RefCell, rc::Rc};
 
 use gloo::events::EventListener;
-use lab_core::{id::NodeId, view::PartitionView};
+use lab_common::id::NodeId;
+use lab_runtime::view::PartitionView;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

@@ -1,8 +1,8 @@
 //! Controls that change a running cluster from the stage: adding a broker and slowing a consumer.
 
-use lab_core::{
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::ConsumerCommand,
-    id::NodeId,
     view::{Action, ConsumerView, ProcessState},
 };
 use web_sys::HtmlInputElement;

@@ -3,10 +3,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{ClusterView, Headline, NodeState, ProcessState},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, Headline, NodeState, ProcessState};
 use yew::prelude::*;
 
 use super::{
@@ -147,7 +145,7 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
             model::brokers(view).filter_map(|(_, b)| b.replica(name)).map(|r| r.log_end_offset).max().unwrap_or(0)
         })
         .collect();
-    let line = |(row, (node, broker)): (usize, (&lab_core::view::NodeView, &lab_core::view::BrokerView))| {
+    let line = |(row, (node, broker)): (usize, (&lab_runtime::view::NodeView, &lab_runtime::view::BrokerView))| {
         let down = node.process == ProcessState::Down;
         let cell = |(h, end): (&Headline, &i64)| {
             let p = &h.partition;

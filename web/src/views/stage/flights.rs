@@ -2,9 +2,8 @@
 
 use std::{cmp::Reverse, rc::Rc};
 
-use lab_common::sorted::SortedSet;
-use lab_core::{
-    id::EventId,
+use lab_common::{id::EventId, sorted::SortedSet};
+use lab_runtime::{
     trace::Names,
     view::{ClusterView, FrameView},
 };

@@ -1,10 +1,8 @@
 //! The positions of nodes on the stage and the paths of messages between them. Cards and rows lay out their own
 //! content.
 
-use lab_core::{
-    id::NodeId,
-    view::{ApplicationView, ClusterView, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ApplicationView, ClusterView, ProcessState};
 
 use super::{applications, groups, pipelines, producers};
 use crate::{

@@ -1,7 +1,7 @@
 //! Consumer groups: the members with their partitions, the committed offsets, and the rebalance state. Drawn as a card
 //! under the brokers, or as rows where space is short.
 
-use lab_core::view::{Action, GroupType};
+use lab_runtime::view::{Action, GroupType};
 use yew::prelude::*;
 
 use super::{

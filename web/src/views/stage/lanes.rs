@@ -1,8 +1,8 @@
 //! The lanes that show connections: replica fetches, client traffic, and links that are cut, slow or lead to a dead
 //! node.
 
-use lab_core::id::NodeId;
-use lab_core::view::{Action, ClusterView, ConsumerView, LinkView, ProcessState};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ClusterView, ConsumerView, LinkView, ProcessState};
 use std::rc::Rc;
 use yew::prelude::*;
 
@@ -96,7 +96,7 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
 /// metadata offset. It is a warning if the broker is fenced, or if it is down or paused and its controller session is
 /// expiring or has expired.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
-    let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
+    let words = |(node, broker): (&lab_runtime::view::NodeView, &lab_runtime::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
         let (text, fault) = match model::countdown(view, node.id) {
             Some((0, silent, _)) if quiet => (format!("silent for {}, session expired", tenths(silent)), true),

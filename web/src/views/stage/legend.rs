@@ -1,6 +1,6 @@
 //! The legend, which explains the record symbols.
 
-use lab_core::view::{ClusterView, InTransaction, ProcessState};
+use lab_runtime::view::{ClusterView, InTransaction, ProcessState};
 use yew::prelude::*;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! Lists faulty links as text, for layouts that draw no lanes.
 
-use lab_core::{
+use lab_runtime::{
     trace::Names,
     view::{ClusterView, LinkView},
 };

@@ -1,6 +1,6 @@
 //! A member of a consumer group: its partitions, their committed offsets, and its buttons.
 
-use lab_core::view::{Action, ProcessState};
+use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use lab_core::{
+use lab_runtime::{
     trace::MetadataKind,
     view::{ClusterView, ControllerView, MetadataRecordView, ProcessState},
 };
@@ -138,7 +138,7 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
 /// Returns a label such as "held by 101, 102", or an empty string if no controller has the whole of `log`. A controller
 /// has it if it is in the same quorum epoch and has reached the log's end offset.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
-    let whole = |n: &&lab_core::view::NodeView| {
+    let whole = |n: &&lab_runtime::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)
     };
     let ids: Vec<String> = model::controllers(view).filter(whole).map(|n| n.id.to_string()).collect();

@@ -29,12 +29,9 @@ mod status;
 
 use std::rc::Rc;
 
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    id::NodeId,
-    view::{ClusterView, Headline},
-};
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_lessons::{SCENE_VERBS, Scene};
+use lab_runtime::view::{ClusterView, Headline};
 use yew::prelude::*;
 
 pub use caption::Caption;

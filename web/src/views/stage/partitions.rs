@@ -2,10 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{BrokerView, ClusterView, ConsumerView, Headline, NodeView, PositionView, ProcessState},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{BrokerView, ClusterView, ConsumerView, Headline, NodeView, PositionView, ProcessState};
 use yew::prelude::*;
 
 use super::{

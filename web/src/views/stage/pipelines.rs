@@ -1,7 +1,7 @@
 //! Cards for applications that are built from processors, and for the systems outside Kafka that they use.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{Action, ClusterView, ExternalView, ProcessState, RemoteStorageFault},
 };

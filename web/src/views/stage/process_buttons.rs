@@ -2,10 +2,8 @@
 
 use std::cell::Cell;
 
-use lab_core::{
-    id::NodeId,
-    view::{Action, ProcessState},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! The producers: their acknowledged and waiting records, and a form to produce a record with a chosen key.
 
-use lab_core::view::{Action, ClusterView, ProducerView};
+use lab_runtime::view::{Action, ClusterView, ProducerView};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! A rack as a group around its nodes, with its controllers and its power switch.
 
-use lab_core::view::Action;
+use lab_runtime::view::Action;
 use yew::prelude::*;
 
 use super::edit::AddBroker;

@@ -2,10 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{ClusterView, NodeState, PartitionView},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, NodeState, PartitionView};
 use yew::prelude::*;
 
 use super::edit::{Editing, use_editing};

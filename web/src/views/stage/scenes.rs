@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::view::ClusterView;
 use lab_lessons::Scene;
+use lab_runtime::view::ClusterView;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 

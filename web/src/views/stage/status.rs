@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::id::TopicPartition;
+use lab_common::id::TopicPartition;
 use yew::prelude::*;
 
 use crate::{

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     seam::Time,
     trace::{DirectoryChange, Event, EventKind, GroupEvent, PipelineEvent, SecurityEvent, leaders},
     view::{DirectoryFault, GroupType, PartitionView, RemoteStorageFault},

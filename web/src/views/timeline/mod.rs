@@ -7,7 +7,8 @@ mod scale;
 
 use std::rc::Rc;
 
-use lab_core::{id::TopicPartition, seam::Time};
+use lab_common::id::TopicPartition;
+use lab_runtime::seam::Time;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 

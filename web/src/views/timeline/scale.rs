@@ -1,6 +1,6 @@
 //! The time axis, which stretches around notable events and folds long idle periods, labelling each fold.
 
-use lab_core::{seam::Time, trace::Event};
+use lab_runtime::{seam::Time, trace::Event};
 
 /// The minimum duration of a slice of the time axis, in microseconds. All slices last equally long, but those with
 /// notable events are drawn wider, and idle ones narrower.
@@ -154,15 +154,13 @@ fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
 /// Whether `event` is a producer's batch retry. Retries can recur for many seconds, so the timeline does not widen its
 /// axis around them as it does around other notable events.
 pub fn is_repeated(event: &Event) -> bool {
-    matches!(event.kind, lab_core::trace::EventKind::BatchRetried { .. })
+    matches!(event.kind, lab_runtime::trace::EventKind::BatchRetried { .. })
 }
 
 #[cfg(test)]
 mod tests {
-    use lab_core::{
-        id::{EventId, NodeId},
-        trace::EventKind,
-    };
+    use lab_common::id::{EventId, NodeId};
+    use lab_runtime::trace::EventKind;
 
     use wasm_bindgen_test::wasm_bindgen_test as test;
 

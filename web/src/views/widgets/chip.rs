@@ -1,7 +1,7 @@
 //! A message drawn as a chip: filled for a request, hollow for a response. The letters show the API, the shape its
 //! family, and the number its record count.
 
-use lab_core::wire::api::ApiKey;
+use lab_protocol::wire::api::ApiKey;
 use yew::prelude::*;
 
 use crate::state::model::{Family, api_mark};

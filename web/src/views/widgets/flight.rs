@@ -1,6 +1,6 @@
 //! The progress of a message on its wire.
 
-use lab_core::view::{ClusterView, FrameView, LinkView};
+use lab_runtime::view::{ClusterView, FrameView, LinkView};
 
 /// The maximum number of messages that are drawn at once. More would be unreadable.
 pub(crate) const MAX_FLIGHTS: usize = 24;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_core::{metrics::LagStatus, view::GroupType};
+use lab_runtime::{metrics::LagStatus, view::GroupType};
 use yew::prelude::*;
 
 use crate::state::{

@@ -3,10 +3,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::NodeId,
-    view::{ClusterView, Headline, NodeView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{ClusterView, Headline, NodeView};
 use yew::prelude::*;
 
 use crate::{

@@ -1,7 +1,10 @@
 //! Fetching: one request in flight per leader, covering all its assigned partitions (`Fetcher`).
 
 use bytes::Bytes;
-use lab_common::{bug, id::{Endpoint, TopicPartition}};
+use lab_common::{
+    bug,
+    id::{Endpoint, TopicPartition},
+};
 use lab_protocol::wire::{
     batch::{self, AbortedFilter, Batch, BatchError},
     error::ErrorCode,

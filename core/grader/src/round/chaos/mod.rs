@@ -3,12 +3,9 @@
 mod traffic;
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
-use lab_core::{
-    random,
-    view::Action,
-    wire::{api::ApiKey, batch::Record, error::ErrorCode},
-};
+use lab_common::{random, sorted::SortedMap};
+use lab_protocol::wire::{api::ApiKey, batch::Record, error::ErrorCode};
+use lab_runtime::view::Action;
 
 pub(super) use self::traffic::Traffic;
 use super::{

@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::{
+use lab_common::{
     hash::Fold,
-    history::{Checker, Kind, Operation, Position, RecordId, Sink},
-    wire::batch::Record,
+    sorted::{SortedMap, SortedSet},
 };
+use lab_history::{Checker, Kind, Operation, Position, RecordId, Sink};
+use lab_protocol::wire::batch::Record;
 
 use super::{Chaos, Identity};
 use crate::{

@@ -1,7 +1,8 @@
 //! Rounds in which the program writes its standard input to a topic.
 
-use lab_common::sorted::SortedSet;
-use lab_core::{id::NodeId, view::Action, wire::error::ErrorCode};
+use lab_common::{id::NodeId, sorted::SortedSet};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::view::Action;
 
 use super::STALL_MS;
 use crate::{

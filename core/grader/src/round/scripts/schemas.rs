@@ -1,7 +1,7 @@
 //! Rounds in which the schema of the input evolves while the program reads it.
 
 use bytes::Bytes;
-use lab_core::random;
+use lab_common::random;
 
 use crate::{
     challenge::Fault,

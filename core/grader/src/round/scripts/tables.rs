@@ -1,7 +1,7 @@
 //! Rounds in which the program rebuilds a table from a compacted topic, and posts it.
 
 use bytes::Bytes;
-use lab_core::wire::{fetch::FetchRequest, frame::decode_body};
+use lab_protocol::wire::{fetch::FetchRequest, frame::decode_body};
 
 use super::STALL_MS;
 use crate::{

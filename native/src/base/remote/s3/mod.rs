@@ -18,7 +18,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::remote::{RemoteError, RemoteResult};
+use lab_runtime::remote::{RemoteError, RemoteResult};
 use rusty_s3::{Bucket, Credentials, Method};
 use ureq::{Agent, Body, http::Response};
 

@@ -10,7 +10,7 @@ use std::{
 };
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use lab_core::live::to_hex;
+use lab_runtime::live::to_hex;
 use md5::{Digest, Md5};
 use rusty_s3::UrlStyle;
 

@@ -6,7 +6,7 @@
 
 use std::io::{self, Read};
 
-use lab_core::live::to_hex;
+use lab_runtime::live::to_hex;
 use md5::{Digest, Md5};
 use rusty_s3::Method;
 use ureq::{Body, http::Response};

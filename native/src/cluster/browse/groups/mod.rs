@@ -15,7 +15,7 @@ use lab_browse::{
         MAX_ROWS, ResetOffsets, Sample, Status, TopicGroup, TopicGroups,
     },
 };
-use lab_core::tool::admin;
+use lab_client::tool::admin;
 
 use self::{resets::Resets, sampler::Sampler};
 use super::{Routes, Session};

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_browse::groups::{Group, Kind, Log, Member, Partition, Summary};
-use lab_core::{
+use lab_client::tool::admin::{self, GroupDescription, Transport};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     assign::by_topic,
-    id::TopicPartition,
-    tool::admin::{self, GroupDescription, Transport},
-    view::GroupType,
     wire::{
         describe_share_group_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup},
         list_groups::ListGroupsRequest,
     },
 };
+use lab_runtime::view::GroupType;
 
 use crate::{
     base::failure::Outcome,

@@ -11,7 +11,7 @@ use lab_browse::{
     Done,
     groups::{Change, Method, MovingTarget, Plan, PreviewReset, ResetOffsets, ResetState, Target},
 };
-use lab_core::tool::admin::{OffsetsFile, ResetTarget, is_transient};
+use lab_client::tool::admin::{OffsetsFile, ResetTarget, is_transient};
 
 use super::{sampler::Sampler, skip};
 use crate::{

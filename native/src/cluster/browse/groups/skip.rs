@@ -4,7 +4,8 @@ use lab_browse::{
     groups::{Change, Plan},
     records::{MAX_RECORDS, Record, Seek, State},
 };
-use lab_core::{id::TopicPartition, tool::admin::ResetTarget};
+use lab_client::tool::admin::ResetTarget;
+use lab_common::id::TopicPartition;
 
 use super::nearby;
 use crate::{

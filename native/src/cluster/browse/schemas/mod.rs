@@ -12,7 +12,7 @@ use lab_browse::{
         VersionText,
     },
 };
-use lab_core::tool::admin::describe_topics;
+use lab_client::tool::admin::describe_topics;
 use lab_formats::{Format, Schema};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 

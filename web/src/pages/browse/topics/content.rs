@@ -4,7 +4,7 @@ use lab_browse::{
     json::pretty,
     records::{Content, Format, GetSchemaText, SchemaRef},
 };
-use lab_core::live::from_hex;
+use lab_runtime::live::from_hex;
 use yew::prelude::*;
 
 use crate::{

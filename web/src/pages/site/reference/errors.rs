@@ -1,7 +1,7 @@
 //! The articles on errors: every protocol error code with its Java exception, and common client-side exceptions. The
 //! common ones also have a cause and a remedy.
 
-use lab_core::wire::error::ErrorCode;
+use lab_protocol::wire::error::ErrorCode;
 
 use super::{Article, Definition, lessons_naming, rows};
 

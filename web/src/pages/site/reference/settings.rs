@@ -1,10 +1,8 @@
 //! The articles on settings. They cover client settings, and the broker and topic settings that the lab implements or a
 //! lesson mentions.
 
-use lab_core::{
-    client::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, SECURITY_SETTINGS, is_secret_setting},
-    config::table::{ConfigKey, Scope, key, keys},
-};
+use lab_client::client::{CONSUMER_SETTINGS, PRODUCER_SETTINGS, SECURITY_SETTINGS, is_secret_setting};
+use lab_protocol::config::table::{ConfigKey, Scope, key, keys};
 
 use super::{Article, Definition, lessons_naming, rows};
 
@@ -94,7 +92,7 @@ fn readable(name: &str, value: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::client::{ConsumerConfig, ProducerConfig};
+    use lab_client::client::{ConsumerConfig, ProducerConfig};
     use lab_lessons::handbook;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 

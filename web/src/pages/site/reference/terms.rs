@@ -1,10 +1,10 @@
 //! The glossary's articles, each with the lessons that teach its term.
 
-use lab_core::wire::api::ApiKey;
 use lab_lessons::{
     Entry, LIST,
     glossary::{self, Piece, Word},
 };
+use lab_protocol::wire::api::ApiKey;
 
 use super::{Article, Definition, first_distinct};
 use crate::state::model::api_mark;

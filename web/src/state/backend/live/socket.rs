@@ -3,7 +3,7 @@
 use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
-use lab_core::{
+use lab_runtime::{
     live::{LiveRequest, ServerMessage, from_hex},
     seam::Time,
     trace::EventKind,

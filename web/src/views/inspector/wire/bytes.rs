@@ -4,13 +4,11 @@
 use std::rc::Rc;
 
 use ::bytes::Bytes;
-use lab_core::{
-    trace::FrameFacts,
-    wire::{
-        annotate::{FrameKind, Note, annotate},
-        api::ApiKey,
-    },
+use lab_protocol::wire::{
+    annotate::{FrameKind, Note, annotate},
+    api::ApiKey,
 };
+use lab_runtime::trace::FrameFacts;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

@@ -10,11 +10,9 @@ mod sequence;
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::EventId,
-    trace::{EventKind, FrameFacts, Names},
-    wire::api::ApiKey,
-};
+use lab_common::id::EventId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::trace::{EventKind, FrameFacts, Names};
 use yew::prelude::*;
 
 use crate::{

@@ -1,7 +1,7 @@
 //! Pairs a request with its response by connection, API key and correlation id.
 
-use lab_core::{
-    id::EventId,
+use lab_common::id::EventId;
+use lab_runtime::{
     seam::Time,
     trace::{EventKind, FrameFacts},
 };

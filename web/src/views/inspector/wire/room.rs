@@ -3,10 +3,8 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    id::EventId,
-    trace::{EventKind, FrameFacts, Names},
-};
+use lab_common::id::EventId;
+use lab_runtime::trace::{EventKind, FrameFacts, Names};
 use yew::prelude::*;
 
 use super::{

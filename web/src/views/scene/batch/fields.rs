@@ -2,14 +2,12 @@
 
 use std::fmt::Write as _;
 
-use lab_core::{
-    view::StoredBatch,
-    wire::{
-        annotate::{Note, annotate_batches},
-        batch::{BatchHeader, HEADER_LEN},
-    },
-};
 use lab_lessons::Part;
+use lab_protocol::wire::{
+    annotate::{Note, annotate_batches},
+    batch::{BatchHeader, HEADER_LEN},
+};
+use lab_runtime::view::StoredBatch;
 use yew::prelude::*;
 
 use crate::{
@@ -205,7 +203,7 @@ fn is_lit(props: &BatchFieldsProps, part: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use lab_core::wire::batch::{Batch, BatchBuilder};
+    use lab_protocol::wire::batch::{Batch, BatchBuilder};
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;

@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use lab_core::{
+use lab_protocol::wire::{api::ApiKey, frame, sasl_authenticate::SaslAuthenticateRequest};
+use lab_runtime::{
     trace::{Event, EventKind, FrameFacts},
     view::ClientIdentity,
-    wire::{api::ApiKey, frame, sasl_authenticate::SaslAuthenticateRequest},
 };
 use yew::prelude::*;
 

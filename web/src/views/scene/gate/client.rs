@@ -1,6 +1,6 @@
 //! One client's row: its card, and how far its requests get through the checks.
 
-use lab_core::{
+use lab_runtime::{
     trace::{EventKind, SecurityEvent},
     view::{ClientView, ProcessState, SecurityView},
 };

@@ -6,7 +6,7 @@ mod capture;
 mod client;
 mod quota;
 
-use lab_core::{
+use lab_runtime::{
     trace::{EventKind, SecurityEvent},
     view::{AclView, ClientView, ListenerView, SecurityView},
 };

@@ -1,6 +1,6 @@
 //! The quotas panel: each client's byte rate against its quota, and the records that wait in its buffer.
 
-use lab_core::view::{ClientView, SecurityView};
+use lab_runtime::view::{ClientView, SecurityView};
 use yew::prelude::*;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! The group scene's right column: which groups it has, their boxes, and the coordinator above them.
 
-use lab_core::view::{Action, GroupType, GroupView, ProcessState};
+use lab_runtime::view::{Action, GroupType, GroupView, ProcessState};
 use yew::prelude::*;
 
 use super::members::{self, Member};

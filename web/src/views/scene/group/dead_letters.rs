@@ -1,6 +1,6 @@
 //! The dead-letter topic of a share group (KIP-1191), below its partitions.
 
-use lab_core::view::RecordView;
+use lab_runtime::view::RecordView;
 use yew::prelude::*;
 
 use crate::{

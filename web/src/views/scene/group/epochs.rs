@@ -1,9 +1,7 @@
 //! Draws the epochs and the target assignment of a consumer group (KIP-848) in the group scene.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{GroupState, GroupView},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{GroupState, GroupView};
 
 use super::{column::GroupBox, phases::Step};
 use crate::{

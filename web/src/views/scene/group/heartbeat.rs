@@ -1,6 +1,8 @@
 //! Each member's heartbeats, for a step that highlights them. They are background traffic, so no flight has them.
 
-use lab_core::{id::NodeId, trace::EventKind, wire::api::ApiKey};
+use lab_common::id::NodeId;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::trace::EventKind;
 use yew::prelude::*;
 
 use crate::{

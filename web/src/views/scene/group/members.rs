@@ -1,11 +1,11 @@
 //! The group scene's right side: the group and a card for each member.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
+use lab_runtime::{
     metrics::LagStatus,
     trace::FrameDetail,
     view::{ConsumerView, GroupState, GroupType, GroupView, MemberView, ProcessState},
-    wire::{api::ApiKey, error::ErrorCode},
 };
 use yew::prelude::*;
 

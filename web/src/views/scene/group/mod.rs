@@ -9,12 +9,12 @@ mod members;
 mod phases;
 mod share;
 
-use lab_core::{
-    goal::ProcessingAnomaly,
-    id::{NodeId, TopicPartition},
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{
     trace::{Event, EventKind},
     view::{GroupType, GroupView, PoolView, ProcessState, ReplicaView},
 };
+use lab_sim::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
 pub(crate) use self::phases::pauses;

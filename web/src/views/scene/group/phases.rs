@@ -1,8 +1,10 @@
 //! The phases of a group's latest rebalance, and the pauses that it caused, read from the events.
 
-use lab_common::sorted::{SortedMap, SortedSet};
-use lab_core::{
+use lab_common::{
     id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
     view::{GroupState, GroupView},
@@ -150,7 +152,7 @@ mod tests {
             "controllers=1,brokers=1,offsets.topic.num.partitions=1,topic orders partitions=6 rf=1,{members},partition.assignment.strategy={strategy},opens=15000"
         );
         let mut sim = Sim::after(&scenario, &[]);
-        sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).unwrap();
+        sim.act(&lab_runtime::view::Action::AddConsumer { consumer: None }).unwrap();
         let (mut seen, mut events) = (Vec::new(), sim.events_since(0));
         for _ in 0..4000 {
             sim.seek(sim.now().plus_ms(2));

@@ -1,11 +1,9 @@
 //! The group scene's left side for a share group (KIP-932): each partition's records with their delivery states, wired
 //! to all the members that share the partition.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{DeliveryState, Payload, ProcessState, ReplicaView},
-    wire::{api::ApiKey, share_fetch},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{api::ApiKey, share_fetch};
+use lab_runtime::view::{DeliveryState, Payload, ProcessState, ReplicaView};
 use yew::prelude::*;
 
 use super::column::GroupBox;

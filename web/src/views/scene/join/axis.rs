@@ -1,9 +1,7 @@
 //! A windowed join of one task: the two inputs, each left record's window on an axis of event time, and the results.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{JoinInput, JoinResult},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{JoinInput, JoinResult};
 use yew::prelude::*;
 
 use super::Join;

@@ -1,9 +1,7 @@
 //! One row for each task, with the keys that it gets from each side and the outcome of each left record.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{JoinInput, JoinKind},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{JoinInput, JoinKind};
 use yew::prelude::*;
 
 use super::Join;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use lab_common::sorted::SortedSet;
-use lab_core::trace::EventKind;
+use lab_runtime::trace::EventKind;
 use yew::prelude::*;
 
 use super::{Picture, chip, record};

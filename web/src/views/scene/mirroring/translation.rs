@@ -1,6 +1,6 @@
 //! MirrorMaker's card, with the offset sync and the checkpoint that translate a group's offset.
 
-use lab_core::view::{MirrorView, OffsetPair, ProcessState};
+use lab_runtime::view::{MirrorView, OffsetPair, ProcessState};
 use yew::prelude::*;
 
 use super::Picture;

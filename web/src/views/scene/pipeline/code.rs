@@ -1,6 +1,6 @@
 //! The code panel: the Java equivalent of an application's loop, with the current line highlighted.
 
-use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
+use lab_runtime::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
 /// One line of the Java code shown for a simulated application, as (text, position). The line is highlighted while the

@@ -1,9 +1,7 @@
 //! The pipeline without an application: producers above their topics, and consumers below them.
 
-use lab_core::{
-    view::{ConsumerView, ProcessState, ProducerView, TransactionPhase},
-    wire::api::ApiKey,
-};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::view::{ConsumerView, ProcessState, ProducerView, TransactionPhase};
 use yew::prelude::*;
 
 use super::{records, topic::Topic};

@@ -8,11 +8,11 @@ mod direct;
 mod topic;
 pub(super) mod topology;
 
-use lab_core::{
-    id::TopicPartition,
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     trace::EventKind,
     view::{ApplicationView, ConsumerView, ProcessState, TransactionPhase},
-    wire::api::ApiKey,
 };
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! A topic in the pipeline scene: the newest records of its first partitions.
 
-use lab_core::id::{NodeId, TopicPartition};
+use lab_common::id::{NodeId, TopicPartition};
 use yew::prelude::*;
 
 use crate::views::{

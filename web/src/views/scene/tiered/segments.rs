@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use lab_core::view::{RemoteSegmentState, ReplicaView, TieredView};
+use lab_runtime::view::{RemoteSegmentState, ReplicaView, TieredView};
 use yew::prelude::*;
 
 use super::axis::SegmentAxis;

@@ -1,6 +1,6 @@
 //! The coordinator in the transaction scene, with the transactional ID's records in `__transaction_state`.
 
-use lab_core::view::{ProcessState, TransactionRecordView};
+use lab_runtime::view::{ProcessState, TransactionRecordView};
 use yew::prelude::*;
 
 use super::Subject;

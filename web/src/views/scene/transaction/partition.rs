@@ -1,9 +1,7 @@
 //! A partition in the transaction scene: its records and markers, and its last stable offset.
 
-use lab_core::{
-    id::NodeId,
-    view::{InTransaction, PartitionView, ReplicaView},
-};
+use lab_common::id::NodeId;
+use lab_runtime::view::{InTransaction, PartitionView, ReplicaView};
 use yew::prelude::*;
 
 use super::Subject;

@@ -1,6 +1,6 @@
 //! An interactive log strip: hovering over a record describes it, and selecting it shows its journey.
 
-use lab_core::goal::ProcessingAnomaly;
+use lab_sim::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
 use crate::{

@@ -1,7 +1,7 @@
 //! A record drawn as a chip. Its colour and letter show the key, its outline shows the state, and its size determines
 //! how much text it has.
 
-use lab_core::view::{InTransaction, RecordPreview, RecordView};
+use lab_runtime::view::{InTransaction, RecordPreview, RecordView};
 use yew::prelude::*;
 
 use crate::{

@@ -8,7 +8,8 @@
 use lab_common::sorted::SortedMap;
 use yew::prelude::*;
 
-use lab_core::{goal::ProcessingAnomaly, view::InTransaction};
+use lab_runtime::view::InTransaction;
+use lab_sim::goal::ProcessingAnomaly;
 
 use crate::{
     state::{

@@ -2,10 +2,8 @@
 
 use std::ops::Range;
 
-use lab_core::{
-    id::TopicPartition,
-    view::{ApplicationPhase, ProcessState, RecordInProgress, SourceKind, TransactionPhase},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{ApplicationPhase, ProcessState, RecordInProgress, SourceKind, TransactionPhase};
 use yew::prelude::*;
 
 use super::plan::Client;

@@ -2,7 +2,7 @@
 //!
 //! CSS lays it out (`static/css/scene-applications.css`).
 
-use lab_core::{
+use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{ApplicationView, ConnectorView, ProcessState, SourceKind, TopologyView},
 };

@@ -1,7 +1,8 @@
 //! The two boxes that show details: the lesson step's Java code, and one record with its headers.
 
-use lab_core::{id::TopicPartition, view::RecordInProgress};
+use lab_common::id::TopicPartition;
 use lab_lessons::Snippet;
+use lab_runtime::view::RecordInProgress;
 use yew::prelude::*;
 
 use super::{

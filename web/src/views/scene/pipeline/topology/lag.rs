@@ -1,9 +1,7 @@
 //! The consumer lag that is shown on an application's box.
 
-use lab_core::{
-    id::TopicPartition,
-    view::{ConsumerView, GroupView, ProcessState},
-};
+use lab_common::id::TopicPartition;
+use lab_runtime::view::{ConsumerView, GroupView, ProcessState};
 
 use super::topic::is_marker;
 use crate::views::scene::context::Cx;

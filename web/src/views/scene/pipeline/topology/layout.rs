@@ -200,7 +200,7 @@ fn at_most(card: Rect, width: f64) -> Rect {
 mod tests {
     use std::borrow::Cow;
 
-    use lab_core::view::{ConsumerView, TopologyView};
+    use lab_runtime::view::{ConsumerView, TopologyView};
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::{super::plan::Client, *};

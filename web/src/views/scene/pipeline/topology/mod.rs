@@ -16,7 +16,7 @@ mod store;
 mod topic;
 mod wires;
 
-use lab_core::{
+use lab_runtime::{
     trace::{EventKind, PipelineEvent, Recovery},
     view::{ClusterView, SourceKind},
 };

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use lab_core::view::{
+use lab_runtime::view::{
     ApplicationPhase, ApplicationView, ConsumerView, ExternalKind, GroupView, ProcessState, SourceKind, TopologyView,
 };
 

@@ -1,6 +1,6 @@
 //! The boxes of the systems outside Kafka: database tables, queues and the schema registry.
 
-use lab_core::view::{ExternalView, MessageView, ProcessState, QueueView, Row, SchemaView, TableView};
+use lab_runtime::view::{ExternalView, MessageView, ProcessState, QueueView, Row, SchemaView, TableView};
 use yew::prelude::*;
 
 use super::{

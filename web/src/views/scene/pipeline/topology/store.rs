@@ -1,6 +1,6 @@
 //! The state stores of one application, with a column for each task.
 
-use lab_core::view::{ApplicationPhase, StoreView};
+use lab_runtime::view::{ApplicationPhase, StoreView};
 use yew::prelude::*;
 
 use super::{

@@ -1,9 +1,7 @@
 //! A topic and its newest records. Transaction markers are left out, so the offsets can have gaps.
 
-use lab_core::{
-    id::{NodeId, TopicPartition},
-    view::{InTransaction, RecordView, ReplicaView},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{InTransaction, RecordView, ReplicaView};
 use yew::prelude::*;
 
 use super::plan::Plan;

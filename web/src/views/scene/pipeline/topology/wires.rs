@@ -1,7 +1,7 @@
 //! The wires between the boxes, their labels, and the records and messages that travel along them.
 
-use lab_core::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::FrameDetail,
     view::{ApplicationPhase, ProcessState},
 };
