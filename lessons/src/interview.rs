@@ -238,7 +238,7 @@ pub fn prepare(lesson: &Lesson, item: &Item) -> Result<(Session, Progress), Stri
 
 #[cfg(test)]
 mod tests {
-    use lab_common::sorted::{SortedMap, SortedSet};
+    use lab_common::sorted::SortedSet;
 
     use super::*;
     use crate::lessons;
@@ -278,7 +278,7 @@ mod tests {
         let lessons = lessons();
         let advanced = lessons.iter().flat_map(|lesson| &lesson.quizzes).find(|template| template.level == "A");
         let concept = advanced.expect("some are of level A").concept.clone();
-        let due = SortedMap::from([(concept.clone(), 2)]);
+        let due = BTreeMap::from([(concept.clone(), 2)]);
         for seed in 1..20 {
             let drawn = select_computed(&lessons, &InterviewOptions { due: due.clone(), ..options("A", seed) });
             assert_eq!(drawn[0].first.concept, concept, "seed {seed}");

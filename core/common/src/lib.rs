@@ -1,4 +1,5 @@
-//! Small building blocks that every other crate uses: identifiers, time, hashing, seeded randomness and mutation hooks.
+//! Small building blocks that every other crate uses: identifiers, time, hashing, seeded randomness, sorted
+//! collections and mutation hooks.
 #![forbid(unsafe_code)]
 
 pub mod hash;

@@ -54,7 +54,7 @@ pub(crate) struct InputSpec {
 impl Default for InputSpec {
     fn default() -> Self {
         let topic = "orders".into();
-        let configs = SortedMap::new();
+        let configs = BTreeMap::new();
         Self { topic, partitions: 3, configs, records: 0, aborted: 0, format: Format::Order }
     }
 }

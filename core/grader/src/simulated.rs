@@ -268,7 +268,7 @@ impl Simulation {
             self.processes[run].has_exited = true;
             self.killed.push(run);
             let closed = self.sockets.take_if(|_, socket| socket.run == run);
-            self.inputs.extend(closed.map(|(conn, _)| Input::Disconnected { conn }));
+            self.inputs.extend(closed.into_iter().map(|(conn, _)| Input::Disconnected { conn }));
             self.inputs.push_back(Input::Exited { run, exit });
         }
     }

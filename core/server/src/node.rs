@@ -3,13 +3,10 @@
 
 mod log_dirs;
 
-use std::fmt::Write;
+use std::{collections::BTreeMap, fmt::Write};
 
 use bytes::Bytes;
-use lab_common::{
-    id::{NodeId, Uuid},
-    sorted::SortedMap,
-};
+use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     config::NodeConfig,
     features::default_levels,
@@ -136,7 +133,7 @@ impl MetaProperties {
 ///
 /// If `config` has no directory id, one is generated from `config.seed`.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
-    format_with(disk, config, &SortedMap::new())
+    format_with(disk, config, &BTreeMap::new())
 }
 
 /// Like [`format()`], but the levels in `features` replace the default levels of those features. A feature at level 0
@@ -144,7 +141,7 @@ pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties
 pub fn format_with(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &SortedMap<String, i16>,
+    features: &BTreeMap<String, i16>,
 ) -> Result<MetaProperties, StartError> {
     format_with_credentials(disk, config, features, &[])
 }
@@ -153,7 +150,7 @@ pub fn format_with(
 pub fn format_with_credentials(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &SortedMap<String, i16>,
+    features: &BTreeMap<String, i16>,
     credentials: &[UserScramCredentialRecord],
 ) -> Result<MetaProperties, StartError> {
     let records = credentials.iter().cloned().map(MetadataRecord::from).collect();
@@ -164,7 +161,7 @@ pub fn format_with_credentials(
 pub fn format_with_records(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &SortedMap<String, i16>,
+    features: &BTreeMap<String, i16>,
     initial: Vec<MetadataRecord>,
 ) -> Result<MetaProperties, StartError> {
     format_with_voters(disk, config, features, initial, &[])
@@ -175,7 +172,7 @@ pub fn format_with_records(
 pub fn format_with_voters(
     disk: &mut dyn Disk,
     config: &NodeConfig,
-    features: &SortedMap<String, i16>,
+    features: &BTreeMap<String, i16>,
     initial: Vec<MetadataRecord>,
     voters: &[VoterNode],
 ) -> Result<MetaProperties, StartError> {

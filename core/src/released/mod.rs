@@ -2,6 +2,7 @@
 //!
 //! Each one lists its names instead of importing a glob, because a name that the facade exports must be kept for ever.
 //! An item that the project's own crates share stays out of these lists: they import it from its crate.
+#![allow(clippy::module_inception, reason = "`lab_core::sim` comes from the crate `lab-sim`")]
 #![allow(deprecated, reason = "deprecated names are released names too")]
 
 pub(crate) mod client;

@@ -141,6 +141,8 @@ fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mu
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
     use crate::{LIST, answers, interview::modules, lessons};
 
@@ -176,7 +178,7 @@ mod tests {
 
     #[test]
     fn a_missed_open_question_is_asked_first() {
-        let due = SortedMap::from([("Q047".to_owned(), 200)]);
+        let due = BTreeMap::from([("Q047".to_owned(), 200)]);
         let turns = select(&lessons(), answers::all(), &InterviewOptions { due, ..options(1) });
         assert_eq!(turns[0], Turn::Open { open: "Q047".into() });
     }

@@ -5,7 +5,6 @@ mod mounts;
 
 use std::{
     cell::{Cell, RefCell},
-    collections::BTreeMap,
     fs::{self, File, OpenOptions},
     io::{self, ErrorKind, IoSlice, Write},
     os::unix::fs::FileExt,
@@ -15,6 +14,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget, mount_of};
 
 /// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
@@ -39,10 +39,10 @@ pub struct FileDisk {
     /// The indexes of the entries in `files` that belong to closed files and can be reused.
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
-    by_path: BTreeMap<String, usize>,
+    by_path: SortedMap<String, usize>,
     /// The open files that may be closed to free a descriptor, as a map from `last_used` to the index in `files`.
     /// Deleted files are left out, because they could not be reopened.
-    idle: RefCell<BTreeMap<u64, usize>>,
+    idle: RefCell<SortedMap<u64, usize>>,
     /// The capacity of the LRU cache of file descriptors. When it is exceeded, the least recently used file is closed,
     /// and later reopened on demand.
     open_files: Cell<usize>,
@@ -110,7 +110,7 @@ impl FileDisk {
             handles: Vec::new(),
             files: Vec::new(),
             free: Vec::new(),
-            by_path: BTreeMap::new(),
+            by_path: SortedMap::new(),
             idle: RefCell::default(),
             open_files: Cell::new(open_files()),
             clock: Cell::new(0),

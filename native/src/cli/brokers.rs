@@ -5,7 +5,6 @@
 mod plan;
 
 use std::{
-    collections::BTreeMap,
     path::PathBuf,
     thread::sleep,
     time::{Duration, Instant},
@@ -13,7 +12,7 @@ use std::{
 
 use clap::Args;
 use lab_client::tool::admin::{BROKER, Destination, Transport, alter_configs};
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::{
     describe_log_dirs::DescribeLogDirsRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
 };
@@ -302,7 +301,7 @@ impl Cluster {
 
     fn brokers(&self, connections: &mut Connections, assignment: &ActiveView) -> Outcome<Brokers> {
         let metadata = connections.metadata("describeCluster", Some(&[]))?;
-        let mut racks: BTreeMap<_, _> = metadata.brokers.into_iter().map(|b| (b.node_id, b.rack)).collect();
+        let mut racks: SortedMap<_, _> = metadata.brokers.into_iter().map(|b| (b.node_id, b.rack)).collect();
         let mut brokers = Brokers::default();
         for NodeStatus { id, address, .. } in self.live_brokers(assignment)? {
             // The metadata may not list a broker that was just unfenced.

@@ -3,7 +3,6 @@
 
 use std::{
     cell::Cell,
-    collections::BTreeMap,
     num::NonZero,
     sync::{
         Mutex,
@@ -14,6 +13,7 @@ use std::{
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
+use lab_common::sorted::SortedMap;
 use lab_sim::sim::{
     fuzz::{self, Shrink},
     reach::{Reach, Row},
@@ -77,7 +77,7 @@ fn check(args: &FuzzArgs) -> Outcome {
     let (sim_ms, frames, faults) = (total(|o| o.sim_ms), total(|o| o.frames), total(|o| o.faults as u64));
     let acknowledged = total(|o| o.acknowledged as u64);
     let wall_ms = began.elapsed().as_millis() as u64;
-    let mut exemptions = BTreeMap::<&str, u64>::new();
+    let mut exemptions = SortedMap::<&str, u64>::new();
     outcomes.iter().flat_map(|outcome| &outcome.exemptions).for_each(|name| *exemptions.entry(name).or_default() += 1);
     outcomes.retain(|outcome| !outcome.violations.is_empty());
     let broken = outcomes.len() + panics;

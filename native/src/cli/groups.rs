@@ -4,13 +4,11 @@ mod reset;
 mod share;
 mod trend;
 
-use std::collections::BTreeMap;
-
 use clap::Subcommand;
 use lab_client::tool::admin::{
     self, GroupDescription, LATEST, Member, OnPartitionError, PartitionOffsets, Transport, with_group_coordinator,
 };
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     metrics::LagStatus,
@@ -95,7 +93,7 @@ fn connect(bootstrap: &Target) -> Connections {
 fn list(bootstrap: &Target, as_json: bool) -> Outcome {
     // While a group moves, two brokers may list it.
     let groups = connect(bootstrap).retrying(admin::list_groups)?.into_iter();
-    let groups: BTreeMap<_, _> = groups.map(|(g, at)| (g.group_id, (g.group_state, g.group_type, at))).collect();
+    let groups: SortedMap<_, _> = groups.map(|(g, at)| (g.group_id, (g.group_state, g.group_type, at))).collect();
     if as_json {
         let values = groups
             .iter()
@@ -141,7 +139,7 @@ fn describe_offsets(
     let status = |name: &TopicPartition| window?.status(group, name).map(LagStatus::name);
     let worst = window.and_then(|window| window.worst(group)).map(LagStatus::name);
     let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
-    let offsets: BTreeMap<_, _> = group.offsets(&committed).into_iter().map(|row| (row.partition, row)).collect();
+    let offsets: SortedMap<_, _> = group.offsets(&committed).into_iter().map(|row| (row.partition, row)).collect();
     let leaders = leaders(cluster, &offsets.keys().copied().cloned().collect())?;
     let ends = admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Skip)?;
     let offsets = offsets.into_values().map(|row| PartitionOffsets { end: ends.get(row.partition).copied(), ..row });

@@ -1,8 +1,7 @@
 //! The `--add-scram` option of `format` and `kafka-storage` (KIP-900, Kafka: `ScramParser`).
 
-use std::collections::BTreeMap;
-
 use base64::{Engine, prelude::BASE64_STANDARD};
+use lab_common::sorted::SortedMap;
 use lab_protocol::{
     security::{Mechanism, scram},
     wire::metadata_records::UserScramCredentialRecord,
@@ -24,7 +23,7 @@ pub(super) fn credentials(arguments: &[String]) -> Outcome<Vec<UserScramCredenti
 fn credential(text: &str) -> Result<UserScramCredentialRecord, String> {
     let (mechanism, list) = text.trim().split_once('=').ok_or(SYNTAX)?;
     let mechanism = Mechanism::from_name(mechanism).filter(|known| known.scram_code().is_some()).ok_or(SYNTAX)?;
-    let mut fields = BTreeMap::new();
+    let mut fields = SortedMap::new();
     for field in list.strip_prefix('[').and_then(|list| list.strip_suffix(']')).ok_or(SYNTAX)?.split_terminator(',') {
         let Some((key, value)) = field.trim_start().split_once('=').filter(|(key, _)| KEYS.contains(key)) else {
             return Err(format!("each field must be KEY=VALUE without a comma, and the keys are {}", KEYS.join(", ")));

@@ -1,7 +1,6 @@
 //! `sim`: runs a scenario in the simulator, without the page.
 
 use std::{
-    collections::BTreeMap,
     fs::File,
     io::Write,
     path::{Path, PathBuf},
@@ -9,7 +8,7 @@ use std::{
 };
 
 use clap::Args;
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_sim::{
     recording::Recording,
     sim::{Scenario, World},
@@ -82,7 +81,7 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
 fn save_recordings(world: &World, dir: &Path) -> Outcome {
     let what = || format!("cannot write recordings into {}", dir.display());
     std::fs::create_dir_all(dir).doing(what)?;
-    let mut incarnations: BTreeMap<NodeId, u32> = BTreeMap::new();
+    let mut incarnations: SortedMap<NodeId, u32> = SortedMap::new();
     for bytes in world.recordings() {
         let header = Recording::open(bytes.clone()).expect("just recorded").header;
         let incarnation = incarnations.entry(header.program.node()).or_default();

@@ -1,7 +1,6 @@
 //! References from one schema to others, and their resolution.
 
-use std::collections::BTreeSet;
-
+use lab_common::sorted::SortedSet;
 use lab_formats::MAX_REFERENCES;
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +24,7 @@ pub(super) fn resolve<E>(
         Find(Reference),
         Add(lab_formats::Reference),
     }
-    let (mut seen, mut resolved) = (BTreeSet::new(), Vec::new());
+    let (mut seen, mut resolved) = (SortedSet::new(), Vec::new());
     let mut steps: Vec<Step> = references.iter().rev().cloned().map(Step::Find).collect();
     while let Some(step) = steps.pop() {
         match step {

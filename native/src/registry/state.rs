@@ -1,8 +1,7 @@
 //! The registry's state: the result of applying the committed records of `_schemas` in order.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_formats::Schema;
 use lab_schema::Level;
 
@@ -13,26 +12,26 @@ use super::{
 };
 
 /// The versions of one subject by number, including the soft-deleted ones. Never empty.
-pub(super) type Versions = BTreeMap<i32, Entry>;
+pub(super) type Versions = SortedMap<i32, Entry>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct State {
     /// The offset after the last record that was applied or skipped.
     pub(super) next_offset: i64,
-    pub(super) subjects: BTreeMap<String, Versions>,
-    pub(super) configs: BTreeMap<Scope, Config>,
-    pub(super) modes: BTreeMap<Scope, Mode>,
+    pub(super) subjects: SortedMap<String, Versions>,
+    pub(super) configs: SortedMap<Scope, Config>,
+    pub(super) modes: SortedMap<Scope, Mode>,
     /// The subjects and versions that have each ID.
-    uses: BTreeMap<i32, Vec<(String, i32)>>,
+    uses: SortedMap<i32, Vec<(String, i32)>>,
     /// The IDs that each schema has had.
-    ids: BTreeSet<(Fingerprint, i32)>,
+    ids: SortedSet<(Fingerprint, i32)>,
     /// The schema that each ID has stood for, even if it was deleted. An unknown schema has an empty fingerprint.
-    owners: BTreeMap<i32, Fingerprint>,
+    owners: SortedMap<i32, Fingerprint>,
     highest_id: i32,
     /// Other encodings of a key that the topic holds. Compaction treats each as a key of its own.
-    encodings: BTreeMap<Key, BTreeSet<Bytes>>,
+    encodings: SortedMap<Key, SortedSet<Bytes>>,
     /// The records that were not understood, by key, with their offsets.
-    unreadable: BTreeMap<Bytes, (i64, Unreadable)>,
+    unreadable: SortedMap<Bytes, (i64, Unreadable)>,
 }
 
 impl State {
@@ -127,7 +126,7 @@ impl State {
     /// its key, or else an older record would outlast it.
     pub(super) fn encode(&self, changes: &[Change]) -> Vec<(Bytes, Option<String>)> {
         let mut records = Vec::new();
-        let mut reserved = BTreeSet::new();
+        let mut reserved = SortedSet::new();
         for change in changes {
             if let Change::Schema { subject, version, entry: None } = change {
                 let removed = self.entry(subject, *version).expect("only a stored version is removed");

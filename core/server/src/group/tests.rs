@@ -60,7 +60,7 @@ impl World {
             held: false,
             fail: None,
             members: SortedMap::new(),
-            names: SortedMap::new(),
+            names: BTreeMap::new(),
             printed: String::new(),
         };
         world.load();

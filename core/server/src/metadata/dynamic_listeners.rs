@@ -195,14 +195,13 @@ pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &
 
 #[cfg(test)]
 mod tests {
-    use lab_common::sorted::SortedMap;
     use lab_protocol::config::NodeConfig;
 
     use super::*;
 
     #[test]
     fn listeners_that_would_not_be_applied_are_rejected() {
-        let (node, unset) = (NodeConfig::default(), SortedMap::new());
+        let (node, unset) = (NodeConfig::default(), BTreeMap::new());
         let change = |pairs: &[(&str, &str)]| {
             let set = pairs.iter().map(|&(key, value)| (key.to_owned(), value.to_owned())).collect();
             let old = Layers { broker: &unset, cluster: &unset, node: &node };

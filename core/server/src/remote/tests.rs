@@ -4,10 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::{
-    id::{NodeId, Uuid},
-    sorted::SortedMap,
-};
+use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::batch::{BatchBuilder, EndMarker, Record};
 use lab_runtime::{
     remote::{RemoteError, RemoteRequest, RemoteResult},
@@ -66,7 +63,7 @@ impl Offloaded {
                 log.roll(&mut disk).unwrap();
             }
         }
-        let mut it = Self { disk, log, segments: Vec::new(), objects: SortedMap::new() };
+        let mut it = Self { disk, log, segments: Vec::new(), objects: BTreeMap::new() };
         while it.copy_next().is_some() {}
         assert_eq!(it.log.delete_old_segments(&mut it.disk, 12, 1000), Ok(0), "the log has not been flushed");
         it.log.flushed(&it.log.flush());

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fmt::Write as _, sync::Arc};
 
 use lab_common::{
     id::{ConnId, NodeId, TopicPartition},
-    sorted::{SortedMap, SortedSet},
+    sorted::SortedMap,
 };
 use lab_protocol::{
     config::NodeConfig,
@@ -123,7 +123,7 @@ impl World {
                 for markers in std::mem::take(&mut self.markers) {
                     let known = if partitions.is_empty() { &markers.partitions } else { &partitions };
                     self.with(|c, ctx, image, _| c.handle_markers_written(ctx, image, &markers, known));
-                    let left: SortedSet<_> = markers.partitions.difference(known).cloned().collect();
+                    let left: BTreeSet<_> = markers.partitions.difference(known).cloned().collect();
                     self.markers.extend((!left.is_empty()).then_some(Markers { partitions: left, ..markers }));
                 }
             }

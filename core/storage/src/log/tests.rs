@@ -1,6 +1,6 @@
 //! Scripted log tests. Each file in `core/testdata/log/*.txt` holds commands, `----`, and the expected output.
 
-use std::fmt::Write;
+use std::{collections::BTreeMap, fmt::Write};
 
 use bytes::Bytes;
 use lab_common::{id::TopicPartition, part::Part, sorted::SortedMap};
@@ -494,7 +494,7 @@ fn describe_recovery(recovery: &Recovery) -> String {
 #[test]
 fn checkpoints_are_kafkas_files() {
     let mut disk = MemDisk::new();
-    let offsets: SortedMap<_, _> = [(TopicPartition::new("b", 1), 9), (TopicPartition::new("a", 10), 7)].into();
+    let offsets: BTreeMap<_, _> = [(TopicPartition::new("b", 1), 9), (TopicPartition::new("a", 10), 7)].into();
     checkpoint::write_offsets(&mut disk, checkpoint::REPLICATION_OFFSET, offsets.iter().map(|(p, &o)| (p, o)), true)
         .unwrap();
     assert_eq!(disk.read("replication-offset-checkpoint").unwrap(), "0\n2\na 10 7\nb 1 9\n");

@@ -3,9 +3,12 @@
 //! The transport is TCP, so a cut stalls bytes and a slow link delays them. Nothing is dropped, duplicated or
 //! reordered.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedMap,
+};
 use lab_runtime::view::RemoteStorageFault;
 use serde::{Deserialize, Serialize};
 
@@ -41,13 +44,13 @@ pub struct LinkState {
 /// The injected network faults between one node and each of its peers, derived from a [`LinkTable`].
 #[derive(Clone, Debug, Default)]
 pub struct Links {
-    states: BTreeMap<NodeId, LinkState>,
-    endpoints: BTreeMap<Endpoint, NodeId>,
+    states: SortedMap<NodeId, LinkState>,
+    endpoints: SortedMap<Endpoint, NodeId>,
 }
 
 impl Links {
     pub fn new(me: NodeId, table: &LinkTable) -> Self {
-        let mut states: BTreeMap<NodeId, LinkState> = BTreeMap::new();
+        let mut states: SortedMap<NodeId, LinkState> = SortedMap::new();
         for fault in &table.faults {
             if fault.from == me {
                 let state = states.entry(fault.to).or_default();

@@ -1,14 +1,16 @@
 //! Tests the driver with a toy state machine and real loopback sockets.
 
 use std::{
-    collections::BTreeSet,
     convert::Infallible,
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
 };
 
 use bytes::Bytes;
-use lab_common::id::{ConnId, Endpoint};
+use lab_common::{
+    id::{ConnId, Endpoint},
+    sorted::SortedSet,
+};
 use lab_runtime::job::JobResult;
 use tokio::{runtime::Builder, task::LocalSet};
 
@@ -20,7 +22,7 @@ use super::*;
 #[derive(Default)]
 struct Echo {
     parked: Vec<(Time, ConnId, Bytes)>,
-    open: BTreeSet<ConnId>,
+    open: SortedSet<ConnId>,
     call: Option<Endpoint>,
     heard: Vec<Bytes>,
 }

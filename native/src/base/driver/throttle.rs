@@ -2,12 +2,11 @@
 //! window. The state is per process, like the log, so the two halves of a combined node do not report a problem twice.
 
 use std::{
-    collections::BTreeMap,
     sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
-use lab_common::printable::printable;
+use lab_common::{printable::printable, sorted::SortedMap};
 use tracing::warn;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(10);
@@ -15,7 +14,7 @@ pub(super) const WINDOW: Duration = Duration::from_secs(10);
 /// warnings in the category are only counted, and reported in one shared summary line.
 const PROBLEMS_MAX: usize = 20;
 
-static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle(BTreeMap::new()));
+static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle(SortedMap::new()));
 
 /// The category of a rate-limited warning. Each has its own limit, so that a flood of bad clients cannot hide a stalled
 /// follower.
@@ -65,7 +64,7 @@ fn throttle() -> MutexGuard<'static, Throttle> {
 ///
 /// Once a category has [`PROBLEMS_MAX`] keys, further warnings are counted together under `None`.
 #[derive(Debug, Default)]
-struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
+struct Throttle(SortedMap<Category, SortedMap<Option<String>, Repeats>>);
 
 #[derive(Debug)]
 struct Repeats {

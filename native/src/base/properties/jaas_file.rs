@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::security::{
     Mechanism, Secret, file_path,
     jaas::{self, LoginModule},
@@ -52,7 +53,7 @@ impl<'a> JaasFile<'a> {
         let class = mechanism.login_module();
         // The first value of an option wins (`JaasContext.configEntryOption`).
         let own = modules.iter().rev().filter(|module| module.class == class);
-        let mut options: BTreeMap<_, _> = own.flat_map(|module| &module.options).collect();
+        let mut options: SortedMap<_, _> = own.flat_map(|module| &module.options).collect();
         // A Java client logs in as the section's first user, whatever its module (`SaslClientCallbackHandler`).
         if let Some(first) = modules.iter().find(|module| module.options.contains_key("username")) {
             options.extend(first.options.iter().filter(|(key, _)| ["username", "password"].contains(&key.as_str())));

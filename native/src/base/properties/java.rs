@@ -8,6 +8,7 @@
 
 use std::{fmt::Write, ops::Range};
 
+use lab_common::sorted::SortedSet;
 use thiserror::Error;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
@@ -81,7 +82,7 @@ fn continues(line: &[u8]) -> bool {
 
 /// Converts entries into key-value pairs, keeping only the last entry of each key.
 pub(super) fn pairs(entries: Vec<Entry>) -> Vec<(String, String)> {
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = SortedSet::new();
     let last = entries.into_iter().rev().filter(|entry| seen.insert(entry.key.clone()));
     let mut pairs: Vec<_> = last.map(|entry| (entry.key, entry.value)).collect();
     pairs.reverse();

@@ -1,9 +1,9 @@
 //! Listener settings, validated as in Kafka (`KafkaConfig.validateValues`, `AbstractKafkaConfig.listenerListToEndPoints`,
 //! `AbstractKafkaConfig.effectiveListenerSecurityProtocolMap`).
 
-use std::{collections::BTreeMap, net::IpAddr};
+use std::net::IpAddr;
 
-use lab_common::id::Endpoint;
+use lab_common::{id::Endpoint, sorted::SortedMap};
 use lab_protocol::config::value;
 
 use super::{BadValue, Reader, bad};
@@ -35,7 +35,7 @@ pub(super) struct Listener {
 }
 
 /// Security protocols by listener name.
-type Protocols = BTreeMap<String, &'static str>;
+type Protocols = SortedMap<String, &'static str>;
 
 impl Reader<'_> {
     pub(super) fn listeners(&self, is_broker: bool, is_controller: bool) -> Result<Listeners, BadValue> {

@@ -13,13 +13,12 @@ mod security;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    path::PathBuf,
-};
+use std::{collections::BTreeMap, fmt, path::PathBuf};
 
-use lab_common::id::{Endpoint, NodeId};
+use lab_common::{
+    id::{Endpoint, NodeId},
+    sorted::SortedSet,
+};
 use lab_protocol::config::{
     AdvertisedListener, NodeConfig, Voter, fields,
     table::{self, Scope},
@@ -198,7 +197,7 @@ impl Reader<'_> {
     /// Returns the items of the list setting `key`, without duplicates (Kafka: `ConfigDef.parseValue`).
     fn list(&self, key: &str) -> Vec<&str> {
         let mut items = value::items(self.get(key).unwrap_or_default());
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         items.retain(|item| !item.is_empty() && seen.insert(*item));
         items
     }

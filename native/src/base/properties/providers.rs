@@ -3,11 +3,9 @@
 //!
 //! Kafka keeps a placeholder that it cannot resolve, so its text becomes the password. Here that is an error.
 
-use std::{
-    collections::BTreeMap,
-    path::{Component, Path, PathBuf},
-};
+use std::path::{Component, Path, PathBuf};
 
+use lab_common::sorted::SortedMap;
 use lab_protocol::config::value;
 use regex_lite::Regex;
 
@@ -30,8 +28,8 @@ pub(crate) struct Resolved {
 /// Replaces the placeholders in `pairs` with values from the providers that `pairs` declare, and removes those
 /// providers' own settings. A supplied value is not searched for further placeholders.
 pub(crate) fn resolve(pairs: &[(String, String)]) -> Result<Resolved, BadValue> {
-    let last: BTreeMap<&str, &str> = pairs.iter().map(|(key, text)| (key.as_str(), text.as_str())).collect();
-    let mut providers = BTreeMap::new();
+    let last: SortedMap<&str, &str> = pairs.iter().map(|(key, text)| (key.as_str(), text.as_str())).collect();
+    let mut providers = SortedMap::new();
     for name in value::items(last.get(PROVIDERS).unwrap_or(&"")).into_iter().filter(|name| !name.is_empty()) {
         providers.insert(name, Provider::configure(name, &last).map_err(BadValue::of_settings)?);
     }
@@ -68,7 +66,7 @@ impl Resolved {
         }
     }
 
-    fn replace(&mut self, key: &str, text: &str, providers: &BTreeMap<&str, Provider>) -> Result<String, String> {
+    fn replace(&mut self, key: &str, text: &str, providers: &SortedMap<&str, Provider>) -> Result<String, String> {
         let (mut result, mut rest) = (String::new(), text);
         while let Some((before, inner, after)) = next_placeholder(rest) {
             let placeholder = format!("${{{inner}}}");
@@ -125,7 +123,7 @@ enum Provider {
 }
 
 impl Provider {
-    fn configure(name: &str, settings: &BTreeMap<&str, &str>) -> Result<Self, String> {
+    fn configure(name: &str, settings: &SortedMap<&str, &str>) -> Result<Self, String> {
         let prefix = format!("{PROVIDERS}.{name}.");
         let get = |key: &str| settings.get(format!("{prefix}{key}").as_str()).map(|text| value::trim(text));
         let class = get("class").ok_or_else(|| format!("{PROVIDERS} lists {name}, but {prefix}class is not set"))?;

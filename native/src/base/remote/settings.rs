@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use lab_common::sorted::SortedMap;
 use rusty_s3::{Bucket, Credentials, UrlStyle};
 
 use super::{LOCAL_ROOT, s3};
@@ -78,7 +79,7 @@ impl Settings {
 /// The settings of the plug-in, without their prefix.
 struct Plugin<'a> {
     prefix: &'a str,
-    unread: BTreeMap<&'a str, &'a str>,
+    unread: SortedMap<&'a str, &'a str>,
 }
 
 impl<'a> Plugin<'a> {

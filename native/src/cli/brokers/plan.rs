@@ -1,8 +1,9 @@
 //! Chooses a new broker for each replica of a broker that is being drained.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::{SortedMap, SortedSet},
+};
 use lab_runtime::view::PartitionView;
 use serde::Serialize;
 
@@ -11,8 +12,8 @@ use crate::base::failure::{Failure, Outcome};
 #[derive(Debug, Default)]
 pub(super) struct Brokers {
     /// The rack of each broker that is running and unfenced.
-    pub(super) live: BTreeMap<NodeId, Option<String>>,
-    pub(super) cordoned: BTreeSet<NodeId>,
+    pub(super) live: SortedMap<NodeId, Option<String>>,
+    pub(super) cordoned: SortedSet<NodeId>,
 }
 
 /// One entry of a reassignment file.
@@ -35,7 +36,7 @@ impl Move {
 /// A partition keeps its replication factor and its other replicas. The new replica goes to a rack that the others do
 /// not use if there is one, and then to the broker with the fewest replicas.
 pub(super) fn drain(id: NodeId, partitions: &[PartitionView], brokers: &Brokers) -> Outcome<Vec<Move>> {
-    let mut load: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut load: SortedMap<NodeId, usize> = SortedMap::new();
     partitions.iter().flat_map(|p| &p.replicas).for_each(|replica| *load.entry(*replica).or_default() += 1);
     let is_open = |broker: &&NodeId| **broker != id && !brokers.cordoned.contains(*broker);
     let open: Vec<NodeId> = brokers.live.keys().filter(is_open).copied().collect();

@@ -1,9 +1,9 @@
 //! `groups describe --trend`: samples a group's offsets, and judges the trend of its lag.
 
-use std::{collections::BTreeMap, thread, time::Duration};
+use std::{thread, time::Duration};
 
 use lab_client::tool::admin::{self, GroupDescription, LATEST, OnPartitionError};
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::metrics::{LagSample, LagStatus};
 
 use super::leaders;
@@ -15,12 +15,12 @@ const INTERVALS: u32 = 10;
 /// The samples of each partition that has a committed offset and a leader.
 pub(super) struct Window {
     pub(super) seconds: u32,
-    samples: BTreeMap<TopicPartition, Vec<LagSample>>,
+    samples: SortedMap<TopicPartition, Vec<LagSample>>,
 }
 
 impl Window {
     pub(super) fn sample(cluster: &mut Connections, group_id: &str, seconds: u32) -> Outcome<Self> {
-        let mut window = Self { seconds, samples: BTreeMap::new() };
+        let mut window = Self { seconds, samples: SortedMap::new() };
         for interval in 0..=INTERVALS {
             if interval > 0 {
                 thread::sleep(Duration::from_secs(seconds.into()) / INTERVALS);

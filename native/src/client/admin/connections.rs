@@ -3,13 +3,13 @@
 //! A call through [`Transport::retrying`] follows a failover, as the tools do. Any other request fails at its first
 //! error, and so does a call if no bootstrap server can be reached at all.
 
-use std::{
-    collections::{BTreeMap, btree_map::Entry},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use lab_client::tool::admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient};
-use lab_common::id::Endpoint;
+use lab_common::{
+    id::Endpoint,
+    sorted::{Entry, SortedMap},
+};
 use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 
 use super::{Client, Security, Target, kafka_error, metadata_request, open_socket_with};
@@ -26,8 +26,8 @@ const REPORT_AFTER: Duration = Duration::from_secs(2);
 pub(crate) struct Connections {
     bootstrap: Target,
     any: Option<Client>,
-    addresses: BTreeMap<i32, Endpoint>,
-    brokers: BTreeMap<Endpoint, Client>,
+    addresses: SortedMap<i32, Endpoint>,
+    brokers: SortedMap<Endpoint, Client>,
     /// The deadline of the running [`Transport::retrying`] call.
     deadline: Option<Instant>,
     /// Why the current attempt of that call should be repeated.
@@ -45,8 +45,8 @@ impl Connections {
         Self {
             bootstrap: bootstrap.into(),
             any: None,
-            addresses: BTreeMap::new(),
-            brokers: BTreeMap::new(),
+            addresses: SortedMap::new(),
+            brokers: SortedMap::new(),
             deadline: None,
             retry_cause: None,
             report: |_| {},

@@ -1,9 +1,7 @@
 //! Describes streams groups (KIP-1071) like consumer groups: a member's partitions are the input of its active tasks.
 
-use std::collections::BTreeSet;
-
 use lab_client::tool::admin::{Destination, GroupDescription, Member, MemberProgress, Transport};
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedSet};
 use lab_protocol::wire::{
     metadata::MetadataResponse,
     streams_group_describe::{Assignment, DescribedGroup, StreamsGroupDescribeRequest, Subtopology},
@@ -49,7 +47,7 @@ fn inputs(subtopology: &Subtopology) -> impl Iterator<Item = &String> {
 }
 
 fn input_topics(groups: &[DescribedGroup]) -> Vec<String> {
-    let names: BTreeSet<&String> = groups.iter().flat_map(subtopologies).flat_map(inputs).collect();
+    let names: SortedSet<&String> = groups.iter().flat_map(subtopologies).flat_map(inputs).collect();
     names.into_iter().cloned().collect()
 }
 
@@ -63,7 +61,7 @@ fn description(group: &DescribedGroup, metadata: &MetadataResponse) -> GroupDesc
             .map_or(0, |it| it.partitions.len() as i32)
     };
     let partitions = |tasks: &Tasks| {
-        let mut all = BTreeSet::new();
+        let mut all = SortedSet::new();
         for task in &tasks.active {
             let topics = subtopologies(group).filter(|it| it.subtopology_id == task.subtopology).flat_map(inputs);
             all.extend(
@@ -112,7 +110,7 @@ fn tasks(assignment: &Assignment) -> Tasks {
         let ids = list.iter().flat_map(|ids| {
             ids.partitions.iter().map(|&partition| TaskId { subtopology: ids.subtopology_id.clone(), partition })
         });
-        ids.collect::<BTreeSet<_>>().into_iter().collect()
+        ids.collect::<SortedSet<_>>().into_iter().collect()
     };
     Tasks {
         active: sorted(&assignment.active_tasks),

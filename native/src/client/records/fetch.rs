@@ -3,9 +3,8 @@
 //! Below the last stable offset, a `read_committed` fetch lists the aborted transactions (KIP-98). Beyond it, only a
 //! `read_uncommitted` fetch returns records, and their outcome is in the markers that follow them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use lab_browse::records::State;
+use lab_common::sorted::{SortedMap, SortedSet};
 use lab_protocol::wire::{
     batch::{self, AbortedFilter, Batch, BatchError, EndMarker},
     describe_producers::{DescribeProducersRequest, TopicRequest},
@@ -112,7 +111,7 @@ pub(super) fn stable_states(data: &PartitionData, batches: &[Batch]) -> Vec<Stat
 
 /// Returns the state of each batch of a `read_uncommitted` fetch.
 pub(super) fn unstable_states(broker: &mut Client, topic: &str, data: &PartitionData, batches: &[Batch]) -> Vec<State> {
-    let mut unended = BTreeSet::new();
+    let mut unended = SortedSet::new();
     for batch in batches.iter().filter(|batch| batch.header.is_transactional()) {
         match marker(batch) {
             Some(_) => unended.remove(&batch.header.producer_id),
@@ -140,9 +139,9 @@ fn look_ahead(
     topic: &str,
     data: &PartitionData,
     mut from: i64,
-    mut unended: BTreeSet<i64>,
-) -> BTreeMap<i64, State> {
-    let mut outcomes = BTreeMap::new();
+    mut unended: SortedSet<i64>,
+) -> SortedMap<i64, State> {
+    let mut outcomes = SortedMap::new();
     if from < data.high_watermark && !unended.is_empty() {
         // A hanging transaction may be far from the end of the log, but the leader knows that it is open (KIP-664).
         let topics = vec![TopicRequest { name: topic.into(), partition_indexes: vec![data.partition_index] }];

@@ -1,10 +1,8 @@
 //! Looks up topics, and the offsets of many partitions at once. Unlike an admin operation, a lookup yields the
 //! partitions that it can get when a broker is down.
 
-use std::collections::BTreeMap;
-
 use lab_client::tool::admin::{Transport, describe_topics};
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
@@ -67,11 +65,11 @@ pub(crate) fn check_partition(topic: &MetadataResponseTopic, partition: i32) -> 
 }
 
 /// The partitions of some topics, by the ID of their leader and then by topic. The ID is -1 if there is no leader.
-pub(crate) struct Leaders<'a>(pub(crate) BTreeMap<i32, BTreeMap<&'a str, Vec<i32>>>);
+pub(crate) struct Leaders<'a>(pub(crate) SortedMap<i32, SortedMap<&'a str, Vec<i32>>>);
 
 impl<'a> Leaders<'a> {
     pub(crate) fn of(topics: impl IntoIterator<Item = &'a MetadataResponseTopic>) -> Self {
-        let mut leaders = Self(BTreeMap::new());
+        let mut leaders = Self(SortedMap::new());
         for topic in topics {
             for partition in &topic.partitions {
                 let led = leaders.0.entry(partition.leader_id).or_default();
@@ -86,8 +84,8 @@ impl<'a> Leaders<'a> {
         &self,
         cluster: &mut Connections,
         which: [Which; N],
-    ) -> BTreeMap<TopicPartition, Outcome<[i64; N]>> {
-        let mut all = BTreeMap::new();
+    ) -> SortedMap<TopicPartition, Outcome<[i64; N]>> {
+        let mut all = SortedMap::new();
         for (&leader, topics) in &self.0 {
             let names = || topics.iter().flat_map(|(topic, ids)| ids.iter().map(|id| TopicPartition::new(*topic, *id)));
             all.extend(names().map(|name| (name, Ok([-1; N]))));
@@ -118,7 +116,7 @@ impl<'a> Leaders<'a> {
     }
 }
 
-fn request(topics: &BTreeMap<&str, Vec<i32>>, which: Which) -> ListOffsetsRequest {
+fn request(topics: &SortedMap<&str, Vec<i32>>, which: Which) -> ListOffsetsRequest {
     let (timestamp, isolation_level) = match which {
         Which::Start => (-2, 0),
         Which::End => (-1, 0),

@@ -2,7 +2,7 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BinaryHeap, VecDeque},
+    collections::{BinaryHeap, VecDeque},
     thread::sleep,
     time::{Duration, Instant},
 };
@@ -11,6 +11,7 @@ use lab_browse::{
     Filter,
     records::{Cursor, Seek},
 };
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{error::ErrorCode, fetch::PartitionData};
 
 use super::{
@@ -179,7 +180,7 @@ impl<'a> Scan<'a> {
         // An unavailable partition keeps the position that the query gave it.
         let given = if let Start::Cursor(cursor) = &self.query.from { Some(cursor) } else { self.query.until.as_ref() };
         let is_left_out = |(partition, _): &(i32, i64)| self.problems.iter().any(|(id, _)| id == partition);
-        let mut cursor: BTreeMap<i32, i64> = given.into_iter().flatten().copied().filter(is_left_out).collect();
+        let mut cursor: SortedMap<i32, i64> = given.into_iter().flatten().copied().filter(is_left_out).collect();
         cursor.extend(self.lanes.iter().map(|lane| (lane.partition, offset(lane))));
         (cursor.into_iter().collect(), self.lanes.iter().any(|lane| offset(lane) != edge(lane)))
     }
@@ -198,7 +199,7 @@ impl<'a> Scan<'a> {
         if empty.first().is_some_and(|first| is_new(&self.lanes[*first])) {
             empty.retain(|index| is_new(&self.lanes[*index]));
         }
-        let mut requests: BTreeMap<(i32, bool), (Vec<usize>, i32)> = BTreeMap::new();
+        let mut requests: SortedMap<(i32, bool), (Vec<usize>, i32)> = SortedMap::new();
         for index in empty {
             let lane = &self.lanes[index];
             let (indexes, bytes) = requests.entry((lane.leader, lane.is_stable())).or_default();
@@ -312,7 +313,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
     let bounds = leaders.offsets(cluster, [Which::Start, Which::LastStable, Which::End]);
     let mut at_time = match query.from {
         Start::Time(time) => leaders.offsets(cluster, [Which::Time(time)]),
-        _ => BTreeMap::new(),
+        _ => SortedMap::new(),
     };
     let find = |cursor: &Cursor, partition| cursor.iter().find(|(id, _)| *id == partition).map_or(0, |it| it.1);
     let (mut lanes, mut problems, count) = (Vec::new(), Vec::new(), topic.partitions.len());

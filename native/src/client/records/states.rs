@@ -2,12 +2,10 @@
 //!
 //! A broker does not tell such a consumer which records are aborted (KIP-98), so a scan reads them a second time.
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use lab_browse::records::{Seek, State};
+use lab_common::sorted::SortedMap;
 
 use super::{Decoder, Query, Scan, Step, stream::PATIENCE};
 use crate::{base::failure::Outcome, client::admin::Connections};
@@ -19,12 +17,12 @@ pub(crate) struct States {
     cluster: Connections,
     topic: String,
     /// The result of the last scan of each partition: offsets in ascending order, with their states.
-    known: BTreeMap<i32, Vec<(i64, State)>>,
+    known: SortedMap<i32, Vec<(i64, State)>>,
 }
 
 impl States {
     pub(crate) fn new(cluster: Connections, topic: &str) -> Self {
-        Self { cluster, topic: topic.into(), known: BTreeMap::new() }
+        Self { cluster, topic: topic.into(), known: SortedMap::new() }
     }
 
     /// Returns the state of a transactional record. It is [`State::Unstable`] if the log no longer has the record.

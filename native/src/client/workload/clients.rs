@@ -2,11 +2,11 @@
 //! over real sockets on a dedicated thread. They report to the supervisor as nodes do, because goals refer to
 //! acknowledgements and deliveries.
 
-use std::{collections::BTreeMap, thread, time::Duration};
+use std::{thread, time::Duration};
 
 use bytes::Bytes;
 use lab_client::client::Record;
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind},
@@ -79,10 +79,10 @@ pub fn start(
 struct LessonClients {
     scenario: Scenario,
     bootstrap: Target,
-    producers: BTreeMap<NodeId, RunningProducer>,
+    producers: SortedMap<NodeId, RunningProducer>,
     /// The scenario's consumers and applications (clients that consume and then process records), by client ID.
     /// Includes those that are not running.
-    consumers: BTreeMap<NodeId, Member>,
+    consumers: SortedMap<NodeId, Member>,
     /// The state of each source of background traffic in the scenario, as (time at which its next record is due, number
     /// of records sent).
     traffic: Vec<(Instant, usize)>,
@@ -91,11 +91,11 @@ struct LessonClients {
 
 impl LessonClients {
     fn open(scenario: Scenario, bootstrap: Target, clock: Clock) -> Outcome<Self> {
-        let mut producers = BTreeMap::new();
+        let mut producers = SortedMap::new();
         for config in scenario.producers() {
             producers.insert(config.id, RunningProducer::traced(&bootstrap, config.clone(), clock)?);
         }
-        let mut consumers = BTreeMap::new();
+        let mut consumers = SortedMap::new();
         for config in scenario.clients.iter().filter(|client| client.kind().reads()) {
             let mut member = Member::new(config.clone(), clock);
             if !scenario.spare.contains(&config.id()) {
@@ -198,7 +198,7 @@ impl LessonClients {
     }
 }
 
-fn member(members: &mut BTreeMap<NodeId, Member>, id: NodeId) -> Result<&mut Member, String> {
+fn member(members: &mut SortedMap<NodeId, Member>, id: NodeId) -> Result<&mut Member, String> {
     members.get_mut(&id).ok_or_else(|| format!("{id} is not a consumer"))
 }
 

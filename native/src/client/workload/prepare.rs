@@ -1,11 +1,9 @@
 //! Prepares a real cluster for a lesson before its clients start: creates the scenario's topics and deletes its old
 //! groups.
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::{delete_groups::DeleteGroupsRequest, error::ErrorCode, list_groups::ListGroupsRequest};
 use lab_runtime::view::Action;
 use lab_sim::sim::Scenario;
@@ -51,7 +49,7 @@ pub fn create_topics(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outco
 pub fn delete_groups(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outcome {
     let applications = scenario.applications().map(|application| &application.consumer);
     let readers = scenario.consumers().chain(applications);
-    let ours: BTreeSet<&str> = readers.filter_map(|consumer| consumer.group_id.as_deref()).collect();
+    let ours: SortedSet<&str> = readers.filter_map(|consumer| consumer.group_id.as_deref()).collect();
     if ours.is_empty() {
         return Ok(());
     }
@@ -69,7 +67,7 @@ pub fn delete_groups(bootstrap: impl Into<Target>, scenario: &Scenario) -> Outco
 
 /// Deletes each consumer group whose ID is in `ours`, unless it has members. Returns the IDs of the groups that could
 /// not be deleted because they still have members.
-fn delete_empty_groups(bootstrap: &Target, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
+fn delete_empty_groups(bootstrap: &Target, ours: &SortedSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     let mut first = Client::connect(bootstrap)?;
     for broker in first.metadata(Some(&[]))?.brokers {

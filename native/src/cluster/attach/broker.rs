@@ -6,7 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     batch,
     error::ErrorCode,
@@ -44,7 +47,7 @@ pub(super) fn replicas(
         return Ok(Vec::new());
     }
     let ends = log_ends(client, hosted)?;
-    let before: BTreeMap<_, _> = before.iter().map(|replica| (&replica.name, replica)).collect();
+    let before: SortedMap<_, _> = before.iter().map(|replica| (&replica.name, replica)).collect();
     let mut views: Vec<ReplicaView> = Vec::new();
     for (number, partition) in hosted.iter().enumerate() {
         let old = before.get(&partition.name).copied();
@@ -69,7 +72,7 @@ pub(super) fn replicas(
 /// Queries the broker behind `client` for the log end offset of its replica of each partition in `hosted`. Partitions
 /// for which the broker returns an error are omitted.
 fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<TopicPartition, i64>> {
-    let mut topics: BTreeMap<&str, Vec<ListOffsetsPartition>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, Vec<ListOffsetsPartition>> = SortedMap::new();
     for partition in hosted {
         topics.entry(&partition.name.topic).or_default().push(ListOffsetsPartition {
             partition_index: partition.name.partition,
@@ -91,7 +94,7 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
 /// Sends one Fetch request to update the high watermark, last stable offset, log start offset and newest records of
 /// each replica in `views`. Skips replicas whose log end offset is unknown.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
-    let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
+    let mut topics: SortedMap<String, Vec<FetchPartition>> = SortedMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
         let end = view.log_end_offset;
         let known = view.tail.last().map_or(-1, |record| record.offset + 1);
@@ -118,7 +121,7 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
         topics: topics.collect(),
         ..Default::default()
     };
-    let mut views: BTreeMap<_, _> = views.iter_mut().map(|view| (view.name.clone(), view)).collect();
+    let mut views: SortedMap<_, _> = views.iter_mut().map(|view| (view.name.clone(), view)).collect();
     for topic in client.call_up_to(FETCH_BY_NAME, &request)?.responses {
         for data in topic.partitions {
             let name = TopicPartition::new(&topic.topic, data.partition_index);

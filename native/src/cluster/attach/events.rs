@@ -1,8 +1,9 @@
 //! Infers events from the difference between two polls. Polling shows what changed, but not why.
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{EventId, NodeId};
+use lab_common::{
+    id::{EventId, NodeId},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     trace::{Event, EventKind},
     view::{ActiveView, ClusterView, GroupView, PartitionView},
@@ -66,7 +67,7 @@ fn brokers(before: &ActiveView, after: &ActiveView, tell: &mut impl FnMut(EventK
 }
 
 fn partitions(before: &ActiveView, after: &ActiveView, tell: &mut impl FnMut(EventKind)) {
-    type Topics<'a> = BTreeMap<&'a str, BTreeMap<i32, &'a PartitionView>>;
+    type Topics<'a> = SortedMap<&'a str, SortedMap<i32, &'a PartitionView>>;
     fn by_topic(view: &ActiveView) -> Topics<'_> {
         let mut topics = Topics::new();
         for partition in &view.partitions {

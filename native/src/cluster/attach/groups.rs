@@ -1,9 +1,10 @@
 //! Describes the groups that a broker coordinates, using the public client APIs.
 
-use std::collections::BTreeMap;
-
 use lab_client::tool::admin::{self, GroupDescription, Member, Offsets};
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_protocol::wire::{
     describe_share_group_offsets::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup},
     list_groups::{ListGroupsRequest, ListedGroup},
@@ -26,7 +27,7 @@ pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcom
     let ids = |types: &[GroupType]| -> Vec<String> {
         listed.iter().filter(|(kind, _)| types.contains(kind)).map(|(_, group)| group.group_id.clone()).collect()
     };
-    let mut described = BTreeMap::new();
+    let mut described = SortedMap::new();
     for kind in [GroupType::Classic, GroupType::Consumer, GroupType::Share, GroupType::Streams] {
         described.extend(describe_all(client, kind, ids(&[kind]))?);
     }

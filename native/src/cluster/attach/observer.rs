@@ -2,11 +2,14 @@
 //! groups.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    collections::BTreeMap,
     time::{Duration, Instant},
 };
 
-use lab_common::id::{Endpoint, NodeId, NodeKind, TopicPartition};
+use lab_common::{
+    id::{Endpoint, NodeId, NodeKind, TopicPartition},
+    sorted::{Entry, SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
     describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
@@ -45,18 +48,18 @@ const VOTER_SILENT_MS: i64 = 5_000;
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
-type Reassignments = BTreeMap<TopicPartition, OngoingPartitionReassignment>;
+type Reassignments = SortedMap<TopicPartition, OngoingPartitionReassignment>;
 
 pub(super) struct Observer {
     target: Target,
     clock: Clock,
     cluster_id: String,
-    clients: BTreeMap<NodeId, Client>,
+    clients: SortedMap<NodeId, Client>,
     /// For each unresponsive broker, the time before which it is not queried again.
-    silent: BTreeMap<NodeId, Instant>,
+    silent: SortedMap<NodeId, Instant>,
     /// The state of each broker from its last successful poll, with the time of that poll. It is still shown while the
     /// broker is unresponsive.
-    reported: BTreeMap<NodeId, (Time, BrokerView)>,
+    reported: SortedMap<NodeId, (Time, BrokerView)>,
     min_insync_replicas: BTreeMap<String, i32>,
     configs_at: Option<Instant>,
     /// Whether a denied DescribeQuorum request has been logged.
@@ -82,9 +85,9 @@ impl Observer {
             target: target.clone(),
             clock,
             cluster_id: String::new(),
-            clients: BTreeMap::new(),
-            silent: BTreeMap::new(),
-            reported: BTreeMap::new(),
+            clients: SortedMap::new(),
+            silent: SortedMap::new(),
+            reported: SortedMap::new(),
             min_insync_replicas: BTreeMap::new(),
             configs_at: None,
             has_logged_denial: false,
@@ -110,7 +113,7 @@ impl Observer {
         }
         self.cluster_id.clone_from(&responses.cluster.cluster_id);
         let partitions = self.partitions(&responses.metadata, &responses.reassignments);
-        let mut nodes: BTreeMap<NodeId, NodeView> = BTreeMap::new();
+        let mut nodes: SortedMap<NodeId, NodeView> = SortedMap::new();
         for broker in &responses.cluster.brokers {
             let node = self.broker(broker, &responses, &partitions);
             nodes.insert(node.id, node);
@@ -280,7 +283,7 @@ impl Observer {
 
     /// Returns the high watermarks that the leaders of `partitions` last reported.
     fn high_watermarks(&self, partitions: &[PartitionView]) -> BTreeMap<TopicPartition, i64> {
-        let leaders: BTreeMap<_, _> = partitions.iter().map(|partition| (&partition.name, partition.leader)).collect();
+        let leaders: SortedMap<_, _> = partitions.iter().map(|partition| (&partition.name, partition.leader)).collect();
         let replicas =
             self.reported.iter().flat_map(|(id, (_, broker))| broker.replicas.iter().map(move |r| (id.0, r)));
         let led = replicas.filter(|(id, replica)| leaders.get(&replica.name) == Some(id));
@@ -360,7 +363,7 @@ fn sole_controller(active: ActiveView) -> ControllerView {
 /// Adds a controller to `nodes` for each KRaft voter in `quorum`, and gives the leader the cluster metadata in
 /// `active`. If the quorum is unknown (`None`), node 0 stands in as the only controller.
 fn add_controllers(
-    nodes: &mut BTreeMap<NodeId, NodeView>,
+    nodes: &mut SortedMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,
     active: ActiveView,
     now: Time,
@@ -372,7 +375,7 @@ fn add_controllers(
         return;
     };
     let leader = NodeId(quorum.leader_id);
-    let voters: BTreeSet<NodeId> = quorum.current_voters.iter().map(|voter| NodeId(voter.replica_id)).collect();
+    let voters: SortedSet<NodeId> = quorum.current_voters.iter().map(|voter| NodeId(voter.replica_id)).collect();
     let newest = quorum.current_voters.iter().map(|voter| voter.last_fetch_timestamp).max().unwrap_or(-1);
     let mut active = Some(active);
     for voter in &quorum.current_voters {
@@ -414,7 +417,7 @@ mod tests {
             ..ResponsePartitionData::default()
         };
         let brokers = || [150, 1001].map(|id| (NodeId(id), NodeView { id: NodeId(id), ..NodeView::default() }));
-        let mut nodes = BTreeMap::from(brokers());
+        let mut nodes = SortedMap::from(brokers());
         add_controllers(&mut nodes, Some(quorum), ActiveView::default(), Time::ZERO);
         let kinds: Vec<(i32, NodeKind)> = nodes.values().map(|node| (node.id.0, node.kind)).collect();
         assert_eq!(kinds, [(7, NodeKind::Controller), (150, NodeKind::Broker), (1001, NodeKind::Combined)]);

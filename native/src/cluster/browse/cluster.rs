@@ -1,10 +1,8 @@
 //! The calls that describe the cluster, its brokers, and settings.
 
-use std::collections::BTreeMap;
-
 use lab_browse::cluster::{Broker, Cluster, DescribeCluster, DescribeSettings, Setting, Settings};
 use lab_client::tool::admin::{BROKER, TOPIC, Transport, describe_configs};
-use lab_common::id::Endpoint;
+use lab_common::{id::Endpoint, sorted::SortedMap};
 use lab_protocol::wire::list_groups::ListGroupsRequest;
 
 use super::{Routes, Session, subjects, topics};
@@ -20,7 +18,7 @@ pub(super) fn routes(routes: Routes) -> Routes {
 
 fn describe(session: &mut Session, _: DescribeCluster) -> Outcome<Cluster> {
     let metadata = session.cluster.metadata("describeCluster", None)?;
-    let mut brokers: BTreeMap<i32, Broker> = BTreeMap::new();
+    let mut brokers: SortedMap<i32, Broker> = SortedMap::new();
     let mut groups = Some(0);
     for broker in &metadata.brokers {
         let address = Some(Endpoint { host: broker.host.clone(), port: broker.port as u16 }.to_string());

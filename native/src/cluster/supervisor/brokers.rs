@@ -1,8 +1,11 @@
 //! Adds brokers to a running cluster, and removes brokers that hold no replicas.
 
-use std::{collections::BTreeMap, fs};
+use std::fs;
 
-use lab_common::id::{NodeId, NodeKind};
+use lab_common::{
+    id::{NodeId, NodeKind},
+    sorted::SortedMap,
+};
 use lab_runtime::view::ActiveView;
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -180,7 +183,7 @@ impl Layout {
 
     /// Returns the rack with the fewest brokers, or `None` if no broker has a rack.
     fn smallest_rack(&self) -> Option<String> {
-        let mut sizes: BTreeMap<String, usize> = BTreeMap::new();
+        let mut sizes: SortedMap<String, usize> = SortedMap::new();
         let rack = |entry: &NodeEntry| node::read_config(&entry.dir.join(CONFIG_FILE)).ok()?.node.rack;
         self.file.brokers().filter_map(rack).for_each(|rack| *sizes.entry(rack).or_default() += 1);
         sizes.into_iter().min_by_key(|(_, size)| *size).map(|(rack, _)| rack)
@@ -211,7 +214,7 @@ impl Layout {
 
 /// Adapts `bytes`, the `server.properties` of broker `from`, to the new broker `to`, which is not a controller.
 fn copy_config(bytes: &[u8], from: NodeId, to: NodeId) -> Result<Vec<u8>, String> {
-    let pairs: BTreeMap<_, _> = properties::load(bytes).map_err(|error| error.to_string())?.into_iter().collect();
+    let pairs: SortedMap<_, _> = properties::load(bytes).map_err(|error| error.to_string())?.into_iter().collect();
     let header = format!("# Node {to} {MADE_BY_UP}. `kafka-lab add-broker` copied the settings of node {from}.\n");
     let skipped = usize::from(config::is_made_by_up(bytes));
     let body = bytes.split_inclusive(|byte| *byte == b'\n').skip(skipped).flatten().copied();

@@ -26,9 +26,12 @@ pub mod status;
 pub(crate) mod temporary;
 pub(crate) mod tiered;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use lab_common::id::{EventId, NodeId};
+use lab_common::{
+    id::{EventId, NodeId},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     trace::{Event, EventKind},
     view::{ClientView, ClusterView, LinkView},
@@ -74,7 +77,7 @@ const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
 pub struct Supervisor {
     layout: Layout,
     clock: Clock,
-    nodes: BTreeMap<NodeId, NodeProcess>,
+    nodes: SortedMap<NodeId, NodeProcess>,
     links: Vec<LinkView>,
     /// The injected fault of the object store, or `None` if the cluster has no tiered storage.
     remote_storage: Option<lab_runtime::view::RemoteStorageFault>,

@@ -4,12 +4,11 @@
 //! their logs to match it, as in Kafka. So a replica with all committed records must also win the election (KIP-966).
 
 use std::{
-    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
 };
 
-use lab_common::id::NodeId;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_runtime::view::{ClusterView, NodeState, PartitionView, RegistrationView};
 use lab_server::node::META_PROPERTIES;
 use lab_storage::log::checkpoint::CLEAN_SHUTDOWN;
@@ -40,7 +39,7 @@ enum Standing {
 }
 
 /// A broker's standing, and its `node-ID` directory.
-type Brokers<'a> = BTreeMap<NodeId, (Standing, &'a Path)>;
+type Brokers<'a> = SortedMap<NodeId, (Standing, &'a Path)>;
 
 impl Supervisor {
     /// Fails if giving broker `id` an empty disk `number` could lose committed records of any partition.

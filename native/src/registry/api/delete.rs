@@ -1,7 +1,6 @@
 //! Soft and permanent deletion of versions and subjects.
 
-use std::collections::BTreeMap;
-
+use lab_common::sorted::SortedMap;
 use serde_json::{Value, json};
 
 use super::call::{Call, version_number};
@@ -76,7 +75,7 @@ fn check_unreferenced(state: &State, subject: &str, version: Option<i32>, is_per
 
 /// Returns the tombstones of `versions`, after records that keep their IDs reserved once compaction has removed them.
 fn remove(subject: &str, versions: &[(i32, &Entry)]) -> Vec<Change> {
-    let ids: BTreeMap<_, _> =
+    let ids: SortedMap<_, _> =
         versions.iter().map(|(_, entry)| (entry.id, entry.definition.fingerprint.clone())).collect();
     let reservations = ids.into_iter().map(|(id, fingerprint)| Change::Reserve(id, fingerprint));
     let tombstone = |&(version, _): &(i32, &Entry)| Change::Schema { subject: subject.into(), version, entry: None };

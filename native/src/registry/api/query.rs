@@ -1,11 +1,11 @@
 //! Requests that read subjects, versions and schemas.
 
 use std::{
-    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
 
+use lab_common::sorted::SortedSet;
 use lab_formats::Format;
 use serde_json::{Value, json};
 
@@ -49,7 +49,7 @@ pub(super) fn referenced_by(call: &Call, subject: &str, version: &str) -> ApiRes
     let refers =
         |entry: &Entry| entry.definition.references.iter().any(|it| it.subject == subject && it.version == version);
     let referrers = state.entries().filter(|(.., entry)| !entry.is_deleted && refers(entry));
-    call.page(referrers.map(|(.., entry)| entry.id).collect::<BTreeSet<_>>())
+    call.page(referrers.map(|(.., entry)| entry.id).collect::<SortedSet<_>>())
 }
 
 pub(super) fn schemas(call: &Call) -> ApiResult<Value> {
@@ -74,7 +74,7 @@ pub(super) fn by_id(call: &Call, id: &str) -> ApiResult<Value> {
 }
 
 pub(super) fn subjects_of_id(call: &Call, id: &str) -> ApiResult<Value> {
-    call.page(uses(call, id)?.into_iter().map(|(subject, _)| subject).collect::<BTreeSet<_>>())
+    call.page(uses(call, id)?.into_iter().map(|(subject, _)| subject).collect::<SortedSet<_>>())
 }
 
 pub(super) fn versions_of_id(call: &Call, id: &str) -> ApiResult<Value> {
@@ -90,7 +90,7 @@ pub(super) fn by_guid(call: &Call, guid: &str) -> ApiResult<Value> {
 }
 
 pub(super) fn ids_of_guid(call: &Call, guid: &str) -> ApiResult<Value> {
-    let ids: BTreeSet<i32> = with_guid(&*call.read()?, guid).iter().map(|entry| entry.id).collect();
+    let ids: SortedSet<i32> = with_guid(&*call.read()?, guid).iter().map(|entry| entry.id).collect();
     if ids.is_empty() {
         return Err(no_schema(guid));
     }
@@ -148,7 +148,7 @@ fn read_unless_known(call: &Call, has_schema: impl Fn(&State) -> bool) -> ApiRes
     Ok(call.store.read(Instant::now() + KNOWN_SCHEMA_TIMEOUT).unwrap_or_else(|_| call.store.cached()))
 }
 
-fn uses(call: &Call, id: &str) -> ApiResult<BTreeSet<(String, i32)>> {
+fn uses(call: &Call, id: &str) -> ApiResult<SortedSet<(String, i32)>> {
     let state = call.read()?;
     let number = id.parse().ok().filter(|id| state.definition(*id).is_some()).ok_or_else(|| no_schema(id))?;
     let listed = state.uses(number).filter(|(.., entry)| call.flag("deleted") || !entry.is_deleted);

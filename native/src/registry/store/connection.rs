@@ -1,8 +1,11 @@
 //! Connections to the brokers that the store needs: the leader of `_schemas` and the transaction coordinator.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use lab_common::id::{Endpoint, Uuid};
+use lab_common::{
+    id::{Endpoint, Uuid},
+    sorted::SortedMap,
+};
 use lab_grader::fault::REGISTRY_CLIENT_ID;
 use lab_protocol::wire::{
     api::Request,
@@ -38,7 +41,7 @@ pub(super) struct Leader {
 
 pub(super) struct Connection {
     connect: Connect,
-    clients: BTreeMap<Endpoint, Client>,
+    clients: SortedMap<Endpoint, Client>,
     brokers: Vec<Endpoint>,
     /// The broker that last responded to a request that any broker can take.
     informant: Option<Endpoint>,
@@ -53,14 +56,14 @@ impl Connection {
         let connect: Connect = Arc::new(move || Ok(connect()?.for_own_client(REGISTRY_CLIENT_ID)));
         let brokers = Client::connect(connect().map_err(Failure::new)?)?.metadata(Some(&[]))?.brokers;
         let brokers = brokers.into_iter().map(|broker| endpoint(broker.host, broker.port)).collect();
-        Ok(Self { connect, clients: BTreeMap::new(), brokers, informant: None, leader: None, is_established: false })
+        Ok(Self { connect, clients: SortedMap::new(), brokers, informant: None, leader: None, is_established: false })
     }
 
     /// Returns a connection to the same topic for another thread.
     pub(super) fn sibling(&self) -> Self {
         Self {
             connect: self.connect.clone(),
-            clients: BTreeMap::new(),
+            clients: SortedMap::new(),
             brokers: self.brokers.clone(),
             informant: None,
             leader: self.leader.clone(),

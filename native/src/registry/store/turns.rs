@@ -1,17 +1,19 @@
 //! Named locks with a deadline, which waiting threads get in the order of their arrival.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::VecDeque,
     sync::Mutex,
     thread::{self, Thread},
     time::Instant,
 };
 
+use lab_common::sorted::SortedMap;
+
 use crate::registry::error::{ApiResult, Code};
 
 /// The threads that want each lock. The first of them holds it.
 #[derive(Debug, Default)]
-pub(super) struct Turns(Mutex<BTreeMap<String, VecDeque<Thread>>>);
+pub(super) struct Turns(Mutex<SortedMap<String, VecDeque<Thread>>>);
 
 /// A place in the queue of a lock, which is given up on drop.
 #[derive(Debug)]

@@ -1,14 +1,12 @@
 //! Writes the rare events of a node's state machines to its log, with the same text that the page shows. Also counts
 //! some of them.
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use lab_common::{
     id::{NodeId, NodeKind},
     printable::printable,
+    sorted::SortedMap,
 };
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::trace::{DirectoryChange, EventKind, LogLevel};
@@ -24,7 +22,7 @@ const MAX_TRACKED_LINES: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Journal {
-    logged: BTreeMap<String, Instant>,
+    logged: SortedMap<String, Instant>,
     pub(super) isr_shrinks: u64,
     pub(super) isr_expands: u64,
     pub(super) elections: u64,

@@ -3,13 +3,13 @@
 
 use std::{
     cell::RefCell,
-    collections::{BTreeMap, HashMap, VecDeque},
+    collections::{HashMap, VecDeque},
     rc::Rc,
     time::{Duration, Instant},
 };
 
 use hdrhistogram::Histogram;
-use lab_common::id::ConnId;
+use lab_common::{id::ConnId, sorted::SortedMap};
 use lab_protocol::wire::api::ApiKey;
 use serde::{Deserialize, Serialize};
 
@@ -63,7 +63,7 @@ pub(super) struct Requests {
     /// The requests on each connection that are awaiting a response, oldest first, as (correlation ID, API key, arrival
     /// time). Used to measure latency.
     open: HashMap<ConnId, VecDeque<(i32, i16, Instant)>>,
-    apis: BTreeMap<i16, ApiMetrics>,
+    apis: SortedMap<i16, ApiMetrics>,
 }
 
 struct ApiMetrics {

@@ -9,6 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{
     batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
     control_records::KRaftVersionRecord,
@@ -27,7 +28,7 @@ pub(super) struct StoredMetadata {
     /// The level of each finalized feature (KIP-584), by feature name. Includes `kraft.version` (KIP-853).
     pub(super) features: BTreeMap<String, i16>,
     /// The values of dynamic broker configs, keyed by (broker ID, config name).
-    pub(super) broker_configs: BTreeMap<(String, String), String>,
+    pub(super) broker_configs: SortedMap<(String, String), String>,
     /// The decoding error of the first record that Kafka Lab cannot read.
     pub(super) unreadable: Option<String>,
     /// Whether the metadata log has a snapshot or any batch, that is, whether a node has run on the directory.

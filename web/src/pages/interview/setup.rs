@@ -1,6 +1,7 @@
 //! The form that starts an interview: level, length, clock and topics.
 
-use lab_common::sorted::SortedSet;
+use std::collections::BTreeSet;
+
 use lab_lessons::{
     LIST,
     interview::{InterviewOptions, LEVELS, MINUTES, modules, question_count},
@@ -91,14 +92,14 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
 }
 
 fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
-    let with = |modules: SortedSet<String>| InterviewOptions { modules, ..(**options).clone() };
+    let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
     let started = LIST.iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
-    let started: SortedSet<String> = started.map(|lesson| lesson.module.into()).collect();
+    let started: BTreeSet<String> = started.map(|lesson| lesson.module.into()).collect();
     let topic = |module: &'static str| {
         let lessons = || LIST.iter().filter(move |lesson| lesson.module == module);
         let done = lessons().filter(|lesson| memory.has_passed(lesson.name)).count();
         let detail = format!("{done} of {} lessons done", lessons().count());
-        let toggled = &options.modules ^ &SortedSet::from([module.to_owned()]);
+        let toggled = &options.modules ^ &BTreeSet::from([module.to_owned()]);
         choice("checkbox", "topic", module, Some(detail), options.modules.contains(module), set(options, with(toggled)))
     };
     html! {
@@ -107,7 +108,7 @@ fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
             <div class="iv-shortcuts">
                 <p class="iv-note">{ format!("{} of {} selected. Topics that come up more often in interviews get more questions.", options.modules.len(), modules().len()) }</p>
                 <button type="button" class="ui-quiet" onclick={set(options, with(all_modules()))}>{ "Select all" }</button>
-                <button type="button" class="ui-quiet" onclick={set(options, with(SortedSet::new()))}>{ "Clear" }</button>
+                <button type="button" class="ui-quiet" onclick={set(options, with(BTreeSet::new()))}>{ "Clear" }</button>
                 if !started.is_empty() { <button type="button" class="ui-quiet" onclick={set(options, with(started))}>{ "Only topics I have started" }</button> }
             </div>
             <div class="iv-choices is-topics">{ for modules().into_iter().map(topic) }</div>
@@ -115,7 +116,7 @@ fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
     }
 }
 
-fn all_modules() -> SortedSet<String> {
+fn all_modules() -> BTreeSet<String> {
     modules().into_iter().map(String::from).collect()
 }
 

@@ -27,7 +27,7 @@ impl Memory {
             let before = cards.remove(&*answer.concept).map_or_else(Card::default, |(card, _)| card);
             cards.insert(&answer.concept, (fsrs.next(before, at, rating).card, answer));
         }
-        let Some(now) = DateTime::from_timestamp_millis(now_ms as i64) else { return SortedMap::new() };
+        let Some(now) = DateTime::from_timestamp_millis(now_ms as i64) else { return BTreeMap::new() };
         let is_due = |(card, last): &(Card, &Answer)| !last.right || card.due <= now;
         let weight = |(card, last): (Card, &Answer)| match (last.right, last.sure) {
             (true, _) => 1 + (100.0 * (1.0 - card.get_retrievability(now))) as u32,

@@ -2,8 +2,10 @@
 
 mod traffic;
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
-use lab_common::{random, sorted::SortedMap};
+use lab_common::random;
 use lab_protocol::wire::{api::ApiKey, batch::Record, error::ErrorCode};
 use lab_runtime::view::Action;
 
@@ -127,7 +129,7 @@ pub(super) async fn run(lab: Lab, chaos: Chaos) -> Result<(), String> {
     lab.prepare().await?;
     let named = chaos.input.iter().chain(&chaos.outputs).map(|topic| (topic.clone(), None));
     for (topic, partitions) in chaos.topics.iter().cloned().chain(named) {
-        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &SortedMap::new()).await?;
+        lab.create_topic(&topic, partitions.unwrap_or(DEFAULT_PARTITIONS), &BTreeMap::new()).await?;
     }
     if chaos.feeds() {
         feed(&lab, &chaos).await?;

@@ -110,7 +110,11 @@ fn a_killed_node_resets_its_connections_and_refuses_new_ones() {
     world.act(&Action::Start { node: NodeId(2) }).unwrap();
     world.run_for(5000);
     assert!(toy(&world, 1).responses.len() > 2);
-    assert!(world.net.conns.len() <= 2, "dead connections are forgotten: {:?}", world.net.conns.keys());
+    assert!(
+        world.net.conns.len() <= 2,
+        "dead connections are forgotten: {:?}",
+        world.net.conns.keys().collect::<Vec<_>>()
+    );
 }
 
 #[test]

@@ -10,6 +10,7 @@ use std::{
 };
 
 use base64::{Engine, prelude::BASE64_STANDARD};
+use lab_common::sorted::SortedMap;
 use lab_runtime::live::to_hex;
 use md5::{Digest, Md5};
 use rusty_s3::UrlStyle;
@@ -61,7 +62,7 @@ fn error(status: u16, code: &str) -> String {
 #[derive(Default)]
 struct Server {
     object: Option<String>,
-    parts: BTreeMap<String, Vec<u8>>,
+    parts: SortedMap<String, Vec<u8>>,
     /// Whether ETags are unrelated to the content, as under encryption with KMS keys.
     has_opaque_etags: bool,
     seen: Vec<Seen>,

@@ -1,10 +1,11 @@
 //! Describes all groups of a cluster, with a few batched requests to each broker.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use lab_browse::groups::{Group, Kind, Log, Member, Partition, Summary};
 use lab_client::tool::admin::{self, GroupDescription, Transport};
-use lab_common::id::TopicPartition;
+use lab_common::{
+    id::TopicPartition,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::{
     assign::by_topic,
     wire::{
@@ -30,14 +31,14 @@ const MAX_PARTITIONS: usize = 20_000;
 
 #[derive(Default)]
 pub(super) struct Round {
-    pub(super) groups: BTreeMap<String, Group>,
+    pub(super) groups: SortedMap<String, Group>,
     /// The IDs of the live brokers.
     pub(super) brokers: Vec<i32>,
     /// A message for each broker whose groups are missing.
     pub(super) problems: Vec<String>,
 }
 
-pub(super) fn observe(cluster: &mut Connections, opened: &BTreeSet<String>) -> Outcome<Round> {
+pub(super) fn observe(cluster: &mut Connections, opened: &SortedSet<String>) -> Outcome<Round> {
     let brokers = cluster.metadata("listGroups", Some(&[]))?.brokers.iter().map(|broker| broker.node_id).collect();
     let mut round = Round { brokers, ..Round::default() };
     for &id in &round.brokers {
@@ -46,7 +47,7 @@ pub(super) fn observe(cluster: &mut Connections, opened: &BTreeSet<String>) -> O
             Err(failure) => round.problems.push(format!("The groups of broker {id} are unknown: {}", failure.cause())),
         }
     }
-    let mut sampled: BTreeMap<i32, BTreeMap<String, &mut Group>> = BTreeMap::new();
+    let mut sampled: SortedMap<i32, SortedMap<String, &mut Group>> = SortedMap::new();
     for (index, (name, group)) in round.groups.iter_mut().enumerate() {
         if index < MAX_GROUPS || opened.contains(name) {
             sampled.entry(group.coordinator).or_default().insert(name.clone(), group);
@@ -83,12 +84,12 @@ fn list(client: &mut Client, coordinator: i32) -> Outcome<Vec<Group>> {
 }
 
 /// Fills in the members and the offsets of `groups`, which the broker behind `client` coordinates.
-fn describe(client: &mut Client, groups: &mut BTreeMap<String, &mut Group>) -> Outcome {
+fn describe(client: &mut Client, groups: &mut SortedMap<String, &mut Group>) -> Outcome {
     let ids = |kinds: &[Kind]| -> Vec<String> {
         groups.iter().filter(|(_, group)| kinds.contains(&group.summary.kind)).map(|(name, _)| name.clone()).collect()
     };
     let classic = ids(&[Kind::Classic, Kind::OffsetsOnly, Kind::Connect, Kind::Other]);
-    let mut described = BTreeMap::from_iter(describe_all(client, GroupType::Classic, classic)?);
+    let mut described = SortedMap::from_iter(describe_all(client, GroupType::Classic, classic)?);
     described.extend(describe_all(client, GroupType::Consumer, ids(&[Kind::Consumer]))?);
     described.extend(describe_all(client, GroupType::Share, ids(&[Kind::Share]))?);
     described.extend(describe_all(client, GroupType::Streams, ids(&[Kind::Streams]))?);
@@ -110,9 +111,9 @@ fn describe(client: &mut Client, groups: &mut BTreeMap<String, &mut Group>) -> O
     Ok(())
 }
 
-type Partitions = BTreeMap<TopicPartition, Partition>;
+type Partitions = SortedMap<TopicPartition, Partition>;
 
-fn committed_offsets(client: &mut Client, ids: &[String]) -> Outcome<BTreeMap<String, Outcome<Partitions>>> {
+fn committed_offsets(client: &mut Client, ids: &[String]) -> Outcome<SortedMap<String, Outcome<Partitions>>> {
     let groups = if ids.is_empty() { Vec::new() } else { client.committed_offsets(ids)? };
     let partition = |(name, offset)| (name, Partition { offset: Some(offset), ..Partition::default() });
     let results = groups.into_iter().map(|group| match group.error_code {
@@ -122,9 +123,9 @@ fn committed_offsets(client: &mut Client, ids: &[String]) -> Outcome<BTreeMap<St
     Ok(results.collect())
 }
 
-fn share_offsets(client: &mut Client, ids: Vec<String>) -> Outcome<BTreeMap<String, Outcome<Partitions>>> {
+fn share_offsets(client: &mut Client, ids: Vec<String>) -> Outcome<SortedMap<String, Outcome<Partitions>>> {
     if ids.is_empty() || !client.supports::<DescribeShareGroupOffsetsRequest>() {
-        return Ok(BTreeMap::new());
+        return Ok(SortedMap::new());
     }
     let groups = ids.into_iter().map(|group_id| DescribeShareGroupOffsetsRequestGroup { group_id, topics: None });
     let groups = client.call(&DescribeShareGroupOffsetsRequest { groups: groups.collect() })?.groups;
@@ -161,8 +162,8 @@ fn add_members(group: &mut Group, description: GroupDescription, partitions: &mu
     }
 }
 
-fn add_logs(cluster: &mut Connections, groups: &mut BTreeMap<String, Group>) -> Outcome {
-    let topics: BTreeSet<&str> =
+fn add_logs(cluster: &mut Connections, groups: &mut SortedMap<String, Group>) -> Outcome {
+    let topics: SortedSet<&str> =
         groups.values().flat_map(|group| &group.partitions).map(|it| it.topic.as_str()).collect();
     let metadata = cluster.metadata("listOffsets", Some(&Vec::from_iter(topics)))?;
     let logs = Leaders::of(&metadata.topics).offsets(cluster, [Which::Start, Which::LastStable, Which::End]);

@@ -1,7 +1,6 @@
 //! Previews resets, applies them, and holds those that wait for their group to be empty.
 
 use std::{
-    collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard},
     thread,
     time::{Duration, Instant},
@@ -12,6 +11,7 @@ use lab_browse::{
     groups::{Change, Method, MovingTarget, Plan, PreviewReset, ResetOffsets, ResetState, Target},
 };
 use lab_client::tool::admin::{OffsetsFile, ResetTarget, is_transient};
+use lab_common::sorted::SortedMap;
 
 use super::{sampler::Sampler, skip};
 use crate::{
@@ -54,7 +54,7 @@ pub(super) fn preview(session: &mut Session, request: PreviewReset) -> Outcome<P
 /// The latest reset of each group.
 pub(super) struct Resets {
     sampler: Arc<Sampler>,
-    jobs: Mutex<BTreeMap<String, Arc<Job>>>,
+    jobs: Mutex<SortedMap<String, Arc<Job>>>,
 }
 
 struct Job {
@@ -119,7 +119,7 @@ impl Resets {
         Ok(job)
     }
 
-    fn current(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Job>>> {
+    fn current(&self) -> MutexGuard<'_, SortedMap<String, Arc<Job>>> {
         let mut jobs = lock(&self.jobs);
         jobs.retain(|_, job| job.is_waiting() || lock(&job.state).1.elapsed() < OUTCOME_KEPT);
         jobs

@@ -1,13 +1,13 @@
 //! Samples all groups on a thread of its own, for as long as a page shows an interest in them.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
     thread,
     time::{Duration, Instant},
 };
 
 use lab_browse::groups::History;
+use lab_common::sorted::{SortedMap, SortedSet};
 
 use super::{
     nearby::evidence,
@@ -46,10 +46,10 @@ pub(super) struct Sampler {
 
 #[derive(Default)]
 pub(super) struct State {
-    pub(super) groups: BTreeMap<String, History>,
+    pub(super) groups: SortedMap<String, History>,
     problems: Vec<String>,
     /// The groups that pages have described, each with the time of the last call.
-    opened: BTreeMap<String, Instant>,
+    opened: SortedMap<String, Instant>,
     /// The time of the last call, while the thread is running.
     called_at: Option<Instant>,
     /// The numbers of the last round that began, that ended, and that a call is waiting for.
@@ -154,7 +154,7 @@ impl Sampler {
     }
 
     fn run(&self) {
-        let (mut at_ms, mut read_at) = (0, BTreeMap::new());
+        let (mut at_ms, mut read_at) = (0, SortedMap::new());
         loop {
             let began = Instant::now();
             at_ms = now_ms().max(at_ms + 1);
@@ -171,7 +171,7 @@ impl Sampler {
     }
 
     fn sample(&self, at_ms: i64) {
-        let opened: BTreeSet<String> = {
+        let opened: SortedSet<String> = {
             let mut state = self.lock();
             state.begun += 1;
             state.opened.retain(|_, at| at.elapsed() < OPEN_FOR);
@@ -187,7 +187,7 @@ impl Sampler {
     }
 
     /// Reads the records at which groups have stopped. `read_at` has the times of recent reads.
-    fn examine(&self, read_at: &mut BTreeMap<Read, Instant>) {
+    fn examine(&self, read_at: &mut SortedMap<Read, Instant>) {
         let mut reads = Vec::new();
         let state = self.lock();
         for (group, history) in &state.groups {

@@ -2,7 +2,7 @@
 
 mod difference;
 
-use std::{collections::BTreeSet, thread};
+use std::thread;
 
 use lab_browse::{
     command::quote,
@@ -13,6 +13,7 @@ use lab_browse::{
     },
 };
 use lab_client::tool::admin::describe_topics;
+use lab_common::sorted::SortedSet;
 use lab_formats::{Format, Schema};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -134,7 +135,7 @@ fn matching(registry: &Client, search: &str) -> Outcome<Vec<String>> {
 }
 
 fn summaries(session: &mut Session, names: &[String]) -> Outcome<Vec<SubjectSummary>> {
-    let candidates: BTreeSet<&str> = names.iter().filter_map(|name| topic_of(name)).collect();
+    let candidates: SortedSet<&str> = names.iter().filter_map(|name| topic_of(name)).collect();
     // The subjects are worth showing even if the brokers are down.
     let topics = describe_topics(&mut session.cluster, Some(&Vec::from_iter(candidates))).unwrap_or_default();
     let exists = |name: &&str| topics.iter().any(|it| it.error_code == 0 && it.name.as_deref() == Some(name));

@@ -1,6 +1,7 @@
 //! Tests the scope and the end of the exemptions of tiered storage.
 
-use lab_common::sorted::SortedMap;
+use std::collections::BTreeMap;
+
 use lab_runtime::view::RemoteSegmentView;
 
 use super::*;
@@ -74,7 +75,7 @@ fn a_replica_may_trail_only_the_failures_that_were_recorded_while_the_fuzzer_wai
         high_watermark,
         ..ReplicaView::default()
     };
-    let ends = SortedMap::from([(metadata.clone(), 10)]);
+    let ends = BTreeMap::from([(metadata.clone(), 10)]);
     let mut exemptions = Exemptions::of(&fuzz.world).during_outage(&ends);
     assert!(!exemptions.may_trail_store_failures(&replica(&metadata, 9)));
     assert!(!exemptions.may_trail_store_failures(&replica(&orders(), 10)));
