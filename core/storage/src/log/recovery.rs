@@ -78,6 +78,7 @@ impl Log {
                 epochs.path()
             )));
         }
+        let stored_start = epochs.entries().first().map(|(_, start)| *start);
         let mut log = Self {
             dir: dir.into(),
             config,
@@ -102,7 +103,9 @@ impl Log {
         let end = log.log_end_offset();
         // The leader epochs of a tiered log begin at its log start offset, and are newer than the checkpoint.
         let first = log.segments[0].base_offset;
-        let start = if is_tiered { log.epochs.entries().first().map_or(0, |(_, start)| *start) } else { first };
+        let epochs_start = log.epochs.entries().first().map_or(0, |(_, start)| *start);
+        // Recovery adds only the epochs of the segments that it validates, which says nothing about earlier records.
+        let start = if is_tiered { epochs_start.min(stored_start.unwrap_or(first)) } else { first };
         log.log_start_offset = from.log_start_offset.max(start).min(end);
         if !epochs_known || !epochs_agree {
             log.rebuild_epochs(disk)?;

@@ -17,7 +17,7 @@ use lab_common::id::Uuid;
 use lab_protocol::wire::{
     batch::BatchBuilder,
     error::ErrorCode,
-    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    list_offsets::{LATEST, ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
     produce::{PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData},
 };
 use tokio::{task::spawn_blocking, time::timeout};
@@ -40,8 +40,6 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 /// The maximum number of batches in a request. It keeps the unread responses within the socket's buffer, because a
 /// broker that cannot write a response stops reading requests.
 const BATCHES_MAX: usize = 256;
-/// The timestamp with which ListOffsets requests the end of a partition.
-const LATEST: i64 = -1;
 
 /// Rejects the values of other options that this mode cannot honour.
 pub(super) fn check(args: &ProduceArgs) -> Outcome {
