@@ -107,6 +107,10 @@ impl Log {
         // Recovery adds only the epochs of the segments that it validates, which says nothing about earlier records.
         let start = if is_tiered { epochs_start.min(stored_start.unwrap_or(first)) } else { first };
         log.log_start_offset = from.log_start_offset.max(start).min(end);
+        if !epochs_known {
+            // Validation has added some epochs, without regard to the gaps before their batches.
+            log.epochs.clear(disk)?;
+        }
         if !epochs_known || !epochs_agree {
             log.rebuild_epochs(disk)?;
         }
@@ -207,11 +211,20 @@ impl Log {
     }
 
     /// Corrects the epoch cache from all batch headers, because its file was lost or is out of date.
+    ///
+    /// Compaction may have removed the first records of an epoch, so the gap before a batch counts as part of that
+    /// batch's epoch. A follower then truncates too much rather than too little, and keeps no record that has diverged.
     fn rebuild_epochs(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+        let mut previous_end = self.segments[0].base_offset;
         for segment in &self.segments {
             let mut scan = Scan::new(segment.file, 0, segment.size, SMALL_WINDOW);
             while let Some((_, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
-                self.epochs.correct(disk, header.partition_leader_epoch, header.base_offset)?;
+                if self.epochs.epoch_at(header.base_offset) != Some(header.partition_leader_epoch) {
+                    self.epochs.correct(disk, header.partition_leader_epoch, previous_end)?;
+                    // The file may have had another epoch that starts within the gap.
+                    self.epochs.correct(disk, header.partition_leader_epoch, header.base_offset)?;
+                }
+                previous_end = header.last_offset() + 1;
             }
         }
         Ok(())
