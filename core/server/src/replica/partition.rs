@@ -305,7 +305,8 @@ impl Partition {
         self.log.truncate_to(ctx.disk, to)?;
         let to = if is_remote { self.log.log_end_offset() } else { to };
         self.has_lost_committed |= to < self.high_watermark;
-        self.high_watermark = self.high_watermark.min(to);
+        // The log ends before `to` if that is inside a batch, or in a gap that compaction left (`UnifiedLog.truncateTo`).
+        self.high_watermark = self.high_watermark.min(to).min(self.log.log_end_offset());
         self.cut.extend(lost);
         while self.cut.len() > RecordView::CUT {
             self.cut.pop_front();
