@@ -1,6 +1,8 @@
 //! The remote segments of all partitions, as replayed from `__remote_log_metadata` (`RemoteLogMetadataCache`), and the
 //! records of that topic (`RemoteLogMetadataSerde`).
 
+use std::collections::VecDeque;
+
 use bytes::Bytes;
 use lab_common::{
     hash::murmur2,
@@ -30,6 +32,8 @@ const DELETE_SEGMENT_FINISHED: i8 = 3;
 pub(crate) const METADATA_OFFSET_HEADER: &str = "metadata.offset";
 /// The partition of the topic that has the store's ID.
 pub(super) const STORE_PARTITION: i32 = 0;
+/// The number of abandoned copies that are remembered for a partition. A store that keeps failing adds one per attempt.
+const ABANDONED_MAX: usize = 1024;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Catalog {
@@ -37,6 +41,9 @@ pub(crate) struct Catalog {
     segments: SortedMap<PartitionKey, Vec<RemoteSegment>>,
     /// For each partition, the offset after the highest finished segment whose deletion was recorded.
     deleted_to: SortedMap<PartitionKey, i64>,
+    /// For each partition, the IDs of the latest copies that were deleted before they finished. A former leader may
+    /// send their records again, which must not list a finished segment whose objects are gone.
+    abandoned: SortedMap<PartitionKey, VecDeque<Uuid>>,
     /// The ID of the cluster's object store, once a broker has recorded one.
     pub store_id: Option<Uuid>,
     /// For each partition of the topic, whether it has been read up to the end that it had at startup.
@@ -103,6 +110,9 @@ impl Catalog {
     }
 
     fn add(&mut self, segment: RemoteSegment) {
+        if self.abandoned.get(&segment.partition).is_some_and(|ids| ids.contains(&segment.id)) {
+            return;
+        }
         self.changed.insert(segment.partition);
         let all = self.segments.entry(segment.partition).or_default();
         let at = all.partition_point(|other| other.start_offset <= segment.start_offset);
@@ -137,6 +147,12 @@ impl Catalog {
                 if before == CopyFinished {
                     let deleted_to = self.deleted_to.entry(key).or_default();
                     *deleted_to = (segment.end_offset + 1).max(*deleted_to);
+                } else if before == CopyStarted {
+                    let abandoned = self.abandoned.entry(key).or_default();
+                    if abandoned.len() == ABANDONED_MAX {
+                        abandoned.pop_front();
+                    }
+                    abandoned.push_back(id);
                 }
             }
             (DeleteStarted, DELETE_SEGMENT_FINISHED) => drop(all.remove(at)),

@@ -390,3 +390,15 @@ fn records_and_their_partitions_are_kafkas() {
         assert_eq!(record(&catalog.of(key).unwrap()[0], Some(CopyStarted), NodeId(1), now_ms), value);
     }
 }
+
+#[test]
+fn repeated_records_do_not_bring_back_an_abandoned_copy() {
+    let segment = &Offloaded::new(10).segments[0];
+    let mut catalog = Catalog::default();
+    let until_deleted = [Some(CopyStarted), Some(DeleteStarted), None];
+    let delayed = [Some(CopyStarted), Some(CopyFinished)];
+    for state in until_deleted.into_iter().chain(delayed) {
+        replay(&mut catalog, record(segment, state, NodeId(1), 0));
+    }
+    assert_eq!(catalog.get(KEY, segment.id), None);
+}

@@ -2,7 +2,10 @@
 //! objects in the store. With it, the other checkers read a replica's whole log, and not only its local part.
 
 use bytes::Bytes;
-use lab_common::{id::Uuid, sorted::SortedMap};
+use lab_common::{
+    id::Uuid,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_protocol::wire::{
     batch::{Batch, batches},
     frame::decode_body,
@@ -31,6 +34,8 @@ pub(super) struct RemoteTier {
 struct Tier {
     /// The segments whose deletion has not finished, ordered by start offset.
     segments: Vec<Segment>,
+    /// The copies that were deleted before they finished. Brokers ignore records that repeat them.
+    abandoned: SortedSet<Uuid>,
     /// The highest log start offset of any replica. The copies below it may be gone before the others learn that.
     released: i64,
     /// The offset after the last record of any segment that was ever listed.
@@ -219,7 +224,7 @@ impl Tier {
         let id = record.remote_log_segment_id.id;
         let segments = &mut self.segments;
         // The producer of these records is not idempotent.
-        if segments.iter().any(|segment| segment.id == id) {
+        if self.abandoned.contains(&id) || segments.iter().any(|segment| segment.id == id) {
             return;
         }
         let segment = Segment {
@@ -260,6 +265,9 @@ impl Tier {
         if state == DELETE_FINISHED && left != 0 {
             found
                 .add("a deletion is recorded only after each object is deleted", format!("{} is left", describe(left)));
+        }
+        if state == DELETE_FINISHED && !segment.is_recorded {
+            self.abandoned.insert(id);
         }
         self.segments.retain(|segment| segment.state != DELETE_FINISHED);
     }
