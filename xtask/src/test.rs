@@ -52,10 +52,10 @@ const STAGES: &[Stage] = &[
     stage("clippy", Extended, Background, stages::clippy),
     stage("docs", Full, Background, |sh| complete(Ok(cargo::doc(sh).run()?))),
     stage("compat", Extended, Background, |_| complete(compat::check(&Build::Checked.binary()))),
-    stage("web", Extended, Background, stages::web),
+    stage("web", Full, Background, stages::web),
     stage("macos", Full, Background, stages::macos),
     // Needs free ports, and the test runner that `web` installs.
-    stage("wasm", Extended, Last, stages::wasm),
+    stage("wasm", Full, Last, stages::wasm),
     stage("lab", Extended, Last, stages::lab),
 ];
 

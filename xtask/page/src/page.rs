@@ -49,7 +49,7 @@ pub const QUICK_COMPRESSION: i32 = 2;
 /// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
 const MAX_DIST_BYTES: u64 = 4_200_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
-const MAX_QUICK_BYTES: u64 = 30_000_000;
+const MAX_QUICK_BYTES: u64 = 23_000_000;
 
 /// Builds the web page into `target/page`, unless the page there is already up to date with its sources.
 pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
