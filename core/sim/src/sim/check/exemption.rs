@@ -29,6 +29,8 @@ pub(in crate::sim) enum Exemption {
     CompactedBeforeLoss,
     LostRemoteMetadata,
     ExpiredWhileLost,
+    // Damaged files (`high_watermark.rs`).
+    RebuiltEpochs,
     // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
     Seek,
     OverwrittenOffset,
@@ -69,6 +71,7 @@ impl Exemption {
             Self::CompactedBeforeLoss => "compacted before a loss",
             Self::LostRemoteMetadata => "lost remote metadata",
             Self::ExpiredWhileLost => "expired while lost",
+            Self::RebuiltEpochs => "rebuilt epochs",
             Self::Seek => "seek",
             Self::OverwrittenOffset => "overwritten offset",
             Self::DeletedOffsets => "deleted offsets",

@@ -2,7 +2,10 @@
 //! `min.insync.replicas` (KIP-966), and never exceeds the log end offset of an in-sync replica. A follower never
 //! truncates below its own.
 
-use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_common::{
+    id::NodeId,
+    sorted::{SortedMap, SortedSet},
+};
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
@@ -19,6 +22,32 @@ pub(super) struct HighWatermark {
     /// Maps each (broker, partition) to that replica's high watermark, log end offset and leadership at its last check.
     /// The next check compares with this state, for example to detect a leader's high watermark that decreases.
     replicas: SortedMap<(NodeId, PartitionKey), ReplicaState>,
+    epochs: EpochStarts,
+}
+
+/// The offsets at which leader epochs began, and the earlier ones that a log has assumed after it rebuilt its epochs.
+#[derive(Clone, Debug, Default)]
+struct EpochStarts {
+    actual: SortedMap<(PartitionKey, i32), i64>,
+    /// The earlier starts, as (partition, offset, epoch). Compaction has removed the records from each to its next batch.
+    assumed: SortedSet<(PartitionKey, i64, i32)>,
+}
+
+impl EpochStarts {
+    /// Notes the `entries` of a log, as (epoch, start offset). An epoch is first seen on its leader.
+    fn observe(&mut self, key: PartitionKey, entries: &[(i32, i64)]) {
+        for &(epoch, start) in entries {
+            let actual = *self.actual.entry((key, epoch)).or_insert(start);
+            if start < actual {
+                self.assumed.insert((key, start, epoch));
+            }
+        }
+    }
+
+    /// Whether a log has assumed that an epoch after `last_epoch` starts at `offset`.
+    fn is_assumed(&self, key: PartitionKey, offset: i64, last_epoch: i32) -> bool {
+        self.assumed.range((key, offset, last_epoch + 1)..=(key, offset, i32::MAX)).next().is_some()
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -75,10 +104,14 @@ impl HighWatermark {
                 let detail = format!("{} on {id}: {high_watermark} is not within {start}..={log_end}", p.name);
                 found.add("high watermark within the log", detail);
             }
+            if before.is_none_or(|before| before.last_epoch != last_epoch) {
+                self.epochs.observe(p.key, p.log.epochs().entries());
+            }
             let Some(before) = before else { continue };
             let starts_over = p.log.has_remote_tier() && log_end == p.log.log_start_offset();
             if log_end < before.high_watermark
                 && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, log_end))
+                && !found.waive(Exemption::RebuiltEpochs, self.epochs.is_assumed(p.key, log_end, before.last_epoch))
                 && !found
                     .waive(Exemption::DivergedRemoteTier, starts_over && before.has_diverged_remotely(p.key, losses))
             {
@@ -155,6 +188,18 @@ mod tests {
     use lab_common::id::{TopicPartition, Uuid};
 
     use super::*;
+
+    #[test]
+    fn a_follower_may_cut_back_only_to_an_assumed_start_and_only_until_it_has_that_epoch() {
+        let key = PartitionKey { topic_id: Uuid::ZERO, partition: 0 };
+        let mut epochs = EpochStarts::default();
+        epochs.observe(key, &[(0, 0), (2, 9)]);
+        assert!(!epochs.is_assumed(key, 9, 0));
+        epochs.observe(key, &[(0, 0), (2, 4)]);
+        assert!(epochs.is_assumed(key, 4, 0));
+        assert!(!epochs.is_assumed(key, 3, 0));
+        assert!(!epochs.is_assumed(key, 4, 2));
+    }
 
     #[test]
     fn a_replica_may_start_over_only_if_it_diverged_before_its_local_log_and_only_until_it_has_the_new_epoch() {
