@@ -139,14 +139,22 @@ struct Check<'a> {
     /// The names of the quiz questions whose follow-up differed from the original on at least one seed. A follow-up
     /// repeats the question with one cluster setting changed. One that never differs in text, options or answer is
     /// reported as a problem.
-    anew: SortedSet<String>,
+    differing: SortedSet<String>,
     unsaid: UnshownSentences,
 }
 
 impl<'a> Check<'a> {
     fn new(lesson: &'a Lesson, moments: usize) -> Self {
         let (found, pinned) = (SortedMap::new(), vec![0; lesson.quizzes.len()]);
-        Self { lesson, moments, found, pinned, asked: 0, anew: SortedSet::new(), unsaid: UnshownSentences::of(lesson) }
+        Self {
+            lesson,
+            moments,
+            found,
+            pinned,
+            asked: 0,
+            differing: SortedSet::new(),
+            unsaid: UnshownSentences::of(lesson),
+        }
     }
 
     /// Adds the problems and statistics in `other`, the result of checking the same lesson on another seed. A problem
@@ -157,7 +165,7 @@ impl<'a> Check<'a> {
         }
         self.pinned.iter_mut().zip(other.pinned).for_each(|(met, more)| *met += more);
         self.asked += other.asked;
-        self.anew.extend(other.anew);
+        self.differing.extend(other.differing);
         self.unsaid.intersect(&other.unsaid);
     }
 

@@ -126,7 +126,7 @@ pub(crate) fn challenges(args: &[String]) -> Result<()> {
     interrupt::check()
 }
 
-/// What the test stage was able to grade on this machine.
+/// Whether the test stage graded any program, and the tools that it lacked.
 pub(crate) struct Coverage {
     pub has_run: bool,
     /// The executables that are missing, whose languages the stage left out.

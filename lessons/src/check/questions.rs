@@ -52,7 +52,7 @@ impl Check<'_> {
             for (i, template) in lesson.quizzes.iter().enumerate().filter(|(_, t)| t.follow.as_ref() == Some(option)) {
                 self.check_available_in_interview(i, template, &begin, &cluster, seed);
                 if self.follow_up_differs(template, first, &begin, seed) {
-                    self.anew.insert(template.name.clone());
+                    self.differing.insert(template.name.clone());
                 }
                 for moment in &moments {
                     let _ = self.question(i, template, moment, &cluster, seed);
@@ -78,7 +78,7 @@ impl Check<'_> {
     /// repeats the question with one setting changed, so something should differ.
     pub(super) fn report_identical_follow_ups(&mut self) {
         let lesson = self.lesson;
-        let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
+        let again = |t: &&Template| t.follow.is_some() && !self.differing.contains(&t.name);
         for template in lesson.quizzes.iter().filter(again).collect::<Vec<_>>() {
             let problem = "the follow-up has the same text and answer as the question on every seed";
             self.report(
