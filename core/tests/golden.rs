@@ -15,7 +15,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 const SESSION: &str = include_str!("../testdata/golden/session.txt");
 
 /// The recorded inputs of real node processes, which the test replays. Each recording is prefixed with its length as 8
-/// little-endian bytes. Empty unless the test is built by `cargo xtask test wasm`.
+/// little-endian bytes.
+#[cfg(target_arch = "wasm32")]
 const RECORDINGS: &[u8] = include_bytes!(env!("LAB_RECORDINGS"));
 
 const SCRIPTS: &[(&str, &str)] = &[
@@ -49,6 +50,8 @@ fn a_session_ends_in_the_same_hash() {
     }
 }
 
+// Natively, the `native` package tests this with nodes that it starts.
+#[cfg(target_arch = "wasm32")]
 #[test]
 fn what_real_nodes_did_is_done_again() {
     let mut rest = RECORDINGS;
@@ -62,7 +65,7 @@ fn what_real_nodes_did_is_done_again() {
         inputs += replayed.inputs;
         rest = after;
     }
-    assert!(inputs > 300 || option_env!("LAB_GOLDEN_HASH").is_none(), "real nodes have more to do: {inputs} inputs");
+    assert!(inputs > 300, "real nodes have more to do: {inputs} inputs");
 }
 
 #[test]
