@@ -14,6 +14,9 @@ pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude",
 /// command must set the same value, or Cargo recompiles the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
+/// The flags that make rustdoc fail on a warning.
+pub(crate) const RUSTDOC_LINTS: &str = "-Dwarnings -Arustdoc::private_intra_doc_links";
+
 /// Returns the command that builds the workspace with the `checked` profile. It also builds an example, which enables
 /// the same dependency features as tests do, so that `cargo test` need not recompile the core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
@@ -45,7 +48,7 @@ fn as_from_a_shell(cargo: Cmd<'_>) -> Cmd<'_> {
 /// warning.
 pub fn doc(sh: &Shell) -> Cmd<'_> {
     let doc = low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST);
-    doc.env("RUSTDOCFLAGS", "-Dwarnings -Arustdoc::private_intra_doc_links")
+    doc.env("RUSTDOCFLAGS", RUSTDOC_LINTS)
 }
 
 /// Returns a `cargo` command that runs at the lowest CPU priority, so that compiling does not slow down concurrent

@@ -1,13 +1,13 @@
 //! The public paths of the library crates, read from rustdoc's JSON: items, fields, variants and inherent methods.
 //! Re-exports are followed into the other crates of the workspace.
 
-use std::{collections::BTreeMap, os::unix::fs::PermissionsExt, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::Names;
-use crate::tools;
+use crate::{cargo, tools};
 
 /// The library crates whose public paths must stay compatible between releases.
 const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
@@ -16,17 +16,13 @@ const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 const REEXPORTED: [&str; 8] =
     ["lab_common", "lab_history", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
-/// A shell script that runs rustdoc with its unstable JSON output. It sets `RUSTC_BOOTSTRAP` for rustdoc alone, because
-/// setting that variable for Cargo would recompile everything.
-const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Zunstable-options --output-format json --document-hidden-items \"$@\"\n";
-
 pub(super) fn names() -> Result<Names> {
     let sh = tools::shell()?;
-    let wrapper = crate::root().join("target/rustdoc-json");
-    sh.write_file(&wrapper, RUSTDOC)?;
-    std::fs::set_permissions(&wrapper, std::fs::Permissions::from_mode(0o755))?;
-    crate::cargo::doc(&sh).env("RUSTDOC", &wrapper).run()?;
-    read(&crate::root().join("target/doc"))
+    let output = tempfile::tempdir()?;
+    let rustdoc = crate::root().join("xtask/compat/rustdoc-json.sh");
+    let cargo = cargo::test_checked(&sh).args(["--quiet", "--doc"]).env("RUSTDOCFLAGS", cargo::RUSTDOC_LINTS);
+    cargo.env("RUSTDOC", rustdoc).env("LAB_RUSTDOC_OUTPUT", output.path()).run()?;
+    read(output.path())
 }
 
 fn read(directory: &Path) -> Result<Names> {
