@@ -42,6 +42,7 @@ cargo xtask page                               build only the page, into target/
 cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist (--site: only the site; --check: test the archive; --check-install: test cargo install)
 cargo xtask test                               run the quick stages, which need only Rust: the engine's tests, the lessons, the fuzzer and a real cluster
 cargo xtask test --extended                    install missing tools, and run the other stages of CI: the page, the browser, other clients and the lints
+cargo xtask test --all                         run the quick and the extended stages, as CI does
 cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the summary to docs/results)
 cargo xtask test STAGE... [--full]             run only the named stages
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them

@@ -14,7 +14,7 @@ use xshell::{Shell, cmd};
 use xtask_page::page::{self, Profile};
 
 use self::{
-    Phase::{Background, First, Last, RealTime},
+    Phase::{Background, First, Foreground, Last},
     Set::{Extended, Full, Quick},
     skips::Skip,
     summary::Report,
@@ -35,16 +35,16 @@ const STAGES: &[Stage] = &[
     // Also builds the binary, in parallel.
     stage("page", Extended, First, stages::page),
     stage("binary", Quick, First, |sh| complete(lab::build_binary(sh, Build::Checked))),
-    stage("core", Quick, First, stages::core),
-    stage("zoo", Extended, First, stages::zoo),
-    stage("schemas", Extended, First, stages::schemas),
-    stage("snippets", Extended, First, stages::snippets),
-    stage("frameworks", Full, First, stages::frameworks),
-    stage("cluster", Quick, RealTime, |sh| complete(native::cluster(sh))),
-    stage("native", Extended, RealTime, |sh| complete(native::remaining(sh))),
-    stage("examples", Extended, RealTime, stages::examples),
-    stage("challenges", Extended, RealTime, stages::challenges),
-    stage("browser", Extended, RealTime, stages::browser),
+    stage("core", Quick, Foreground, stages::core),
+    stage("zoo", Extended, Foreground, stages::zoo),
+    stage("schemas", Extended, Foreground, stages::schemas),
+    stage("snippets", Extended, Foreground, stages::snippets),
+    stage("frameworks", Full, Foreground, stages::frameworks),
+    stage("cluster", Quick, Foreground, |sh| complete(native::cluster(sh))),
+    stage("native", Extended, Foreground, |sh| complete(native::remaining(sh))),
+    stage("examples", Extended, Foreground, stages::examples),
+    stage("challenges", Extended, Foreground, stages::challenges),
+    stage("browser", Extended, Foreground, stages::browser),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
     stage("fuzz", Quick, Background, stages::fuzz),
@@ -87,12 +87,12 @@ enum Set {
 /// When a stage runs.
 #[derive(Clone, Copy, PartialEq)]
 enum Phase {
-    /// Before the others, one at a time, because each keeps all CPU cores busy.
+    /// Before the others, one at a time, because they are quick or build what the others need.
     First,
-    /// One at a time, so that their real clusters do not compete for ports. They wait in real time, which leaves CPU
-    /// cores idle.
-    RealTime,
-    /// Beside the real-time stages and at the lowest priority, so these must not depend on timing.
+    /// One at a time, so that their real clusters do not compete for ports. They wait in real time or use one
+    /// thread, which leaves CPU cores idle.
+    Foreground,
+    /// Beside the foreground stages and at the lowest priority, so these must not depend on timing.
     Background,
     /// After all others have finished.
     Last,
@@ -107,15 +107,23 @@ struct Options<'a> {
     /// The stages that were named. If there are none, `set` selects the stages.
     names: Vec<&'a str>,
     set: Set,
+    /// Whether the quick stages run as well as those of `set`.
+    adds_quick: bool,
     records: bool,
 }
 
 impl<'a> Options<'a> {
     fn parse(args: &'a [String]) -> Result<Self> {
-        let mut options = Self { names: Vec::new(), set: Quick, records: false };
+        let mut options = Self { names: Vec::new(), set: Quick, adds_quick: false, records: false };
         for arg in args {
             match arg.as_str() {
-                "--extended" | "--full" if options.set != Quick => bail!("give only one of --extended and --full"),
+                "--extended" | "--all" | "--full" if options.set != Quick => {
+                    bail!("give only one of --extended, --all and --full")
+                }
+                "--all" => {
+                    options.set = Extended;
+                    options.adds_quick = true;
+                }
                 "--extended" => options.set = Extended,
                 "--full" => options.set = Full,
                 "--record" => options.records = true,
@@ -126,14 +134,17 @@ impl<'a> Options<'a> {
                 }
             }
         }
-        ensure!(options.set != Extended || options.names.is_empty(), "give either --extended or the names of stages");
+        ensure!(options.set != Extended || options.names.is_empty(), "give either a set or the names of stages");
         let is_complete = options.set == Full && options.names.is_empty();
         ensure!(is_complete || !options.records, "--record needs --full, and no names of stages");
         Ok(options)
     }
 
     fn selects(&self, stage: &Stage) -> bool {
-        if self.names.is_empty() { self.set == Full || self.set == stage.set } else { self.names.contains(&stage.name) }
+        if !self.names.is_empty() {
+            return self.names.contains(&stage.name);
+        }
+        self.set == Full || self.set == stage.set || (self.adds_quick && stage.set == Quick)
     }
 }
 
@@ -183,7 +194,7 @@ impl Run<'_> {
         if !has_failure(&reports) {
             std::thread::scope(|scope| {
                 let background = scope.spawn(|| self.phase(Background));
-                reports.extend(self.phase(RealTime));
+                reports.extend(self.phase(Foreground));
                 reports.extend(background.join().expect("a stage returns its errors"));
             });
         }
@@ -274,10 +285,11 @@ mod tests {
     fn the_command_line_selects_a_set_or_the_named_stages() {
         assert_eq!(selected("").unwrap(), names(Quick));
         assert_eq!(selected("--extended").unwrap(), names(Extended));
+        assert_eq!(selected("--all").unwrap().len(), names(Quick).len() + names(Extended).len());
         assert_eq!(selected("--full --record").unwrap().len(), STAGES.len());
         assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
         assert_eq!(selected("native --full").unwrap(), ["native"]);
-        for line in ["nothing", "--record", "--full --record core", "--extended core", "--extended --full"] {
+        for line in ["nothing", "--record", "--full --record core", "--extended core", "--all --full"] {
             assert!(selected(line).is_err(), "{line}");
         }
     }
