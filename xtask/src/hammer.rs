@@ -4,7 +4,7 @@
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
-use crate::tools::print_status;
+use crate::{cargo, tools::print_status};
 
 const KINDS: [&str; 6] = ["requests", "responses", "batches", "snapshots", "files", "logins"];
 
@@ -29,10 +29,10 @@ pub fn hammer(args: &[String]) -> Result<()> {
     sh.change_dir(crate::root());
     print_status("building the input fuzzer, optimized and with all assertions");
     let (inputs, seed) = (inputs.to_string(), seed.to_string());
-    cmd!(sh, "cargo build --quiet --profile hammer --package lab-core --features jwks --example hammer")
-        .quiet()
-        .run()?;
-    let program = crate::root().join("target/hammer/examples/hammer");
+    // The code that generates the inputs is optimized too, because there are millions of them.
+    let optimized = "--config=profile.checked.package.lab-core.opt-level=1";
+    cargo::build_checked(&sh).args(["--quiet", "--example=hammer", optimized]).run()?;
+    let program = crate::root().join("target/checked/examples/hammer");
     let mut failed = Vec::new();
     for kind in kinds {
         print_status(&format!("{kind}: {inputs} inputs"));

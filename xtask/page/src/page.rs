@@ -47,7 +47,7 @@ const PROGRAM: &str = "lab-web";
 pub const QUICK_COMPRESSION: i32 = 2;
 
 /// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
-const MAX_DIST_BYTES: u64 = 4_200_000;
+const MAX_DIST_BYTES: u64 = 3_800_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
 const MAX_QUICK_BYTES: u64 = 23_000_000;
 
@@ -193,12 +193,26 @@ fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
 fn compile(sh: &Shell, target: &Path, profile: &str) -> Result<()> {
     print_status("compiling the page");
     let cargo = cmd!(sh, "cargo build --package {PROGRAM} --bin {PROGRAM} --profile {profile} --target-dir {target}");
-    cargo.args(["--target", tools::WASM]).quiet().run()?;
+    let is_edited = profile == "wasm-quick" && target.join("wasm-bindgen").exists();
+    let settings = if is_edited { incremental_settings() } else { Vec::new() };
+    cargo.args(["--target", tools::WASM]).args(settings).quiet().run()?;
     print_status("generating its JavaScript bindings");
     let mut bindgen = Bindgen::new();
     bindgen.input_path(target.join(tools::WASM).join(profile).join(format!("{PROGRAM}.wasm")));
     bindgen.typescript(false).demangle(false).remove_name_section(true).remove_producers_section(true);
     bindgen.web(true)?.generate(target.join("wasm-bindgen"))
+}
+
+/// Returns the Cargo arguments that compile the page's own crates incrementally. They make a later edit quick, but
+/// would slow down the first build, which is the only one that most users make.
+fn incremental_settings() -> Vec<String> {
+    let mut arguments = Vec::new();
+    for package in ["lab-web", "lab-lessons"] {
+        for setting in ["incremental=true", "codegen-units=256"] {
+            arguments.push(format!("--config=profile.wasm-quick.package.{package}.{setting}"));
+        }
+    }
+    arguments
 }
 
 fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
