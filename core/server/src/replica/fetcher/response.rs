@@ -136,6 +136,7 @@ impl ReplicaManager {
         if data.error_code == 0 {
             partition.leader_high_watermark = data.high_watermark;
         }
+        let has_records = partition.log.log_start_offset() < partition.log.log_end_offset();
         match ErrorCode::from_code(data.error_code) {
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 self.truncate_to_leader(ctx, key, data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
@@ -149,6 +150,11 @@ impl ReplicaManager {
                     self.write_failed(ctx, key, &error, data.records.bytes().len());
                     self.handle_disk_error(ctx, key, &error);
                 }
+                Err(AppendError::OffsetsOutOfOrder { log_end_offset, found })
+                    if found < log_end_offset && data.log_start_offset == log_end_offset && has_records =>
+                {
+                    self.discard_deleted_records(ctx, key, log_end_offset);
+                }
                 // The records are invalid. Retry later, since they may have been corrupted in transit.
                 Err(error) => self.fetch_failed(ctx, leader, key, stall::invalid(&error, &data.records.bytes())),
             },
@@ -159,6 +165,18 @@ impl ReplicaManager {
             }
             ErrorCode::OffsetMovedToTieredStorage => self.begin_rebuild(ctx, leader, key, data.log_start_offset),
             error => self.handle_partition_error(ctx, leader, key, error),
+        }
+    }
+
+    /// Empties a follower's log that ends at `leader_start`, the leader's log start offset, within the leader's first
+    /// batch. The leader no longer has the epochs that would locate the divergence, and only an empty log can restart
+    /// at that batch (`Partition.appendRecordsToFollowerOrFutureReplica`).
+    fn discard_deleted_records(&mut self, ctx: &mut Ctx, key: PartitionKey, leader_start: i64) {
+        let partition = self.partitions.get_mut(&key).expect("its caller found it");
+        let why = || format!("the leader's log begins at {leader_start}, within a batch");
+        match partition.truncate_fully_and_start_at(ctx, leader_start, why) {
+            Ok(()) => self.truncated(ctx, key),
+            Err(error) => self.take_offline(ctx, key, &error),
         }
     }
 

@@ -189,7 +189,9 @@ impl Retention {
 /// a segment is not copied, and so not deleted (`RLMCopyTask.candidateLogSegments`).
 fn is_held_by_transaction(partition: &Partition) -> bool {
     let log = &partition.log;
-    let first_segment_end = log.segment_base_offsets().nth(1).unwrap_or(log.log_end_offset());
+    // A follower's log start follows the leader's, whose first segment may end at another offset.
+    let second_segment = log.segment_base_offsets().nth(1).filter(|_| partition.leadership().is_some());
+    let first_segment_end = second_segment.unwrap_or(log.log_end_offset());
     log.config().tiering.is_some()
         && log.log_start_offset() == log.local_log_start_offset()
         && partition.last_stable_offset() < first_segment_end
