@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 
 use super::{
     Evidence, Expr, Fact, GoalError, Value,
+    events::event_types,
     expr::{Arg, Condition, Node, Op},
     functions::{Call, function_of},
     limits::{Budget, weight},
@@ -185,9 +186,25 @@ fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     })
 }
 
+/// Returns the observed events that match `pattern`, oldest first. Fails if it is not an event pattern.
+pub fn occurrences<'a>(pattern: &Expr, scope: &Scope<'a>) -> Result<Vec<&'a Fact>, GoalError> {
+    let Node::Event { name, conditions } = &pattern.node else {
+        return Err(GoalError::new(pattern.at, "expected an event", "write an event such as LeaderElected{}"));
+    };
+    let conditions = conditions.iter().map(|c| Ok((c, c.value.value(scope)?)));
+    let conditions = conditions.collect::<Result<Vec<_>, GoalError>>()?;
+    Ok(scope.evidence.facts.iter().filter(|fact| matches_pattern(fact, name, &conditions)).collect())
+}
+
+/// Returns the fields of the events that `pattern` matches, or `None` if it is not an event pattern.
+pub fn event_fields(pattern: &Expr) -> Option<&'static [&'static str]> {
+    let Node::Event { name, .. } = &pattern.node else { return None };
+    event_types().find(|event| event.name == name).map(|event| event.fields)
+}
+
 /// Whether an event matches an event pattern such as `LeaderElected{epoch >= 2}`: it must have the given `name` and
 /// satisfy all `conditions`. Each condition comes with its evaluated right-hand side, here 2.
-pub(super) fn matches_pattern(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
+fn matches_pattern(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
     let holds = |(c, expected): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), expected) == Some(true);
     fact.name == name && conditions.iter().all(holds)
 }

@@ -13,7 +13,7 @@ use lab_runtime::{
 
 use super::{Value, evidence::Evidence, facts::FactType, groups::names, pipelines::number_or_text, security};
 
-/// Defines `EVENTS`, the table of events that goal expressions can match. Each row has the form `"Name": pattern => {
+/// Defines `EVENTS`, a table of events that goal expressions can match. Each row has the form `"Name": pattern => {
 /// field: value }`, where `pattern` matches the kind of a trace event. Adding `each item in items =>` before the fields
 /// produces one event per item. Adding `, inner = value` after the pattern also matches a boxed value against `inner`.
 macro_rules! events {
@@ -39,6 +39,13 @@ macro_rules! events {
     };
     (each $item:ident in $items:expr, $fields:expr) => { $items.map(|$item| $fields).collect() };
     ($fields:expr) => { vec![$fields] };
+}
+
+mod requests;
+
+/// Returns every type of event that goal expressions can match.
+pub(super) fn event_types() -> impl Iterator<Item = &'static FactType> + Clone {
+    EVENTS.iter().chain(requests::EVENTS)
 }
 
 events! { event, known;
@@ -150,11 +157,6 @@ events! { event, known;
         partition: p.partition,
         broker: event.node,
         until: *required_offset,
-    }
-    "DupDropped": EventKind::DuplicateRecognized { partition: p, .. } => {
-        topic: p.topic.as_str(),
-        partition: p.partition,
-        broker: event.node,
     }
     "Produced": EventKind::RecordBuffered { partition: p, key, value } => {
         topic: p.topic.as_str(),

@@ -3,9 +3,9 @@
 
 use lab_runtime::{seam::Time, trace::Event};
 
-use super::{Value, events::EVENTS, evidence::Evidence};
+use super::{Value, events::event_types, evidence::Evidence};
 
-/// An event as lesson goals see it, such as `LeaderElected`: a name from [`EVENTS`], a time and named fields. It is
+/// An event as lesson goals see it, such as `LeaderElected`: a name from [`event_types`], a time and named fields. It is
 /// derived from a trace event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fact {
@@ -45,7 +45,7 @@ pub(super) struct FactType {
 /// or several. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
     let mut facts = Vec::new();
-    for fact_type in EVENTS {
+    for fact_type in event_types() {
         let found = (fact_type.tell)(event, known);
         // Nearly every type finds nothing in an event.
         if !found.is_empty() {

@@ -7,7 +7,7 @@ use lab_history::Kind;
 
 use super::{
     Evidence, Expr, Fact, GoalError, Scope, Value,
-    eval::{eval_object, matches_pattern},
+    eval::{eval_object, occurrences},
     expr::{Arg, Node},
     limits::weight,
     metrics,
@@ -240,15 +240,8 @@ impl<'a> Call<'_, 'a> {
     /// Returns the recorded events that match the event pattern in argument `i` of this call, oldest first. Fails if
     /// that argument is not an event pattern.
     fn matching_facts(&self, i: usize) -> Result<Vec<&'a Fact>, GoalError> {
-        let event = self.expr(i);
-        let Node::Event { name, conditions } = &event.node else {
-            return Err(GoalError::new(event.at, "expected an event", "write an event such as LeaderElected{}"));
-        };
-        let pattern: Result<Vec<_>, GoalError> =
-            conditions.iter().map(|c| Ok((c, c.value.value(self.scope)?))).collect();
-        let pattern = pattern?;
         self.spend_on_facts()?;
-        Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &pattern)).collect())
+        occurrences(self.expr(i), self.scope)
     }
 
     /// Implements the goal functions `first` and `last`, which pick one of the events or list items in their first

@@ -61,20 +61,20 @@ pub(super) fn member_names(view: &ClusterView, id: &str, matches: fn(&&MemberVie
 }
 
 /// Returns the display name of the member of group `id` to which `partition` is assigned, if any.
-pub(super) fn owner(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<String> {
+pub fn owner(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<String> {
     let reads = |member: &MemberView| member.partitions.iter().any(|p| p.name == *partition);
     let owner = group(view, id)?.members.into_iter().find(reads)?;
     Some(member_name(view, &owner.id))
 }
 
-pub(super) fn committed(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
+pub fn committed(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
     group(view, id)?.committed.iter().find(|(p, _)| p == partition).map(|(_, offset)| *offset)
 }
 
 /// Returns the lag of consumer group `id` on `partition`: the high watermark minus the committed offset, which counts
 /// as 0 if missing. Returns `None` if the partition is unknown, or if the group has neither an assignment nor a
 /// committed offset for it. The lag of a share group is the number of records whose delivery is not complete.
-pub(super) fn lag(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
+pub fn lag(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
     let found = view.headline().into_iter().find(|h| h.partition.name == *partition)?;
     if group(view, id)?.group_type == GroupType::Share {
         return Some(shares::partition(view, id, partition)?.lag(found.high_watermark));

@@ -38,10 +38,11 @@ mod stored;
 mod value;
 mod vocabulary;
 
-pub use eval::Scope;
+pub use eval::{Scope, event_fields, occurrences};
 pub use evidence::{Evidence, Learner};
 pub use expr::Expr;
 pub use facts::Fact;
+pub use groups::{committed as committed_offset, lag as consumer_lag, owner as partition_owner};
 pub(crate) use names::closest;
 pub use records::ProcessingAnomaly;
 use thiserror::Error;

@@ -3,7 +3,7 @@
 
 use super::{
     GoalError,
-    events::EVENTS,
+    events::event_types,
     expr::{Arg, Condition, Expr, Node},
     functions::{FUNCTIONS, ReturnKind, function_of},
     properties::{Kind, UNSUPPORTED_NAMES, property, property_names},
@@ -108,8 +108,8 @@ fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> R
 
 fn check_event(at: usize, name: &str, conditions: &[Condition], scope: &mut Vec<String>) -> Result<(), GoalError> {
     check_supported(at, name)?;
-    let Some(event) = EVENTS.iter().find(|event| event.name == name) else {
-        let cure = nearest(name, EVENTS.iter().map(|event| event.name));
+    let Some(event) = event_types().find(|event| event.name == name) else {
+        let cure = nearest(name, event_types().map(|event| event.name));
         return Err(GoalError::new(at, format!("unknown event {name:?}"), cure));
     };
     for condition in conditions {
@@ -129,7 +129,7 @@ fn check_event(at: usize, name: &str, conditions: &[Condition], scope: &mut Vec<
 fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
     // The event type is not known statically, so accept a field of any event.
     if matches!(kind, Kind::Event) {
-        let known = EVENTS.iter().flat_map(|event| event.fields.iter().copied()).chain(["at_ms", "at_us"]);
+        let known = event_types().flat_map(|event| event.fields.iter().copied()).chain(["at_ms", "at_us"]);
         return match known.clone().any(|field| field == name) {
             true => Ok(Kind::Value),
             false => Err(GoalError::new(at, format!("no event has a field {name:?}"), nearest(name, known))),

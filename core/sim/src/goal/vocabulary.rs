@@ -1,7 +1,7 @@
 //! The names of the goal language, for `kafka-lab lesson words` and `docs/reference/goals.md`.
 
 use super::{
-    events::EVENTS,
+    events::event_types,
     functions::FUNCTIONS,
     properties::{Kind, property_signatures},
 };
@@ -20,7 +20,7 @@ pub fn vocabulary() -> Vec<Words> {
     let properties =
         KINDS.iter().map(|&(of, kind)| Words { of, words: property_signatures(kind).map(String::from).collect() });
     let functions = FUNCTIONS.iter().map(|function| function.usage.to_owned()).collect();
-    let events = EVENTS.iter().map(|event| format!("{}{{{}}}", event.name, event.fields.join(", "))).collect();
+    let events = event_types().map(|event| format!("{}{{{}}}", event.name, event.fields.join(", "))).collect();
     properties.chain([Words { of: "functions", words: functions }, Words { of: "events", words: events }]).collect()
 }
 

@@ -61,6 +61,16 @@ pub struct Timeline {
     current: usize,
 }
 
+/// Creates a timeline that begins with `world`, and so cannot be rewound further. `actions` are those that `world` has
+/// had, followed by those that are to come.
+pub fn beginning_with(world: World, actions: Vec<(Time, Action)>) -> Timeline {
+    assert!(actions.starts_with(world.actions()), "the actions continue those of the world");
+    let now = world.now();
+    let mut timeline = Timeline::of(world, actions);
+    timeline.branches[0].head = timeline.head().max(now);
+    timeline
+}
+
 impl Timeline {
     /// Creates a timeline from `session`, and runs the simulation up to the saved playback position. A position of zero
     /// means the scenario's `opens_at` time, when the cluster is up. Fails if the scenario does not parse.
