@@ -8,8 +8,9 @@
 //! - each term is introduced before use.
 //!
 //! See `introduced` and `terms` (terminology), `scripts` (actions), `moments` (points at which a question may be
-//! asked), `moves`, `questions`, `sentences` and `what_if`.
+//! asked), `moves`, `directed`, `questions`, `sentences` and `what_if`.
 
+mod directed;
 mod introduced;
 mod moments;
 mod moves;
@@ -83,6 +84,7 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     let mut check = Check::new(&lesson, moments);
     check.words_are_introduced();
     check.terms_are_used();
+    check.directed_steps(seeds > 2);
     match Scenario::parse(&lesson.scenario) {
         Ok(mut scenario) => {
             tamper(&mut scenario);

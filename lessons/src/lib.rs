@@ -5,6 +5,7 @@
 //! - Loading: `course` (lesson order), `library` (lesson files), `raw` (file formats), `model` (validated lessons),
 //!   `scene` and `what_if` (additions for the scene view), `exercise` (`exercise.toml`, commands for a real cluster),
 //!   `merged` (`merged.toml`, the names of absorbed lessons).
+//! - `directed`: steps that decide what is drawn, and their pictures.
 //! - Running: `progress` (a learner's state in a lesson), `changes` and `outlook` (the reply to a move), `glossary`
 //!   (terms).
 //! - Questions: `quiz` (computed from a cluster), `cause` (the event that decided an answer), `reply` (answer formats),
@@ -26,6 +27,7 @@ pub mod course;
 pub mod coverage;
 pub mod design;
 mod diagnostic;
+pub mod directed;
 pub mod exercise;
 mod fill;
 mod fork;

@@ -13,8 +13,11 @@ use lab_common::sorted::SortedMap;
 use lab_runtime::seam::Time;
 use lab_sim::goal::Expr;
 
-pub(crate) use self::scenes::step_lines;
-use self::{former::Former, reader::Reader};
+use self::former::Former;
+pub(crate) use self::{
+    reader::Reader,
+    scenes::{step_lines, waiting_lines},
+};
 use crate::{
     Kind, LessonFiles, SceneStep, Words, alert,
     diagnostic::{Diagnostic, Source},

@@ -6,6 +6,8 @@ use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 use toml::Spanned;
 
+use crate::directed::raw::{RawCallout, RawKnob, RawNamed, RawRow};
+
 /// A string from a lesson's TOML file, with its position in that file for error messages.
 pub(crate) type Text = Spanned<String>;
 
@@ -55,6 +57,9 @@ pub(crate) struct RawLesson {
     /// `code`.
     #[serde(default)]
     pub code: SortedMap<String, Text>,
+    /// The rows that directed steps can name in their `subject`.
+    #[serde(default, rename = "row")]
+    pub rows: SortedMap<String, RawRow>,
     #[serde(rename = "step")]
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
@@ -64,7 +69,7 @@ pub(crate) struct RawLesson {
     pub turn: Option<Text>,
     pub what_if: Option<Spanned<RawWhatIf>>,
     pub alert: Option<RawAlert>,
-    #[serde(rename = "script")]
+    #[serde(default, rename = "script")]
     pub scripts: Vec<RawScript>,
 }
 
@@ -142,6 +147,46 @@ pub(crate) struct RawStep {
     pub line: Option<Text>,
     /// The section `diagram.NAME` of `en.md` that is drawn beside the scene.
     pub diagram: Option<Text>,
+    // The other keys belong to directed steps, and are described at `Direction`.
+    #[serde(default)]
+    pub subject: Vec<Text>,
+    #[serde(default)]
+    pub pins: Vec<Text>,
+    pub stamp: Option<Text>,
+    pub offsets: Option<Text>,
+    #[serde(default)]
+    pub prepare: Vec<Text>,
+    pub control: Option<Text>,
+    #[serde(default, rename = "callout")]
+    pub callouts: Vec<RawCallout>,
+    #[serde(default, rename = "option")]
+    pub options: Vec<RawNamed>,
+    #[serde(default, rename = "knob")]
+    pub knobs: Vec<RawKnob>,
+    pub setting: Option<Text>,
+    pub target: Option<Text>,
+    #[serde(default, rename = "figure")]
+    pub figures: Vec<RawNamed>,
+    #[serde(default, rename = "reply")]
+    pub replies: Vec<RawNamed>,
+}
+
+impl RawLesson {
+    pub(crate) fn is_directed(&self) -> bool {
+        self.steps.first().is_some_and(|step| !step.subject.is_empty())
+    }
+}
+
+impl RawStep {
+    /// Returns the step's kind for the learner's own cluster. A directed prediction runs its lines there, as an `observe`
+    /// step does, and a free step leaves it alone.
+    pub(crate) fn engine_kind(&self) -> &str {
+        match self.kind.get_ref().as_str() {
+            "predict" if !self.options.is_empty() => "observe",
+            "play" if !self.subject.is_empty() => "explain",
+            kind => kind,
+        }
+    }
 }
 
 #[derive(Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Inline, inline};
+use crate::{Inline, directed::Direction, inline};
 
 /// The kind of diagram that illustrates a lesson step. Each shows one aspect of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -332,6 +332,8 @@ pub struct SceneStep {
     pub diagram: Option<String>,
     /// The source text of the step's `done` expression, which becomes true when the step is complete.
     pub(crate) until: Option<String>,
+    /// The step's own picture. `scene` is then drawn only for questions that play their outcome.
+    pub(crate) direction: Option<Box<Direction>>,
 }
 
 /// Java code shown next to a lesson step.
@@ -354,6 +356,7 @@ impl SceneStep {
         code: None,
         diagram: None,
         until: None,
+        direction: None,
     };
 
     /// Whether the learner writes an alert rule in this step.

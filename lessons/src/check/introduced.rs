@@ -44,6 +44,8 @@ impl Reading {
             let key = format!("step.{}", step.name);
             self.text(&key, words.heading(&key), true);
             words.paragraphs(&key).iter().chain(words.items(&key)).for_each(|text| self.text(&key, text, true));
+            let after = format!("{key}.after");
+            words.paragraphs(&after).iter().for_each(|text| self.text(&after, text, true));
             for goal in lesson.goals.iter().filter(|_| i + 1 == goals_after) {
                 let key = format!("goal.{}", goal.name);
                 self.text(&key, words.heading(&key), false);

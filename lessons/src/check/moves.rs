@@ -14,7 +14,7 @@ impl Check<'_> {
     /// Tries every offer, and `random_moves` of the scene's buttons in each step.
     pub(super) fn moves(&mut self, scenario: Scenario, random_moves: u64) {
         let lesson = self.lesson;
-        if !lesson.has_scenes() {
+        if !lesson.has_scenes() || crate::directed::is_directed(lesson) {
             return;
         }
         let mut world = World::new(scenario, lesson.seed);

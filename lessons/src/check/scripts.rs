@@ -94,7 +94,7 @@ impl Check<'_> {
             self.report(&key, &on, problem, "narrow its `broken` condition");
         }
         match (&script.fails, unmet.first()) {
-            (None, None) => {
+            (None, None) if !crate::directed::is_directed(lesson) => {
                 let undone = lesson.steps.iter().enumerate().find(|(i, step)| {
                     let here = Progress { step: *i, ..progress.clone() };
                     step.done.is_some() && !here.step_done(lesson)

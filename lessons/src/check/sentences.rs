@@ -3,7 +3,7 @@
 use lab_sim::goal::Evidence;
 
 use super::Check;
-use crate::{Lesson, Variables, fill::sentences};
+use crate::{Lesson, Variables, directed, fill::sentences};
 
 /// The sentences of a lesson that no run of the checker has displayed yet, each with the key of its section. A sentence
 /// is displayed only when all its `{placeholders}` have values.
@@ -13,7 +13,11 @@ pub(super) struct UnshownSentences(Vec<(String, String)>);
 impl UnshownSentences {
     pub fn of(lesson: &Lesson) -> Self {
         let words = &lesson.words;
-        let texts = words.keys().filter(|key| !key.starts_with("quiz.")).flat_map(|key| {
+        // The texts of directed steps are checked at the moments at which they are shown.
+        let is_directed = |key: &str| {
+            directed::is_directed(lesson) && ["step.", "row.", "picture"].iter().any(|it| key.starts_with(it))
+        };
+        let texts = words.keys().filter(|key| !key.starts_with("quiz.") && !is_directed(key)).flat_map(|key| {
             let texts = words.paragraphs(key).iter().chain(words.items(key));
             texts.flat_map(|text| sentences(text)).map(move |sentence| (key.to_owned(), sentence.to_owned()))
         });

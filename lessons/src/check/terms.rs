@@ -12,7 +12,7 @@ impl Check<'_> {
         if lesson.terms.is_empty() {
             self.report("terms", "", "the lesson declares no key terms", "write terms = [\"leader election\", ...]");
         }
-        let steps = lesson.steps.iter().map(|step| format!("step.{}", step.name));
+        let steps = lesson.steps.iter().flat_map(|step| ["", ".after"].map(|end| format!("step.{}{end}", step.name)));
         // An incident's only step must not name the cause.
         let keys = steps.chain(lesson.boss.then(|| "takeaway".to_owned()));
         let text: String = keys.map(|key| plain_text(&lesson.words, &key)).collect();

@@ -10,17 +10,18 @@ use super::{Goal, Lesson, REGIONS, Script, Step, StepKind, scenes};
 use crate::{
     Words, course,
     diagnostic::{Diagnostic, Source},
+    directed,
     fill::placeholders,
     line::{self, Line, duration_ms},
     raw::{RawLesson, RawQuizzes, Text},
     words::hard_coded_numbers,
 };
 
-pub(super) struct Reader<'a> {
-    pub(super) lesson: Source<'a>,
+pub(crate) struct Reader<'a> {
+    pub(crate) lesson: Source<'a>,
     pub(super) quiz: Source<'a>,
     pub(super) english: Source<'a>,
-    pub(super) words: Words,
+    pub(crate) words: Words,
     /// Whether the lesson has the format of 0.1.0, which could not state what a computed answer is expected to be.
     pub(super) predates_expects: bool,
     pub(super) troubles: Vec<Diagnostic>,
@@ -55,10 +56,13 @@ impl<'a> Reader<'a> {
         let goal_names: SortedSet<String> = raw.goals.iter().map(|g| g.name.get_ref().clone()).collect();
         let mut steps = Vec::new();
         let scene_steps = self.scene_steps(&raw, &names);
+        let is_directed = raw.is_directed();
+        let step_names = directed::read::variables(&raw, &names, true);
+        let directed_sections = if is_directed { directed::read::sections(&raw) } else { Vec::new() };
         for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
             let key = format!("step.{}", step.name.get_ref());
             place(key.clone(), &source, &step.name);
-            self.section(source, &step.name, &key, &names);
+            self.section(source, &step.name, &key, &step_names);
             let count = self.words.items(&key).len();
             if count != step.offer.len() && scene.is_none() {
                 let problem = format!("the step has {} offers, but en.md has {count} labels", step.offer.len());
@@ -68,7 +72,7 @@ impl<'a> Reader<'a> {
                 self.line(source, line, &names, &quiz_names);
             }
             let known = ["predict", "act", "observe", "explain"];
-            let kind = match step.kind.get_ref().as_str() {
+            let kind = match step.engine_kind() {
                 "predict" => StepKind::Predict(step.quiz.as_ref().map(|q| q.get_ref().clone()).unwrap_or_default()),
                 "act" => StepKind::Act,
                 "observe" => StepKind::Observe,
@@ -97,7 +101,8 @@ impl<'a> Reader<'a> {
             if let Some(about) = &step.about {
                 self.check_placeholders(source, about, &names);
             }
-            let done = step.done.as_ref().and_then(|done| self.expr(source, done, &fact_names));
+            let done = step.done.as_ref().filter(|_| kind != StepKind::Explain || !is_directed);
+            let done = done.and_then(|done| self.expr(source, done, &fact_names));
             let show = self.regions(&step.show);
             let offer = step.offer.into_iter().map(Spanned::into_inner).collect();
             let about = step.about.map(Spanned::into_inner);
@@ -154,7 +159,9 @@ impl<'a> Reader<'a> {
             place(format!("quiz.{}", quiz.name.get_ref()), &self.quiz, &quiz.name);
             templates.extend(self.template(quiz, &scenario, &names, &quiz_names));
         }
-        self.check_evidence_parts(&steps);
+        if !is_directed {
+            self.check_evidence_parts(&steps);
+        }
         if let Some(turn) = &raw.turn {
             self.section(source, turn, "turn", &names);
             if let Err(error) = Scenario::parse(&format!("{scenario},{}", turn.get_ref())) {
@@ -175,9 +182,12 @@ impl<'a> Reader<'a> {
         sections.extend(raw.what_if.is_some().then_some("what-if"));
         let alert = raw.alert.as_ref().map(|alert| self.alert(alert));
         sections.extend(alert.is_some().then_some("alert"));
+        sections.extend(directed_sections.iter().map(String::as_str));
         self.check_sections(&steps, &goals, &templates, &sections, raw.is_incident);
         self.troubles.extend(hard_coded_numbers(&self.english));
-        self.check_minimum_content(&raw.sources, raw.minutes, &scripts, raw.is_incident || templates.len() >= 2);
+        // The learner cannot stray from the steps of a directed lesson, so its goals need no other scripts.
+        let own_scripts = (!is_directed).then_some(&scripts[..]);
+        self.check_minimum_content(&raw.sources, raw.minutes, own_scripts, raw.is_incident || templates.len() >= 2);
         scripts.extend((has_scenes && !raw.is_incident).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
@@ -214,7 +224,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(super) fn report(
+    pub(crate) fn report(
         &mut self,
         source: Source<'_>,
         at: &Text,
@@ -224,7 +234,7 @@ impl<'a> Reader<'a> {
         self.troubles.push(source.diagnostic(at.span().start, problem, cure));
     }
 
-    pub(super) fn expr(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> Option<Expr> {
+    pub(crate) fn expr(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> Option<Expr> {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         match Expr::parse(text.get_ref(), &names) {
             Ok(expr) => Some(expr),
@@ -266,7 +276,7 @@ impl<'a> Reader<'a> {
         defined
     }
 
-    pub(super) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &SortedSet<String>) {
+    pub(crate) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &SortedSet<String>) {
         // `until` takes an expression, whose braces are event patterns and not placeholders.
         let is_until = text.get_ref().trim_start().starts_with("until ");
         if !is_until && !self.check_placeholders(source, text, names) {
@@ -291,7 +301,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(super) fn check_placeholders(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
+    pub(crate) fn check_placeholders(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
         let unknown = placeholders(text.get_ref()).into_iter().find(|hole| !names.iter().any(|name| name == hole));
         if let Some(hole) = unknown {
             let problem = format!("{hole:?} is not defined");

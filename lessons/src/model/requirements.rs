@@ -1,4 +1,4 @@
-//! Requirements for every lesson: text for everything shown, no unused or overlong text, and sources, scripts and
+//! Requirements for every lesson: text for everything shown, no unused text, and sources, scripts and
 //! questions.
 
 use lab_common::sorted::SortedSet;
@@ -17,19 +17,17 @@ use crate::{
 ///
 /// `simplified` is required, except in a module's final troubleshooting challenge.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
-const MAX_WORDS: usize = 80;
 
 impl Reader<'_> {
-    /// Checks that the section `key` of the lesson's `en.md` exists, is within the word limit, and uses only the
+    /// Checks that the section `key` of the lesson's `en.md` exists, and uses only the
     /// placeholders in `names`. A missing section is reported at `of`, the TOML value in `source` that refers to it.
-    pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
+    pub(crate) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
             return;
         }
         let line = self.words.line(key);
         let paragraphs = self.words.paragraphs(key);
-        let count: usize = paragraphs.iter().map(|p| p.split_whitespace().count()).sum();
         let texts: Vec<String> = paragraphs
             .iter()
             .chain(self.words.items(key))
@@ -37,10 +35,6 @@ impl Reader<'_> {
             .chain([self.words.heading(key)])
             .map(String::from)
             .collect();
-        if count > MAX_WORDS {
-            let problem = format!("{key} has {count} words, but the limit is {MAX_WORDS}");
-            self.troubles.push(self.english.at_line(line, problem, "shorten it to about 60"));
-        }
         for text in texts {
             for hole in placeholders(&text) {
                 if !names.iter().any(|name| name == hole) {
@@ -103,7 +97,7 @@ impl Reader<'_> {
         &mut self,
         sources: &[String],
         minutes: u32,
-        scripts: &[Script],
+        scripts: Option<&[Script]>,
         has_questions: bool,
     ) {
         let mut want = |enough: bool, problem: &str, cure: &str| {
@@ -113,6 +107,8 @@ impl Reader<'_> {
         };
         want(!sources.is_empty(), "no source is given", "write sources = [\"class, KIP or command\", ...]");
         want((1..=10).contains(&minutes), "`minutes` must be from 1 to 10", "correct it, or split the lesson");
+        want(has_questions, "there are fewer than two questions", "write two or more [[quiz]] in quiz.toml");
+        let Some(scripts) = scripts else { return };
         let right = scripts.iter().filter(|s| s.fails.is_none()).count();
         want(right >= 2, "there are fewer than two right scripts", "write two ways to reach the goals");
         want(
@@ -120,6 +116,5 @@ impl Reader<'_> {
             "there are fewer than two wrong scripts",
             "write two that fail, each with fails = \"goal\"",
         );
-        want(has_questions, "there are fewer than two questions", "write two or more [[quiz]] in quiz.toml");
     }
 }

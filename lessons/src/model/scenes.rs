@@ -63,9 +63,32 @@ impl Reader<'_> {
             return vec![None; steps.len()];
         }
         let mut scene = Scene::Flow;
+        let rows = self.declared_rows(lesson, names);
         let read = |step: &RawStep| {
             scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
             let code = self.snippet(step, &lesson.code);
+            if lesson.is_directed() {
+                let direction = Some(Box::new(self.direction(lesson, step, &rows, names)));
+                let is_run = step.engine_kind() == "observe";
+                let lines = step.prepare.iter().chain(&step.lines).filter(|_| is_run).map(|it| it.get_ref().clone());
+                let until = step.done.as_ref().filter(|_| is_run).map(|done| done.get_ref().clone());
+                let speed = step.speed.unwrap_or(1).clamp(1, MAX_SPEED);
+                let lines = lines.collect();
+                return Some(SceneStep {
+                    scene,
+                    highlight: Vec::new(),
+                    lines,
+                    speed,
+                    code,
+                    diagram: None,
+                    until,
+                    direction,
+                });
+            }
+            if !step.subject.is_empty() || !step.options.is_empty() || !step.callouts.is_empty() {
+                let cure = "give the first step a `subject`";
+                self.report(self.lesson, &step.name, "this step is directed, but the first is not", cure);
+            }
             let diagram = step.diagram.as_ref().map(|name| self.diagram(name, names));
             Some(SceneStep { code, diagram, ..self.scene_step(step, scene, names, lesson.is_incident) })
         };
@@ -180,7 +203,7 @@ impl Reader<'_> {
         let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
         let until = step.done.as_ref().map(|done| done.get_ref().clone());
         let (highlight, lines) = (texts(&step.highlight), texts(&step.lines));
-        SceneStep { scene, until, highlight, lines, speed, code: None, diagram: None }
+        SceneStep { scene, until, highlight, lines, speed, code: None, diagram: None, direction: None }
     }
 
     /// Reports problems in a lesson step's English text (`en.md`). List items must start with a known label, such as
@@ -215,6 +238,12 @@ impl Reader<'_> {
             .collect()
     }
 
+    /// Reports the mistakes that [`Self::label_mistakes`] finds.
+    pub(crate) fn check_labels(&mut self, key: &str, known: &[&str], required: &[&str]) {
+        let found = self.label_mistakes(key, known, required);
+        self.report_words(key, found);
+    }
+
     fn report_words(&mut self, key: &str, found: Vec<(String, String)>) {
         let line = self.words.line(key);
         self.troubles.extend(found.into_iter().map(|(problem, cure)| self.english.at_line(line, problem, cure)));
@@ -235,8 +264,7 @@ impl Reader<'_> {
         self.section(source, &at, "what-if", names);
         let labels = runs.iter().map(|run| &run.name).chain(figures.iter().map(|figure| &figure.name));
         let labels: Vec<&str> = labels.map(|name| name.get_ref().as_str()).collect();
-        let found = self.label_mistakes("what-if", &labels, &labels);
-        self.report_words("what-if", found);
+        self.check_labels("what-if", &labels, &labels);
         let runs = [left, right].map(|run| self.run(run, lines, scenario, names));
         let figures = figures.iter().filter_map(|figure| self.figure(figure, &runs, names)).collect();
         Some(WhatIf { runs, figures })
@@ -246,8 +274,7 @@ impl Reader<'_> {
     pub(super) fn alert(&mut self, raw: &RawAlert) -> Task {
         self.section(self.lesson, &raw.draft, "alert", &[]);
         let names: Vec<&str> = raw.trials.iter().map(|trial| trial.name.as_str()).collect();
-        let found = self.label_mistakes("alert", &names, &names);
-        self.report_words("alert", found);
+        self.check_labels("alert", &names, &names);
         if let Err(why) = Rule::parse(raw.draft.get_ref()) {
             self.report(self.lesson, &raw.draft, why, "write CONDITION for DURATION");
         }
@@ -285,7 +312,7 @@ impl Reader<'_> {
         })
     }
 
-    fn one_of(&mut self, text: &Text, allowed: &[&str]) -> Option<usize> {
+    pub(crate) fn one_of(&mut self, text: &Text, allowed: &[&str]) -> Option<usize> {
         let index = allowed.iter().position(|word| word == text.get_ref());
         if index.is_none() {
             let problem = format!("{:?} is not allowed here", text.get_ref());
@@ -305,10 +332,13 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
 /// Returns the script commands that perform a lesson step, such as `kill 1`. If the step has a completion condition,
 /// they end by waiting for it and pausing briefly. A step without a diagram (the older lesson format) has no commands.
 pub(crate) fn step_lines(step: &Step) -> Vec<String> {
-    let wait = |scene: &SceneStep| {
-        scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
-    };
-    step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
+    let Some(scene) = &step.scene else { return Vec::new() };
+    scene.lines.iter().cloned().chain(scene.until.iter().flat_map(|done| waiting_lines(done))).collect()
+}
+
+/// Returns the lines that wait until the condition `done` is true, and then pause briefly.
+pub(crate) fn waiting_lines(done: &str) -> [String; 2] {
+    [format!("until {done}"), PAUSE.to_owned()]
 }
 
 /// Builds a script that performs a lesson's `steps` in order and answers each prediction question correctly. `lesson

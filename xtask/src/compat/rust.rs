@@ -16,6 +16,9 @@ const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 const REEXPORTED: [&str; 8] =
     ["lab_common", "lab_history", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
+/// The modules that are public only for the page, as (crate, module). Like the inner crates, they may change.
+const INTERNAL: [(&str, &str); 1] = [("lab_lessons", "directed")];
+
 pub(super) fn names() -> Result<Names> {
     let sh = tools::shell()?;
     let output = tempfile::tempdir()?;
@@ -84,6 +87,9 @@ impl<'a> Workspace<'a> {
     /// Adds to `names` every public path below `item`, whose own path is `path`.
     fn add_members(&self, path: &str, item: Item<'a>, names: &mut Names) {
         for ((name, _), member) in self.members(item) {
+            if INTERNAL.contains(&(path, name)) {
+                continue;
+            }
             names.entry(path.to_owned()).or_default().insert(name.to_owned());
             if let Some(member) = member {
                 self.add_members(&format!("{path}::{name}"), member, names);

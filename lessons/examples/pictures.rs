@@ -1,0 +1,54 @@
+//! Checks a directed lesson on disk, and prints each step's picture as text, for authors without a browser at hand.
+//!
+//! `cargo run -p lab-lessons --example pictures -- DIRECTORY [--seeds N] [--events]`. `--events` also lists each
+//! step's events, and `--seeds 0` checks only the steps.
+
+use std::{error::Error, path::Path, process::ExitCode};
+
+use lab_lessons::{
+    Lesson, LessonFiles,
+    check::{Effort, check},
+    directed::{self, Take},
+};
+
+fn main() -> Result<ExitCode, Box<dyn Error>> {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    let files = LessonFiles::open(Path::new(args.first().ok_or("name a lesson's directory")?))?;
+    let seeds = args.iter().skip_while(|arg| *arg != "--seeds").nth(1).map_or(Ok(0), |seeds| seeds.parse())?;
+    if let Ok(lesson) = Lesson::read(&files) {
+        print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));
+    }
+    let problems = check(&files, Effort { seeds, moments: 4 }).troubles;
+    problems.iter().for_each(|problem| println!("{problem}"));
+    Ok(if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn print_steps(lesson: &Lesson, has_events: bool) -> Result<(), String> {
+    let mut takes = Vec::new();
+    for (index, step) in lesson.steps.iter().enumerate() {
+        let direction = directed::of(step).ok_or("the lesson is not directed")?;
+        println!("==== {}", step.name);
+        directed::takes_up_to(lesson, index, &mut takes)?;
+        if let Some(play) = &direction.play {
+            let solution = play.knobs.iter().map(|knob| knob.solution.clone()).collect();
+            for values in [direction.starting_knobs(), solution] {
+                println!("== try {values:?}");
+                print_take(lesson, &Take::of_try(lesson, index, &values)?, has_events);
+            }
+        } else if let Some(take) = takes.last().filter(|take| take.step == index) {
+            print_take(lesson, take, has_events);
+        }
+    }
+    Ok(())
+}
+
+fn print_take(lesson: &Lesson, take: &Take, has_events: bool) {
+    print!("-- at {} ms\n{}", take.starts_at().as_ms(), take.plan.draw(lesson, &take.premise.progress, false));
+    for event in take.plan.events(&take.ending.progress).iter().filter(|_| has_events) {
+        let fields: Vec<String> = event.fields.iter().map(|(name, value)| format!("{name}: {value}")).collect();
+        println!("   {} {}{{{}}}", event.at.as_ms(), event.name, fields.join(", "));
+    }
+    print!("-- at {} ms\n{}", take.ends_at().as_ms(), take.plan.draw(lesson, &take.ending.progress, true));
+    let outcome = &take.outcome;
+    println!("holds: {:?}, target met: {}, figures: {:?}", outcome.holding, outcome.is_target_met, outcome.figures);
+}

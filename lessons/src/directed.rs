@@ -1,0 +1,196 @@
+//! Directed steps, in which the step decides what is drawn. The picture is a stack of rows, computed from the step's
+//! declaration and from the cluster's events up to the playback position.
+//!
+//! `raw` and `read` load the declaration, which is in this file. `take` simulates a step in advance, `plan` derives
+//! from its ending what to draw, and `draw` fills the rows of a `picture`. The page turns that into HTML.
+//!
+//! Only the page uses this module, so its names may change between releases.
+
+mod draw;
+pub mod picture;
+mod plan;
+pub(crate) mod raw;
+pub(crate) mod read;
+mod take;
+mod text;
+
+use lab_sim::goal::{Expr, Value};
+
+use self::picture::Tone;
+pub use self::{
+    plan::{Opening, Plan},
+    take::{Outcome, Take, takes_up_to},
+    text::{Captions, fields},
+};
+use crate::{Lesson, Step};
+
+/// The most columns that a step's subject may have. More do not fit on a phone.
+pub const MAX_COLUMNS: i64 = 8;
+
+/// What a step draws, and how the learner takes part.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Direction {
+    /// The rows, such as `log:orders-0`. Without any, the step keeps the previous step's picture.
+    pub(crate) subject: Vec<String>,
+    /// The `[row.NAME]` tables that the subject names.
+    pub(crate) rows: Vec<DeclaredRow>,
+    pub(crate) pins: Vec<String>,
+    pub(crate) stamp: Option<String>,
+    /// The first and last offset of the subject, if they are not those that the step's events name.
+    pub(crate) offsets: Option<Expr>,
+    /// The lines that lead to the step's premise before it is shown.
+    pub(crate) prepare: Vec<String>,
+    /// The lines that the learner starts.
+    pub(crate) lines: Vec<String>,
+    /// The row on which the step's button stands.
+    pub(crate) control: Option<String>,
+    pub(crate) callouts: Vec<Callout>,
+    /// A prediction's options, or a free step's replies.
+    pub(crate) options: Vec<(String, Option<Expr>)>,
+    pub play: Option<Play>,
+}
+
+/// A free step, in which each try is a new run of the lesson's scenario.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Play {
+    pub knobs: Vec<Knob>,
+    /// The statements to append to the scenario, with the knobs as placeholders.
+    pub(crate) setting: Option<String>,
+    pub(crate) target: Expr,
+    /// The values that the table of tries lists, by name.
+    pub figures: Vec<(String, Expr)>,
+}
+
+/// A control of a free step. Its name is a variable.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Knob {
+    pub name: String,
+    pub domain: Domain,
+    pub start: Value,
+    pub solution: Value,
+}
+
+/// The values that a knob can have.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Domain {
+    Range {
+        from: i64,
+        to: i64,
+        by: i64,
+    },
+    Choices(Vec<Value>),
+    /// A word that the learner types, such as a key.
+    Word,
+}
+
+/// A short text on a row, at the place and time of an event.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Callout {
+    pub name: String,
+    pub on: String,
+    /// The event, of which the first since the premise counts, or the last with `is_last`.
+    pub at: Option<Expr>,
+    pub is_last: bool,
+    pub offset: Option<Expr>,
+    /// A condition on the step's ending, without which the callout is left out.
+    pub when: Option<Expr>,
+    /// `Good` or `Bad` for a result.
+    pub tone: Tone,
+}
+
+/// A row that the lesson declares in a `[row.NAME]` table.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct DeclaredRow {
+    pub name: String,
+    pub kind: RowKind,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum RowKind {
+    Messages { left: String, right: String, hops: Vec<Hop> },
+    Cards(Vec<Card>),
+    Shelf { keys: Option<Expr>, values: Expr, bad: Option<Expr> },
+    Plot { value: Expr, below: Option<Expr> },
+    Bands(Vec<(String, Expr)>),
+}
+
+/// A message that is drawn for each event that matches `at`.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Hop {
+    pub name: String,
+    pub at: Expr,
+    pub heading: picture::Heading,
+    /// A condition on the event's fields under which the message does not arrive.
+    pub lost: Option<Expr>,
+    pub tone: Tone,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Card {
+    pub name: String,
+    pub part: String,
+    pub good: Option<Expr>,
+    pub bad: Option<Expr>,
+    /// The value and maximum of a bar.
+    pub gauge: Option<(Expr, Expr)>,
+}
+
+impl Direction {
+    /// Whether the step asks for a prediction before its lines run.
+    pub fn is_prediction(&self) -> bool {
+        !self.options.is_empty() && self.play.is_none()
+    }
+
+    /// Whether the step has a picture of its own.
+    pub fn has_subject(&self) -> bool {
+        !self.subject.is_empty()
+    }
+
+    /// Returns the values with which the knobs of a free step begin.
+    pub fn starting_knobs(&self) -> Vec<Value> {
+        self.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.start.clone()).collect()
+    }
+}
+
+impl Domain {
+    /// The most letters of a typed word. A longer one would not fit on a record.
+    pub const MAX_LETTERS: usize = 8;
+
+    /// Returns every value, or none for a typed word.
+    pub fn values(&self) -> Vec<Value> {
+        match self {
+            Self::Range { from, to, by } => (0..=(to - from) / by).map(|n| Value::Int(from + n * by)).collect(),
+            Self::Choices(values) => values.clone(),
+            Self::Word => Vec::new(),
+        }
+    }
+
+    /// Whether a knob may have this value. A word is put into script lines, so it may not contain their syntax.
+    pub fn contains(&self, value: &Value) -> bool {
+        match (self, value) {
+            (Self::Word, Value::Text(word)) => {
+                let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+                is_plain && (1..=Self::MAX_LETTERS).contains(&word.len())
+            }
+            _ => self.values().contains(value),
+        }
+    }
+}
+
+/// Returns the direction of `step`, if its lesson is directed.
+pub fn of(step: &Step) -> Option<&Direction> {
+    step.scene.as_ref()?.direction.as_deref()
+}
+
+pub fn is_directed(lesson: &Lesson) -> bool {
+    lesson.steps.first().and_then(of).is_some()
+}
+
+/// Returns the index of the step whose picture `step` shows. That is the step itself, or else the latest step with a
+/// subject on the learner's own cluster.
+pub fn pictured_step(lesson: &Lesson, step: usize) -> usize {
+    let is_drawn = |index: &usize| {
+        of(&lesson.steps[*index]).is_some_and(|it| it.has_subject() && (*index == step || it.play.is_none()))
+    };
+    (0..=step).rev().find(is_drawn).unwrap_or_default()
+}

@@ -1,0 +1,157 @@
+//! The rows that a lesson declares: messages, cards, shelves, plots and bands.
+
+use lab_sim::goal::{Expr, Value, occurrences};
+
+use super::{Context, log::shortened};
+use crate::directed::{
+    self, MAX_COLUMNS, RowKind, fields,
+    picture::{Band, Body, Card, Hop, Messages, Party, Period, Plot, Shelf, Tile, TileKind, Tone},
+    text::with_event,
+};
+
+/// Earlier messages are folded.
+const MAX_HOPS: usize = 4;
+
+/// Returns the expressions of a row that are sampled over time.
+pub(in crate::directed) fn series(row: &RowKind) -> Vec<&Expr> {
+    match row {
+        RowKind::Plot { value, .. } => vec![value],
+        RowKind::Bands(bands) => bands.iter().map(|(_, value)| value).collect(),
+        RowKind::Messages { .. } | RowKind::Cards(_) | RowKind::Shelf { .. } => Vec::new(),
+    }
+}
+
+impl Context<'_> {
+    pub(super) fn declared(&self, index: usize) -> (Party, Body) {
+        let row = &self.direction.rows[index];
+        let key = format!("row.{}", row.name);
+        let words = &self.lesson.words;
+        let mut party = Party {
+            part: format!("row:{}", row.name),
+            name: self.variables.fill(words.heading(&key)),
+            state: self.variables.fill_known_sentences(words.label(&key, "state").unwrap_or_default()),
+            tone: Tone::Plain,
+        };
+        let first_series = self.direction.rows[..index].iter().map(|row| series(&row.kind).len()).sum::<usize>();
+        let length_ms = self.plan.ends_at.ms_since(self.plan.opening.view.at);
+        let body = match &row.kind {
+            RowKind::Messages { left, right, hops } => {
+                party = self.side(left);
+                Body::Messages(self.messages(&key, self.side(right), hops))
+            }
+            RowKind::Cards(cards) => Body::Cards(cards.iter().map(|card| self.card(&key, card)).collect()),
+            RowKind::Shelf { keys, values, bad } => Body::Shelf(self.shelf(keys.as_ref(), values, bad.as_ref())),
+            RowKind::Plot { below, .. } => {
+                let points = self.samples(first_series).filter_map(|(ms, value)| Some((ms, value.as_int()?))).collect();
+                Body::Plot(Plot { points, length_ms, below: below.as_ref().and_then(|it| self.value(it).as_int()) })
+            }
+            RowKind::Bands(bands) => {
+                let band = |(at, (name, _)): (usize, &(String, Expr))| Band {
+                    name: self.plan.opening.variables.fill(words.label(&key, name).unwrap_or_default()),
+                    length_ms,
+                    periods: self.periods(first_series + at, words.label(&key, "none").unwrap_or("None")),
+                };
+                Body::Bands(bands.iter().enumerate().map(band).collect())
+            }
+        };
+        (party, body)
+    }
+
+    fn side(&self, part: &str) -> Party {
+        let part = self.plan.opening.variables.fill(part);
+        let mut party = self.party(&part);
+        self.rename(&mut party, &part);
+        party
+    }
+
+    fn messages(&self, key: &str, other: Party, declared: &[directed::Hop]) -> Messages {
+        // The patterns name the parties of the premise, also if a variable has changed since.
+        let premise = &self.plan.opening.variables;
+        let evidence = &self.progress.evidence;
+        let mut events = Vec::new();
+        for (index, hop) in declared.iter().enumerate() {
+            let matching = occurrences(&hop.at, &premise.scope(evidence)).unwrap_or_default();
+            events.extend(matching.into_iter().filter(|it| it.event >= self.plan.opening.since).map(|it| (it, index)));
+        }
+        events.sort_unstable_by_key(|(event, index)| (event.event, *index));
+        let folded = events.len().saturating_sub(MAX_HOPS);
+        let hops = events[folded..].iter().map(|(event, index)| {
+            let hop = &declared[*index];
+            let variables = with_event(&self.variables, event);
+            let texts = fields(self.lesson.words.label(key, &hop.name).unwrap_or_default());
+            Hop {
+                at: event.at,
+                heading: hop.heading,
+                texts: [0, 1, 2].map(|at| variables.fill(texts.get(at).unwrap_or(&""))),
+                is_lost: hop.lost.as_ref().is_some_and(|lost| variables.holds(lost, evidence)),
+                tone: hop.tone,
+            }
+        });
+        Messages { other, folded, hops: hops.collect() }
+    }
+
+    /// Draws a card from its line `- NAME: Title | State | State when good | State when bad`.
+    fn card(&self, key: &str, card: &directed::Card) -> Card {
+        let texts = fields(self.lesson.words.label(key, &card.name).unwrap_or_default());
+        let holds = |condition: &Option<Expr>| condition.as_ref().is_some_and(|it| self.value(it).is_true());
+        let (at, tone) = match () {
+            () if holds(&card.bad) => (3, Tone::Bad),
+            () if holds(&card.good) => (2, Tone::Good),
+            () => (1, Tone::Plain),
+        };
+        let state = texts.get(at).filter(|text| !text.is_empty()).or(texts.get(1)).unwrap_or(&"");
+        let mut party = self.party(&self.plan.opening.variables.fill(&card.part));
+        party.name = self.plan.opening.variables.fill(texts[0]);
+        if party.tone == Tone::Plain || tone != Tone::Plain {
+            party.state = self.variables.fill_known_sentences(state);
+        }
+        if party.tone == Tone::Plain {
+            party.tone = tone;
+        }
+        let share = |(value, max): &(Expr, Expr)| {
+            let value = self.value(value).as_int().unwrap_or_default();
+            value.saturating_mul(100).checked_div(self.value(max).as_int().unwrap_or_default()).unwrap_or_default()
+        };
+        Card { name: card.name.clone(), party, gauge: card.gauge.as_ref().map(|gauge| share(gauge).clamp(0, 100)) }
+    }
+
+    fn shelf(&self, keys: Option<&Expr>, values: &Expr, bad: Option<&Expr>) -> Shelf {
+        let [keys, values, bad] = [keys, Some(values), bad].map(|list| match list.map(|it| self.value(it)) {
+            Some(Value::List(items)) => items,
+            _ => Vec::new(),
+        });
+        let tile = |(at, value): (usize, &Value)| Tile {
+            offset: at as i64,
+            key: keys.get(at).filter(|key| !key.is_none()).map(ToString::to_string),
+            value: if value.is_none() { "…".into() } else { shortened(&value.to_string()) },
+            kind: match () {
+                () if bad.get(at).is_some_and(Value::is_true) => TileKind::Wrong,
+                () if value.is_none() => TileKind::Open,
+                () => TileKind::Record,
+            },
+        };
+        let folded = values.len().saturating_sub(MAX_COLUMNS as usize);
+        Shelf { folded, tiles: values.iter().enumerate().skip(folded).map(tile).collect() }
+    }
+
+    /// Returns the samples of one series up to the playback position, with the milliseconds since the premise.
+    fn samples(&self, series: usize) -> impl Iterator<Item = (u64, &Value)> {
+        let opening = &self.plan.opening;
+        let past = opening.samples.iter().take_while(|(at, _)| *at <= self.view.at);
+        past.map(move |(at, values)| (at.ms_since(opening.view.at), &values[series]))
+    }
+
+    fn periods(&self, series: usize, none: &str) -> Vec<Period> {
+        let mut periods: Vec<Period> = Vec::new();
+        for (ms, value) in self.samples(series) {
+            let text = if value.is_none() { none.to_owned() } else { value.to_string() };
+            if let Some(last) = periods.last_mut() {
+                last.to_ms = ms;
+            }
+            if periods.last().is_none_or(|last| last.text != text) {
+                periods.push(Period { from_ms: ms, to_ms: ms, text, is_gap: value.is_none() });
+            }
+        }
+        periods
+    }
+}

@@ -1,0 +1,186 @@
+//! A partition's log or one replica of it: the records, the offsets that matter, and a field under each record.
+
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, InTransaction, RecordView, ReplicaView};
+use lab_sim::goal::committed_offset;
+
+use super::{Context, is_about, leader_log};
+use crate::directed::{
+    picture::{Axis, Body, Log, Note, Party, Pin, Stamp, Tile, TileKind, Tone},
+    plan::Source,
+};
+
+/// A longer value is cut.
+const MAX_LETTERS: usize = 12;
+
+impl Context<'_> {
+    pub(super) fn log(&self, index: usize, partition: &TopicPartition, axis: Axis, notes: &[Note]) -> (Party, Body) {
+        let rows = &self.plan.rows;
+        let broker = if let Source::Replica(broker) = rows[index].source { Some(broker) } else { None };
+        let log_in = |view| match broker {
+            Some(broker) => ClusterView::replica(view, broker, partition),
+            None => leader_log(view, partition),
+        };
+        let now = log_in(self.view);
+        let before = log_in(&self.plan.opening.view);
+        let is_replica_at = |at: Option<usize>| {
+            broker.is_some() && at.and_then(|at| rows.get(at)).is_some_and(|it| matches!(it.source, Source::Replica(_)))
+        };
+        let shares_columns = rows.get(index + 1).is_some_and(|next| {
+            let has_same_start = next.columns.as_ref().is_some_and(|(_, it)| it.first == 0 && axis.first == 0);
+            next.source == Source::Log
+                && has_same_start
+                && next.columns.as_ref().is_some_and(|it| it.0.topic == partition.topic)
+        });
+        let tile = |offset: i64| {
+            let is_named = notes.iter().any(|note| note.is_due && note.offset == Some(offset));
+            let empty = Tile { offset, key: None, value: self.word("empty", "Nothing"), kind: TileKind::Empty };
+            now.and_then(|now| tile(now, before, offset)).or(is_named.then_some(empty))
+        };
+        let log = Log {
+            start_offset: now.map_or(0, |log| log.log_start_offset),
+            end_offset: now.map_or(0, |log| log.log_end_offset),
+            tiles: (axis.first..axis.end).filter_map(tile).collect(),
+            pins: self.direction.pins.iter().filter_map(|pin| self.pin(pin, partition)).collect(),
+            stamps: now.map(|log| self.stamps(log, axis)).unwrap_or_default(),
+            has_flags: !is_replica_at(index.checked_sub(1)),
+            has_offsets: !is_replica_at(Some(index + 1)) && !shares_columns,
+        };
+        let party = match broker {
+            Some(broker) => self.replica(broker, partition),
+            None => Party {
+                part: format!("partition:{partition}"),
+                name: partition.to_string(),
+                state: String::new(),
+                tone: if now.is_some() { Tone::Plain } else { Tone::Absent },
+            },
+        };
+        (party, Body::Log(log))
+    }
+
+    fn replica(&self, broker: NodeId, partition: &TopicPartition) -> Party {
+        let party = self.party(&format!("broker:{broker}"));
+        let described = |view: &ClusterView| view.headline().into_iter().find(|it| it.partition.name == *partition);
+        let Some(now) = described(self.view).filter(|_| party.state.is_empty()) else { return party };
+        let has_led = described(&self.plan.opening.view).is_none_or(|it| it.partition.leader == broker.0);
+        let (state, tone) = match now.partition.leader == broker.0 {
+            true if has_led => ("Leader", Tone::Leader),
+            true => ("New leader", Tone::NewLeader),
+            false if now.partition.isr.contains(&broker) => ("Follower", Tone::Plain),
+            false => ("Out of sync", Tone::Bad),
+        };
+        Party { state: state.into(), tone, ..party }
+    }
+
+    /// Returns the pin that `text` declares, such as `committed:billing`, or `was:committed:billing` for its place at
+    /// the premise. That one is drawn only once the pin has moved.
+    fn pin(&self, text: &str, partition: &TopicPartition) -> Option<Pin> {
+        let text = self.plan.opening.variables.fill(text);
+        let is_past = text.starts_with("was:");
+        let declared = text.trim_start_matches("was:");
+        let (kind, name) = declared.split_once(':').unwrap_or((declared, ""));
+        let offset_in = |view: &ClusterView| match kind {
+            "committed" => committed_offset(view, name, partition),
+            "position" => {
+                let consumer =
+                    view.consumers().find(|it| it.name == name && it.process != super::ProcessState::Down)?;
+                consumer.positions.iter().find(|it| it.name == *partition).map(|it| it.position).filter(|it| *it >= 0)
+            }
+            "high-watermark" => Some(leader_log(view, partition)?.high_watermark),
+            "last-stable-offset" => Some(leader_log(view, partition)?.last_stable_offset),
+            "log-start" => Some(leader_log(view, partition)?.log_start_offset),
+            _ => Some(leader_log(view, partition)?.log_end_offset),
+        };
+        let (part, default) = match kind {
+            "committed" => ("committed-offset", "Committed"),
+            "position" => ("position", "Position"),
+            "high-watermark" => ("high-watermark", "High watermark"),
+            "last-stable-offset" => ("last-stable-offset", "Last stable offset"),
+            "log-start" => ("log-start", "Log start"),
+            _ => ("log-end", "Log end"),
+        };
+        let now = offset_in(self.view);
+        let offset = if is_past { offset_in(&self.plan.opening.view).filter(|was| Some(*was) != now)? } else { now? };
+        let own = self.captions.named("pin", &text, &self.plan.opening.variables).map(|fields| fields.concat());
+        let name = own.unwrap_or_else(|| if is_past { format!("{default} was") } else { default.into() });
+        Some(Pin { part, offset, text: format!("{name} {offset}"), is_past })
+    }
+
+    fn stamps(&self, log: &ReplicaView, axis: Axis) -> Vec<Stamp> {
+        let Some(kind) = self.direction.stamp.as_deref() else { return Vec::new() };
+        let mut stamps: Vec<Stamp> = match kind {
+            "batch" => {
+                let appends = self.progress.evidence.facts().iter().filter(|it| it.name == "Appended");
+                let appends = appends.filter(|it| it.field("leader").is_true() && is_about(it, &log.name));
+                let ends = appends.filter_map(|it| Some((it.field("offset").as_int()?, it.field("last").as_int()?)));
+                let text = |count: i64| if count == 1 { "Batch".to_owned() } else { format!("Batch of {count}") };
+                ends.map(|(first, last)| Stamp { first, last, text: text(last - first + 1) }).collect()
+            }
+            "segment" => {
+                let segment = |(at, first): (usize, &i64)| match log.segments.get(at + 1) {
+                    Some(next) => Stamp { first: *first, last: next - 1, text: "Closed".into() },
+                    None => Stamp { first: *first, last: (log.log_end_offset - 1).max(*first), text: "Active".into() },
+                };
+                log.segments.iter().enumerate().map(segment).collect()
+            }
+            _ => {
+                let stamp = |it: &RecordView| Some(Stamp { first: it.offset, last: it.offset, text: field(it, kind)? });
+                log.tail.iter().filter_map(stamp).collect()
+            }
+        };
+        stamps.retain(|stamp| stamp.last >= axis.first && stamp.first < axis.end);
+        stamps
+    }
+}
+
+/// Returns the text of the stamp `kind` for one record.
+fn field(record: &RecordView, kind: &str) -> Option<String> {
+    match (kind, record.transaction) {
+        ("producer", _) if record.producer_id < 0 => Some("No ID".into()),
+        ("producer", _) => Some(format!("ID {}", record.producer_id)),
+        ("epoch", _) => Some(format!("Epoch {}", record.epoch)),
+        ("transaction", InTransaction::Open) => Some("Open".into()),
+        ("transaction", InTransaction::Committed) => Some("Done".into()),
+        ("transaction", InTransaction::Aborted) => Some("Aborted".into()),
+        _ => {
+            let header = kind.strip_prefix("header:")?;
+            record.headers.iter().find(|(name, _)| name == header).map(|(_, value)| value.clone())
+        }
+    }
+}
+
+/// Returns what the log `now` has at `offset`. A removed record keeps the key that it had in `before`.
+fn tile(now: &ReplicaView, before: Option<&ReplicaView>, offset: i64) -> Option<Tile> {
+    let is_here = |record: &&RecordView| record.offset == offset;
+    let Some(record) = now.tail.iter().find(is_here).filter(|_| offset >= now.log_start_offset) else {
+        let truncated = now.cut.iter().rfind(is_here).filter(|_| offset >= now.log_end_offset);
+        let is_cleaned = now.cleaned_to.is_some_and(|cleaned_to| offset < cleaned_to);
+        let why = match () {
+            () if truncated.is_some() => "Cut",
+            () if offset < now.log_start_offset => "Deleted",
+            () if is_cleaned && offset < now.log_end_offset => "Removed",
+            () => return None,
+        };
+        let key = truncated.or_else(|| before?.tail.iter().find(is_here)).and_then(|record| record.key.clone());
+        return Some(Tile { offset, key, value: why.into(), kind: TileKind::Removed });
+    };
+    let (value, kind) = match record.transaction {
+        InTransaction::CommitMarker => ("Commit", TileKind::Marker),
+        InTransaction::AbortMarker => ("Abort", TileKind::Marker),
+        InTransaction::Open => (record.value.as_str(), TileKind::Open),
+        InTransaction::Aborted => (record.value.as_str(), TileKind::Aborted),
+        _ if record.tombstone => ("null", TileKind::Tombstone),
+        InTransaction::None | InTransaction::Committed => (record.value.as_str(), TileKind::Record),
+    };
+    let key = record.key.clone().filter(|_| kind != TileKind::Marker);
+    Some(Tile { offset, key, value: shortened(value), kind })
+}
+
+/// Returns `value` without the padding that gives a generated record its size, and cut to fit a tile.
+pub(super) fn shortened(value: &str) -> String {
+    let value = value.split("xxxx").next().unwrap_or_default().trim_end_matches(['.', ' ']);
+    match value.char_indices().nth(MAX_LETTERS) {
+        Some(_) => value.chars().take(MAX_LETTERS - 1).chain(['…']).collect(),
+        None => value.to_owned(),
+    }
+}

@@ -1,0 +1,348 @@
+//! A step's picture at one moment: everything that the page draws, without sizes or coordinates.
+
+use std::fmt;
+
+use lab_runtime::seam::Time;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Picture {
+    pub rows: Vec<Row>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Row {
+    /// The name by which callouts and controls refer to the row, such as `lane:A`.
+    pub id: String,
+    pub party: Party,
+    /// The offsets of the row's columns, if it is about records.
+    pub axis: Option<Axis>,
+    pub body: Body,
+    pub notes: Vec<Note>,
+}
+
+/// The offsets that have a column. Those before `subject` are context, which a narrow screen may fold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Axis {
+    pub first: i64,
+    pub subject: i64,
+    pub end: i64,
+}
+
+/// A part of the cluster, with one line on its state.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Party {
+    /// The name by which the text links to it, such as `broker:1`.
+    pub part: String,
+    pub name: String,
+    pub state: String,
+    pub tone: Tone,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Tone {
+    #[default]
+    Plain,
+    Good,
+    Bad,
+    Leader,
+    /// A broker that has become the leader during the step.
+    NewLeader,
+    Down,
+    /// Something that does not exist or run yet.
+    Absent,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Body {
+    Log(Log),
+    Lane(Lane),
+    Tally(Vec<Count>),
+    Messages(Messages),
+    Group(Group),
+    Cards(Vec<Card>),
+    Shelf(Shelf),
+    Plot(Plot),
+    Bands(Vec<Band>),
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Log {
+    pub start_offset: i64,
+    pub end_offset: i64,
+    pub tiles: Vec<Tile>,
+    pub pins: Vec<Pin>,
+    pub stamps: Vec<Stamp>,
+    /// Whether the row names its pins. Of several replicas, the first does.
+    pub has_flags: bool,
+    /// Whether the row numbers its columns. Of several rows with the same columns, the last does.
+    pub has_offsets: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Tile {
+    pub offset: i64,
+    pub key: Option<String>,
+    pub value: String,
+    pub kind: TileKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TileKind {
+    Record,
+    Tombstone,
+    Marker,
+    /// A record of a transaction that has not ended.
+    Open,
+    Aborted,
+    /// A record that the log no longer has.
+    Removed,
+    /// An offset at which nothing was written.
+    Empty,
+    /// An item of a shelf that should not be there.
+    Wrong,
+}
+
+/// An offset that matters, drawn as a line before that offset's column.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Pin {
+    pub part: &'static str,
+    pub offset: i64,
+    pub text: String,
+    /// Whether this is where the pin was at the step's premise.
+    pub is_past: bool,
+}
+
+/// A text under the records from `first` to `last`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Stamp {
+    pub first: i64,
+    pub last: i64,
+    pub text: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Lane {
+    pub deeds: Vec<Deed>,
+    pub jump: Option<Jump>,
+}
+
+/// What a client did with one record.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Deed {
+    pub offset: i64,
+    pub key: Option<String>,
+    pub kind: DeedKind,
+    pub text: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeedKind {
+    Done,
+    /// Done, although the group had done it before.
+    Again,
+    Busy,
+    /// Received, but not processed.
+    Held,
+    Failed,
+    /// Deliberately not processed.
+    Passed,
+    Crash,
+    /// Still to be predicted.
+    Unknown,
+}
+
+/// The way from the record at which a client crashed to the offset at which the next lane resumed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Jump {
+    pub from: i64,
+    pub to: i64,
+}
+
+/// The number of times that a group has processed a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Count {
+    pub offset: i64,
+    pub times: usize,
+    /// Whether the record was processed more than once, or committed without being processed.
+    pub is_wrong: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Messages {
+    /// The party on the right. The row's own is on the left.
+    pub other: Party,
+    /// The number of earlier messages that are not drawn.
+    pub folded: usize,
+    pub hops: Vec<Hop>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Hop {
+    pub at: Time,
+    pub heading: Heading,
+    /// What the left party did, the message, and what the right party did.
+    pub texts: [String; 3],
+    pub is_lost: bool,
+    pub tone: Tone,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Heading {
+    Right,
+    Left,
+    /// Something that a party did without a message.
+    Nowhere,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Group {
+    pub topic: String,
+    pub queues: Vec<Queue>,
+    /// The members that have no partition, and those that have stopped during the step.
+    pub others: Vec<Party>,
+}
+
+/// A partition, with the consumer that reads it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Queue {
+    pub name: String,
+    pub exists: bool,
+    /// The group's lag, if the row shows it.
+    pub lag: Option<i64>,
+    pub reader: Party,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Card {
+    pub name: String,
+    pub party: Party,
+    /// The filled share of a bar, in percent.
+    pub gauge: Option<i64>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Shelf {
+    pub folded: usize,
+    pub tiles: Vec<Tile>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Plot {
+    /// The samples so far, as milliseconds since the premise and a value.
+    pub points: Vec<(u64, i64)>,
+    pub length_ms: u64,
+    /// The value below which the target is met.
+    pub below: Option<i64>,
+}
+
+/// A value over time, such as a partition's owner.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Band {
+    pub name: String,
+    pub length_ms: u64,
+    pub periods: Vec<Period>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Period {
+    pub from_ms: u64,
+    pub to_ms: u64,
+    pub text: String,
+    /// Whether the band had no value.
+    pub is_gap: bool,
+}
+
+/// A callout, with its place on its row.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Note {
+    /// Its position in the order of time, from 1. A note on the premise has none, and goes when the step starts.
+    pub number: Option<usize>,
+    pub text: String,
+    pub tone: Tone,
+    pub at: Time,
+    pub offset: Option<i64>,
+    /// The card that it points to.
+    pub item: Option<String>,
+    /// Whether it is shown now. Otherwise it only reserves its space.
+    pub is_due: bool,
+}
+
+impl fmt::Display for Party {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.state.is_empty() { f.write_str(&self.name) } else { write!(f, "{} ({})", self.name, self.state) }
+    }
+}
+
+impl fmt::Display for Tile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let remark = match self.kind {
+            TileKind::Open => ", in an open transaction",
+            TileKind::Aborted => ", aborted",
+            TileKind::Tombstone => ", a tombstone",
+            TileKind::Marker => " marker",
+            _ => "",
+        };
+        let key = self.key.as_ref().map(|key| format!("key {key}, ")).unwrap_or_default();
+        let has_value =
+            matches!(self.kind, TileKind::Record | TileKind::Open | TileKind::Aborted | TileKind::Tombstone);
+        write!(f, "{key}{}{}{remark}", if has_value { "value " } else { "" }, self.value)
+    }
+}
+
+impl Row {
+    /// Describes the row's marks, one in each string.
+    pub fn marks(&self) -> Vec<String> {
+        match &self.body {
+            Body::Log(log) => {
+                let tiles = log.tiles.iter().map(|tile| format!("Offset {}: {tile}", tile.offset));
+                let pins = log.pins.iter().filter(|_| log.has_flags).map(|pin| pin.text.clone());
+                let stamps = log.stamps.iter().map(|it| format!("Offsets {} to {}: {}", it.first, it.last, it.text));
+                tiles.chain(pins).chain(stamps).collect()
+            }
+            Body::Lane(lane) => {
+                lane.deeds.iter().map(|deed| format!("Offset {}: {}", deed.offset, deed.text)).collect()
+            }
+            Body::Tally(counts) => counts.iter().map(|it| format!("Offset {}: {}×", it.offset, it.times)).collect(),
+            Body::Messages(messages) => {
+                let hop = |hop: &Hop| format!("{}{}", hop.texts.join(" | "), if hop.is_lost { " (lost)" } else { "" });
+                let heading = format!("With {}, after {} earlier messages", messages.other, messages.folded);
+                [heading].into_iter().chain(messages.hops.iter().map(hop)).collect()
+            }
+            Body::Group(group) => {
+                let lag = |queue: &Queue| queue.lag.map(|lag| format!(", lag {lag}")).unwrap_or_default();
+                let queues = group.queues.iter().map(|it| format!("{}{}: {}", it.name, lag(it), it.reader));
+                queues.chain(group.others.iter().map(ToString::to_string)).collect()
+            }
+            Body::Cards(cards) => cards.iter().map(|card| card.party.to_string()).collect(),
+            Body::Shelf(shelf) => shelf.tiles.iter().map(ToString::to_string).collect(),
+            Body::Plot(plot) => {
+                let values = || plot.points.iter().map(|(_, value)| *value);
+                let ends = values().next().zip(values().next_back());
+                let highest = values().max().unwrap_or_default();
+                ends.iter().map(|(first, last)| format!("From {first} to {last}, at most {highest}")).collect()
+            }
+            Body::Bands(bands) => {
+                let period = |it: &Period| format!("{} for {}", it.text, duration(it.to_ms - it.from_ms));
+                let periods = |band: &Band| band.periods.iter().map(period).collect::<Vec<_>>().join(", ");
+                bands.iter().map(|band| format!("{}: {}", band.name, periods(band))).collect()
+            }
+        }
+    }
+}
+
+impl fmt::Display for Picture {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for row in &self.rows {
+            writeln!(f, "{}: {}", row.party, row.marks().join("; "))?;
+            for note in row.notes.iter().filter(|note| note.is_due) {
+                writeln!(f, "  {}. {}", note.number.unwrap_or_default(), note.text)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Formats a duration, such as `250 ms` or `1.5 s`.
+pub fn duration(ms: u64) -> String {
+    crate::what_if::duration_text(ms.try_into().unwrap_or(i64::MAX))
+}

@@ -1,0 +1,332 @@
+//! Decides what a step draws, from its premise and its ending. Rows, columns and callouts therefore keep their places
+//! while the step plays.
+
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{seam::Time, view::ClusterView};
+use lab_sim::goal::{Fact, Value, occurrences};
+
+use super::{
+    Callout, Captions, Direction, MAX_COLUMNS, RowKind, draw, of,
+    picture::{Axis, Body, Note, Picture, Tone},
+    text::with_event,
+};
+use crate::{Lesson, Progress, Variables};
+
+/// Earlier records are added as context up to this number of columns.
+const CONTEXT_COLUMNS: i64 = 6;
+/// The most changes of the picture that get their own share of the playing time.
+const MAX_BEATS: usize = 28;
+/// The events that change a row about records.
+const RECORD_EVENTS: [&str; 5] = ["Appended", "Delivered", "Processed", "Failed", "Dropped"];
+/// The other events that change most pictures.
+const OTHER_EVENTS: [&str; 9] = [
+    "HwAdvance",
+    "OffsetCommitted",
+    "LeaderElected",
+    "Assigned",
+    "Revoked",
+    "Killed",
+    "LogCleaned",
+    "LogTruncated",
+    "Inserted",
+];
+
+/// What is known at a step's premise, and the samples taken since.
+#[derive(Clone, Debug)]
+pub struct Opening {
+    pub step: usize,
+    pub variables: Variables,
+    pub(super) view: ClusterView,
+    /// The number of the first event that belongs to the step.
+    pub(super) since: u64,
+    /// At each time, the values of the step's plots and bands in their order.
+    pub(super) samples: Vec<(Time, Vec<Value>)>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Plan {
+    pub opening: Opening,
+    pub ends_at: Time,
+    pub(super) rows: Vec<PlannedRow>,
+    /// The mistakes in the step's declaration that only a run can show.
+    pub problems: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct PlannedRow {
+    pub id: String,
+    pub source: Source,
+    /// The partition of the row's columns, and their offsets.
+    pub columns: Option<(TopicPartition, Axis)>,
+    pub notes: Vec<Note>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Source {
+    /// The log of the partition's leader.
+    Log,
+    Replica(NodeId),
+    /// A consumer, in all its runs or only in the one with this number.
+    Lane {
+        reader: String,
+        run: Option<usize>,
+    },
+    Tally {
+        group: String,
+    },
+    Group {
+        group: String,
+        topic: String,
+        partitions: usize,
+        has_lag: bool,
+    },
+    /// The row with this index in the step's `rows`.
+    Declared(usize),
+}
+
+impl Opening {
+    /// Begins the step that `progress` is at.
+    pub fn at(lesson: &Lesson, progress: &Progress) -> Self {
+        Self {
+            step: progress.step,
+            variables: progress.variables(lesson),
+            view: progress.evidence.view().clone(),
+            since: progress.evidence.seen(),
+            samples: Vec::new(),
+        }
+    }
+
+    pub(super) fn direction<'a>(&self, lesson: &'a Lesson) -> &'a Direction {
+        of(&lesson.steps[self.step]).expect("only a directed step is opened")
+    }
+
+    pub(super) fn needs_samples(&self, lesson: &Lesson) -> bool {
+        self.direction(lesson).rows.iter().any(|row| matches!(row.kind, RowKind::Plot { .. } | RowKind::Bands(_)))
+    }
+
+    /// Records the present values of the step's plots and bands.
+    pub fn sample(&mut self, lesson: &Lesson, progress: &Progress) {
+        if !self.needs_samples(lesson) {
+            return;
+        }
+        let variables = progress.variables(lesson);
+        let scope = variables.scope(&progress.evidence);
+        let series = self.direction(lesson).rows.iter().flat_map(|row| draw::series(&row.kind));
+        let values = series.map(|value| value.eval(&scope).unwrap_or_default()).collect();
+        self.samples.push((progress.evidence.view().at, values));
+    }
+}
+
+impl Plan {
+    /// Plans the step that began with `opening` and has reached `ending`.
+    pub fn new(lesson: &Lesson, opening: Opening, ending: &Progress) -> Self {
+        let direction = opening.direction(lesson);
+        let view = ending.evidence.view();
+        let mut plan = Self { opening, ends_at: view.at, rows: Vec::new(), problems: Vec::new() };
+        for row in &direction.subject {
+            let row = plan.opening.variables.fill(row);
+            if plan.add_rows(&row, direction, view).is_none() {
+                plan.problems
+                    .push(format!("the row {row} names something that does not exist, or has no log above it"));
+            }
+        }
+        for callout in &direction.callouts {
+            if let Err(problem) = plan.add_note(lesson, callout, ending) {
+                plan.problems.push(format!("the callout {} {problem}", callout.name));
+            }
+        }
+        plan.number_notes();
+        plan.choose_columns(lesson, ending);
+        plan
+    }
+
+    /// Draws the picture as of `progress`. Until the step `has_started`, it has the notes on the premise.
+    pub fn draw(&self, lesson: &Lesson, progress: &Progress, has_started: bool) -> Picture {
+        draw::picture(lesson, self, progress, has_started)
+    }
+
+    /// Returns the ID of the row that has the step's button.
+    pub fn control(&self, lesson: &Lesson) -> Option<String> {
+        Some(self.opening.variables.fill(self.opening.direction(lesson).control.as_ref()?))
+    }
+
+    /// Returns the step's own events up to `progress`.
+    pub fn events<'a>(&self, progress: &'a Progress) -> &'a [Fact] {
+        let facts = progress.evidence.facts();
+        &facts[facts.partition_point(|fact| fact.event < self.opening.since)..]
+    }
+
+    fn add_rows(&mut self, text: &str, direction: &Direction, view: &ClusterView) -> Option<()> {
+        let (kind, name) = text.split_once(':').unwrap_or((text, ""));
+        let headlines = view.headline();
+        let partitions = || headlines.iter().map(|headline| &headline.partition);
+        let above = self.rows.iter().rev().find_map(|row| row.columns.clone()).map(|(partition, _)| partition);
+        let mut add = |id: String, source: Source, partition: Option<TopicPartition>| {
+            let columns = partition.map(|partition| (partition, Axis { first: 0, subject: 0, end: 0 }));
+            self.rows.push(PlannedRow { id, source, columns, notes: Vec::new() });
+        };
+        match kind {
+            "log" => {
+                let partition = partitions().find(|it| it.name.to_string() == name)?;
+                add(text.into(), Source::Log, Some(partition.name.clone()));
+            }
+            "partitions" => {
+                partitions().find(|it| it.name.topic == name)?;
+                for partition in partitions().filter(|it| it.name.topic == name) {
+                    add(format!("log:{}", partition.name), Source::Log, Some(partition.name.clone()));
+                }
+            }
+            "replicas" => {
+                let partition = partitions().find(|it| it.name.to_string() == name)?;
+                let mut brokers = partition.replicas.clone();
+                brokers.sort_unstable();
+                for broker in brokers {
+                    add(format!("broker:{broker}"), Source::Replica(broker), Some(partition.name.clone()));
+                }
+            }
+            "lane" => {
+                let (reader, run) = name.split_once('#').map_or((name, None), |(name, run)| (name, run.parse().ok()));
+                add(text.into(), Source::Lane { reader: reader.into(), run }, Some(above?));
+            }
+            "tally" => add(text.into(), Source::Tally { group: name.into() }, Some(above?)),
+            "group" | "piles" => {
+                let (group, topic) = name.split_once('@')?;
+                let partitions = partitions().filter(|it| it.name.topic == topic).count();
+                let has_lag = kind == "piles";
+                add(text.into(), Source::Group { group: group.into(), topic: topic.into(), partitions, has_lag }, None);
+            }
+            _ => add(text.into(), Source::Declared(direction.rows.iter().position(|row| row.name == text)?), None),
+        }
+        Some(())
+    }
+
+    fn add_note(&mut self, lesson: &Lesson, callout: &Callout, ending: &Progress) -> Result<(), String> {
+        let evidence = &ending.evidence;
+        let is_on_premise = callout.at.is_none() && callout.tone == Tone::Plain;
+        let mut variables = if is_on_premise { self.opening.variables.clone() } else { ending.variables(lesson) };
+        if callout.when.as_ref().is_some_and(|when| !variables.holds(when, evidence)) {
+            return Ok(());
+        }
+        let mut at = self.ends_at;
+        let mut offset = None;
+        if let Some(pattern) = &callout.at {
+            let events = occurrences(pattern, &variables.scope(evidence)).map_err(|error| error.to_string())?;
+            let mut events = events.into_iter().filter(|event| event.event >= self.opening.since);
+            let event = if callout.is_last { events.next_back() } else { events.next() };
+            let event = event.ok_or("has no event: add `when`, or correct `at`")?;
+            variables = with_event(&variables, event);
+            at = event.at.max(self.opening.view.at);
+            offset = event.field("offset").as_int();
+        }
+        if let Some(expr) = &callout.offset {
+            offset = expr.eval(&variables.scope(evidence)).map_err(|error| error.to_string())?.as_int();
+        }
+        let text = Captions::of(lesson, self.opening.step).first("callout", &callout.name);
+        if !variables.knows(text) {
+            return Err("has a placeholder without a value".into());
+        }
+        let on = variables.fill(&callout.on);
+        let (id, item) = on.split_once('/').map_or((on.as_str(), None), |(id, item)| (id, Some(item.to_owned())));
+        let row = self.rows.iter_mut().find(|row| row.id == id).ok_or(format!("is on {id}, which is not drawn"))?;
+        let number = (!is_on_premise).then_some(0);
+        let offset = offset.filter(|_| row.columns.is_some());
+        row.notes.push(Note {
+            number,
+            text: variables.fill(text),
+            tone: callout.tone,
+            at,
+            offset,
+            item,
+            is_due: false,
+        });
+        Ok(())
+    }
+
+    /// Numbers the notes by time. At the same time, evidence precedes a result.
+    fn number_notes(&mut self) {
+        let notes = self.rows.iter_mut().flat_map(|row| &mut row.notes);
+        let mut notes: Vec<&mut Note> = notes.filter(|note| note.number.is_some()).collect();
+        notes.sort_by_key(|note| (note.at, note.tone != Tone::Plain));
+        for (index, note) in notes.into_iter().enumerate() {
+            note.number = Some(index + 1);
+        }
+        for row in &mut self.rows {
+            row.notes.sort_unstable_by_key(|note| note.number);
+        }
+    }
+
+    fn choose_columns(&mut self, lesson: &Lesson, ending: &Progress) {
+        let variables = ending.variables(lesson);
+        let declared = self.opening.direction(lesson).offsets.as_ref();
+        let declared = declared.and_then(|offsets| match offsets.eval(&variables.scope(&ending.evidence)).ok()? {
+            Value::List(ends) => Some((ends.first()?.as_int()?, ends.last()?.as_int()?)),
+            _ => None,
+        });
+        let partitions: Vec<_> = self.rows.iter().filter_map(|row| Some(row.columns.clone()?.0)).collect();
+        let mut axes = Vec::new();
+        for (index, partition) in partitions.iter().enumerate() {
+            let declared = declared.filter(|_| partition.topic == partitions[0].topic);
+            let (first, last) = declared.unwrap_or_else(|| self.touched(partition, ending));
+            if last - first >= MAX_COLUMNS && !partitions[..index].contains(partition) {
+                let cure = format!("at most {MAX_COLUMNS} fit, so choose them with `offsets`");
+                self.problems.push(format!("the subject has the offsets {first} to {last} of {partition}: {cure}"));
+            }
+            let end = (last + 1).clamp(first, first + MAX_COLUMNS);
+            let context = if declared.is_some() { first } else { (end - CONTEXT_COLUMNS).clamp(0, first.max(0)) };
+            axes.push(Axis { first: context, subject: first, end });
+        }
+        for ((_, axis), chosen) in self.rows.iter_mut().filter_map(|row| row.columns.as_mut()).zip(axes) {
+            *axis = chosen;
+        }
+    }
+
+    /// Returns the first and last offset of `partition` that the step's events or callouts name, or else those of its
+    /// newest records.
+    fn touched(&self, partition: &TopicPartition, ending: &Progress) -> (i64, i64) {
+        let events = self.events(ending).iter().filter(|it| RECORD_EVENTS.contains(&it.name));
+        let events = events.filter(|event| draw::is_about(event, partition));
+        let mut offsets: Vec<i64> =
+            events.flat_map(|it| [it.field("offset"), it.field("last")]).filter_map(|it| it.as_int()).collect();
+        let rows = self.rows.iter().filter(|row| row.columns.as_ref().is_some_and(|(of, _)| of == partition));
+        offsets.extend(rows.flat_map(|row| &row.notes).filter_map(|note| note.offset));
+        let end = draw::leader_log(ending.evidence.view(), partition).map_or(0, |log| log.log_end_offset);
+        let first = offsets.iter().min().copied().unwrap_or((end - CONTEXT_COLUMNS).max(0));
+        let last = offsets.iter().max().copied().unwrap_or(end - 1);
+        (first, last.max((end - 1).min(first + CONTEXT_COLUMNS - 1)))
+    }
+
+    /// Returns the times at which the picture changes, from the premise to the ending.
+    pub(super) fn beats(&self, lesson: &Lesson, ending: &Progress) -> Vec<Time> {
+        let is_drawn = |event: &&Fact| {
+            let offset = event.field("offset").as_int().unwrap_or_default();
+            let mut columns = self.rows.iter().filter_map(|row| row.columns.as_ref());
+            let has_column = columns.any(|(of, axis)| draw::is_about(event, of) && offset <= axis.end);
+            let is_internal = matches!(event.field("topic"), Value::Text(topic) if topic.starts_with("__"));
+            if RECORD_EVENTS.contains(&event.name) {
+                has_column
+            } else {
+                !is_internal && OTHER_EVENTS.contains(&event.name)
+            }
+        };
+        let mut beats: Vec<Time> = self.events(ending).iter().filter(is_drawn).map(|event| event.at).collect();
+        beats.dedup();
+        let stride = beats.len().div_ceil(MAX_BEATS).max(1);
+        beats = beats.into_iter().step_by(stride).collect();
+        let start = self.opening.view.at;
+        if !self.opening.samples.is_empty() {
+            // Time is an axis of this picture, so it passes evenly.
+            beats = (1..10).map(|tenth| Time(start.0 + (self.ends_at.0 - start.0) * tenth / 10)).collect();
+        }
+        for row in self.draw(lesson, ending, true).rows {
+            beats.extend(row.notes.iter().map(|note| note.at));
+            if let Body::Messages(messages) = row.body {
+                beats.extend(messages.hops.iter().map(|hop| hop.at));
+            }
+        }
+        beats.extend([start, self.ends_at]);
+        beats.retain(|beat| *beat >= start);
+        beats.sort_unstable();
+        beats.dedup();
+        beats
+    }
+}
