@@ -3,6 +3,7 @@
 pub(crate) mod build;
 pub(crate) mod charts;
 pub(crate) mod console;
+pub(crate) mod directed;
 pub(crate) mod inspector;
 pub(crate) mod lesson;
 pub(crate) mod quiz;

@@ -140,7 +140,7 @@ impl Primary {
     }
 }
 
-fn focus(selector: &str) {
+pub(super) fn focus(selector: &str) {
     let found = gloo::utils::document().query_selector(selector).ok().flatten();
     found.and_then(|it| it.dyn_into::<HtmlElement>().ok()).into_iter().for_each(|it| drop(it.focus()));
 }

@@ -3,6 +3,7 @@
 
 mod action;
 mod alert;
+mod directed;
 mod evidence;
 pub(crate) mod exercise;
 mod inspect;
@@ -67,17 +68,26 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
         let group = group.setter();
         move |name| group.set(name)
     });
+    let is_directed = course.directed.is_some() && snapshot.watching.is_none();
+    let layout = match lab.lesson().and_then(|lesson| directed::own(&lesson, course)) {
+        Some(_) => Some("is-directed"),
+        None => is_directed.then_some("is-closing"),
+    };
     html! {
-        <div class="ui-site ls-frame" {onpointerover} {onfocusin}>
+        <div class={classes!("ui-site", "ls-frame", layout)} {onpointerover} {onfocusin}>
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} side={side.clone().unwrap_or_default()} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
-                if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
-                <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
-                    verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
-                { side }
-                if !evidence.is_empty() { <evidence::Marks key={snapshot.now.0} parts={evidence} /> }
-                <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
+                if is_directed {
+                    <directed::Stage snapshot={snapshot.clone()} pointed={(*pointed).clone()} is_covered={is_inspecting} />
+                } else {
+                    if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
+                    <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
+                        verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
+                    { side }
+                    if !evidence.is_empty() { <evidence::Marks key={snapshot.now.0} parts={evidence} /> }
+                    <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
+                }
             </main>
             if is_inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }
         </div>

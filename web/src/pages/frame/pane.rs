@@ -9,7 +9,7 @@ use yew::prelude::*;
 use super::{
     action::{ActionBar, offers, restart},
     alert::AlertForm,
-    evidence,
+    directed, evidence,
     prose::Prose,
     snippet::snippet,
     summary::Summary,
@@ -50,13 +50,15 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
         lab.lesson().is_some_and(|lesson| Memory::load().can_test_out(&lesson))
     });
     let is_locked = course.active.as_ref().is_some_and(|active| active.locked && course.step + 1 < course.steps);
-    use_effect_with((course.step, is_locked, body.clone()), |(.., body)| {
+    let is_over = course.directed.as_ref().is_some_and(|view| view.outcome.is_some());
+    use_effect_with((course.step, is_locked, is_over, body.clone()), |(.., body)| {
         body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
         // On a phone the whole page scrolls, and the scene is at its top.
         gloo::utils::document_element().set_scroll_top(0);
     });
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let is_summary = course.step + 1 == course.steps && (!course.is_incident || course.passed);
+    let own = directed::own(&lesson, course);
     let segment = |index: usize| match index.cmp(&course.step) {
         std::cmp::Ordering::Less => "is-done",
         std::cmp::Ordering::Equal if is_summary => "is-done",
@@ -73,6 +75,8 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
             <div class="ls-prose" ref={body} tabindex="0" role="group" aria-label="Step">
                 if is_summary {
                     <Summary course={course.clone()} watching={props.watching} />
+                } else if let Some(view) = own {
+                    { directed::text(&lesson, course, view, props.pointed.as_ref()) }
                 } else {
                     { step(&lesson, course, props.pointed.as_ref()) }
                     { props.side.clone() }
@@ -81,7 +85,11 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                 { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
                 if !is_summary && !course.showing { { more(&lab, &lesson, course, *can_test_out) } }
             </div>
-            <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
+            if let Some(view) = course.directed.clone().filter(|_| own.is_some()) {
+                <directed::Ask step={course.step} {view} />
+            } else {
+                <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
+            }
         </aside>
     }
 }
@@ -122,7 +130,8 @@ fn more(lab: &Lab, lesson: &Lesson, course: &CourseView, can_test_out: bool) -> 
         let lab = lab.clone();
         html! { <button class="ui-quiet" onclick={move |_| press(&lab)}>{ label }</button> }
     };
-    let is_new = course.step == 0 && course.scene.phase == StepPhase::Ready;
+    let is_new =
+        course.step == 0 && course.directed.as_ref().map_or(course.scene.phase, |it| it.phase) == StepPhase::Ready;
     html! {
         <p class="ls-more">
             if course.scene.can_replay { { button("Replay step", Lab::replay_step) } }

@@ -37,6 +37,26 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
         let lab = lab.clone();
         html! { <button class={classes!("ui-icon", class)} aria-label={label} title={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /></button> }
     };
+    html! {
+        <section class="ls-playback" aria-label="Timeline">
+            if snapshot.no_rewind.is_some() {
+                <span class="ls-live">{ "Live cluster: these are real processes, in real time." }</span>
+            } else {
+                { button("Previous event", "prev", "ls-step", |lab| lab.step(Step::Previous)) }
+                { if snapshot.playing { button("Pause", "pause", "ls-play", Lab::toggle) } else { button("Play", "play", "ls-play", Lab::toggle) } }
+                { button("Next event", "next", "ls-step", |lab| lab.step(Step::Next)) }
+                { slider(&lab, snapshot) }
+                <span class="ls-clock" title="Simulated time. It slows down while a message is on a wire.">{ pace::tenths(snapshot.now.as_ms()) }</span>
+                { speed_menu(&lab, snapshot) }
+            }
+            if !snapshot.shows_only_metrics() {
+                <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
+            }
+        </section>
+    }
+}
+
+pub(super) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
     let speed = Callback::from({
         let lab = lab.clone();
         move |event: Event| {
@@ -49,23 +69,7 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
         }
     });
     let option = |speed: f64| html! { <option value={speed.to_string()} selected={(speed - snapshot.speed).abs() < 1e-9}>{ format!("{speed}×") }</option> };
-    html! {
-        <section class="ls-playback" aria-label="Timeline">
-            if snapshot.no_rewind.is_some() {
-                <span class="ls-live">{ "Live cluster: these are real processes, in real time." }</span>
-            } else {
-                { button("Previous event", "prev", "ls-step", |lab| lab.step(Step::Previous)) }
-                { if snapshot.playing { button("Pause", "pause", "ls-play", Lab::toggle) } else { button("Play", "play", "ls-play", Lab::toggle) } }
-                { button("Next event", "next", "ls-step", |lab| lab.step(Step::Next)) }
-                { slider(&lab, snapshot) }
-                <span class="ls-clock" title="Simulated time. It slows down while a message is on a wire.">{ pace::tenths(snapshot.now.as_ms()) }</span>
-                <select aria-label="Speed" onchange={speed}>{ for pace::SPEEDS.into_iter().map(option) }</select>
-            }
-            if !snapshot.shows_only_metrics() {
-                <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
-            }
-        </section>
-    }
+    html! { <select aria-label="Speed" onchange={speed}>{ for pace::SPEEDS.into_iter().map(option) }</select> }
 }
 
 fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {

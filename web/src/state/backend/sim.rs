@@ -131,6 +131,12 @@ impl Sim {
         Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
     }
 
+    /// Creates a simulation that begins with `world`, and in which the actions of `later` are still to come.
+    pub(crate) fn beginning_with(world: &World, later: &World) -> Self {
+        let timeline = sim::timeline::beginning_with(world.clone(), later.actions().to_vec());
+        Self { timeline, original: None, flying: InFlightCache::default(), unreached: None }
+    }
+
     /// Returns the saved playback position if opening the session ran out of steps before getting there. The caller
     /// should then play on to that time.
     pub fn unreached(&self) -> Option<Time> {

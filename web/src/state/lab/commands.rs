@@ -193,19 +193,22 @@ impl Lab {
         self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
     }
 
-    fn change_course(&self, change: impl FnOnce(&mut Course)) {
+    pub(super) fn change_course(&self, change: impl FnOnce(&mut Course)) {
         self.change(|state| state.course.as_mut().map(change));
     }
 
     pub fn go_to_step(&self, step: usize) {
         // Actions on a demonstration branch do not count.
         self.back_to_my_run();
-        self.change(|state| {
-            if let Some(course) = &mut state.course {
-                course.go_to_step(&state.backend, step);
-                // Pause so that the learner can read the step first.
-                state.playback.pause();
+        self.try_change(|state| {
+            let Some(course) = &mut state.course else { return Ok(()) };
+            // Pause so that the learner can read the step first.
+            state.playback.pause();
+            course.go_to_step(&mut state.backend, step)?;
+            if course.has_take() {
+                state.timeline.note_other_cluster(&state.backend);
             }
+            Ok(())
         });
     }
 
@@ -353,7 +356,10 @@ impl Lab {
                 Some(interview) => interview.answered(course, text, right),
                 None => {
                     course.save_position(&state.backend);
-                    state.demonstrate()?;
+                    // A directed lesson's closing question keeps its picture, and plays its outcome on request.
+                    if course.director.is_none() {
+                        state.demonstrate()?;
+                    }
                 }
             }
             Ok(())

@@ -4,18 +4,19 @@
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
-use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome};
+use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome, directed};
 use lab_runtime::{seam::Time, view::ClusterView};
 use lab_sim::goal::{Evidence, Learner, ProcessingAnomaly};
 
 use super::{
     demonstration::Demonstration,
+    directed::{DirectedView, Director},
     moves::Moves,
     question::{ActiveQuestion, Offered},
     steps::{StepView, Stepper},
 };
 use crate::state::{
-    backend::Backend,
+    backend::{Backend, Session, Sim},
     memory::{LessonProgress, Memory, SavedPosition},
 };
 
@@ -51,6 +52,8 @@ pub struct Course {
     pub(super) moves: Moves,
     pub(super) demonstration: Option<Demonstration>,
     alert: Option<Rc<AlertTest>>,
+    /// The state of a directed lesson. An interview uses only its questions and lines, and so has none.
+    pub(super) director: Option<Director>,
 }
 
 /// The alert rule that the learner tested last, with its outcome in each trial or the reason why it is invalid.
@@ -87,6 +90,7 @@ pub struct CourseView {
     pub showing: bool,
     pub scene: StepView,
     pub alert: Option<Rc<AlertTest>>,
+    pub(crate) directed: Option<Rc<DirectedView>>,
 }
 
 impl Course {
@@ -117,11 +121,44 @@ impl Course {
         }
         left.queued_lines.into_iter().for_each(|count| course.resume_lines(count));
         course.left = left;
+        course.director = directed::is_directed(&course.lesson).then(Director::default);
         // Catch up on events first, because a question is about the cluster's current state.
         course.observe_own_run(backend, &backend.view());
         course.predict(backend);
         course.save_progress();
         course
+    }
+
+    /// Opens a directed `lesson` in the simulator, at the step of the position `left`. The steps decide the cluster's
+    /// state, so this works for a position that any release has saved.
+    pub(super) fn of_directed(lesson: Lesson, left: SavedPosition) -> Result<(Self, Backend), String> {
+        let mut director = Director::default();
+        directed::takes_up_to(&lesson, 0, &mut director.takes)?;
+        let first = director.takes.first().ok_or("its first step has no picture")?.clone();
+        let mut backend = Backend::Sim(Box::new(Sim::beginning_with(&first.premise.world, &first.premise.world)));
+        let mut course = Self::about(Rc::new(lesson), first.premise.progress.clone(), (*first.begin).clone(), &backend);
+        course.director = Some(director);
+        course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
+        course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
+        course.progress.passed = left.passed;
+        course.stepper = Stepper::resume(course.progress.step, None);
+        course.direct(&mut backend, Session::from_link(&left.session).ok().map(|session| session.cursor))?;
+        course.left = left;
+        course.predict(&backend);
+        course.save_progress();
+        Ok((course, backend))
+    }
+
+    /// Continues with another run of the lesson, which began with the view `begin` and has reached `progress`. The
+    /// learner's step and answers stay.
+    pub(super) fn replace_run(&mut self, begin: &ClusterView, progress: &Progress) {
+        let before = std::mem::replace(&mut self.progress, progress.clone());
+        self.progress.step = before.step;
+        self.progress.passed |= before.passed;
+        self.progress.evidence.learner = before.evidence.learner;
+        self.begin = begin.clone();
+        self.from = begin.events;
+        self.branch = 0;
     }
 
     fn about(lesson: Rc<Lesson>, progress: Progress, begin: ClusterView, backend: &Backend) -> Self {
@@ -142,6 +179,7 @@ impl Course {
             moves: Moves::default(),
             demonstration: None,
             alert: None,
+            director: None,
         }
     }
 
@@ -212,12 +250,14 @@ impl Course {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
 
-    pub fn go_to_step(&mut self, backend: &Backend, step: usize) {
+    pub fn go_to_step(&mut self, backend: &mut Backend, step: usize) -> Result<(), String> {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
         if self.stepper.open(self.progress.step, backend.now()) {
             self.moves.reset_review();
         }
+        self.direct(backend, None)?;
         self.predict(backend);
+        Ok(())
     }
 
     pub(super) fn test_alert(&mut self, rule: &str) {
@@ -347,6 +387,7 @@ impl Course {
             variables,
             showing: self.back_to.is_some(),
             alert: self.alert.clone(),
+            directed: self.directed_view().map(Rc::new),
         }
     }
 }

@@ -8,6 +8,7 @@ mod baseline;
 mod commands;
 mod course;
 mod demonstration;
+mod directed;
 mod draft;
 mod interview;
 pub(crate) mod link;
@@ -61,6 +62,7 @@ pub use self::{
 };
 pub(crate) use self::{
     course::AlertTest,
+    directed::{DirectedView, Try},
     monitor::DASHBOARD_SECONDS,
     moves::{MoveReply, Verdict},
     steps::StepPhase,
@@ -273,6 +275,12 @@ impl State {
     /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
     /// time. If an action fails, still advances and then returns the error.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
+        let take = self.course.as_mut().filter(|_| self.what_if.is_none());
+        if let Some(continues) = take.and_then(|it| it.play_take(&mut self.backend, elapsed_ms * self.playback.speed()))
+        {
+            self.playback.set_playing(continues);
+            return Ok(());
+        }
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
         let step_speed = self.step_speed();
@@ -334,6 +342,7 @@ impl State {
         let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
         let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
+        course.follow_direction(&self.backend);
         let is_follow_up = self.interview.as_ref().is_some_and(Interview::performs_step);
         let is_complete = is_complete && !(is_follow_up && course.perform_effect(&self.backend));
         if (course.review(&self.backend) || is_complete) && !self.playback.is_fast_forwarding() {

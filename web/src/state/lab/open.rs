@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_lessons::Lesson;
+use lab_lessons::{Lesson, directed};
 use lab_runtime::view::ClusterView;
 
 use super::{
@@ -59,8 +59,8 @@ impl Lab {
                 if let Some(resumed) = Self::resume(&name) {
                     return resumed;
                 }
-                match lab_lessons::lesson(&name).and_then(|lesson| Ok((Sim::lesson(&lesson)?, lesson))) {
-                    Ok((sim, lesson)) => return (Self::start_lesson(Backend::Sim(Box::new(sim)), lesson), None),
+                match lab_lessons::lesson(&name).and_then(Self::start_lesson) {
+                    Ok(lab) => return (lab, None),
                     Err(why) => {
                         (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
                     }
@@ -118,6 +118,9 @@ impl Lab {
     /// there is no such position, or if it can be neither resumed nor converted.
     fn resume(name: &str) -> Option<(Self, Option<String>)> {
         let (left, lesson) = (SavedPosition::load(name)?, lab_lessons::lesson(name).ok()?);
+        if directed::is_directed(&lesson) {
+            return Some((Self::directed(lesson, left).ok()?, None));
+        }
         let index = lesson.resumed_step(left.step, left.step_name.as_deref());
         // A session from before a merge lacks the actions of the steps that the merge inserted.
         let has_moved = lesson.is_merged() && (index != left.step || left.step_name.is_none());
@@ -133,10 +136,7 @@ impl Lab {
 
     fn resume_at(lesson: Lesson, sim: Sim, begin: ClusterView, left: SavedPosition) -> Self {
         let backend = Backend::Sim(Box::new(sim));
-        let course = Course::resume(lesson, &backend, begin, left);
-        let lab = Self::new(backend);
-        lab.0.state.borrow_mut().course = Some(course);
-        lab
+        Self::with_course(Course::resume(lesson, &backend, begin, left), backend)
     }
 
     /// Opens a lesson at `step`, with the earlier steps already performed. If that fails, opens the lesson as usual and
@@ -147,6 +147,13 @@ impl Lab {
         // step.
         let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
         let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
+        if directed::is_directed(&lesson) && lesson.steps.iter().any(|it| it.name == step) {
+            let left = SavedPosition { step_name: Some(step), ..SavedPosition::default() };
+            return match Self::directed(lesson, left) {
+                Ok(lab) => (lab, None),
+                Err(why) => (Self::open(&address).0, Some(format!("This step cannot be opened: {why}."))),
+            };
+        }
         match Sim::before_step(&lesson, &step) {
             // An incident has one step, and a new seed each time.
             _ if lesson.boss => Self::open(&address),
@@ -159,8 +166,21 @@ impl Lab {
     }
 
     /// Starts a lesson from the beginning.
-    fn start_lesson(backend: Backend, lesson: Lesson) -> Self {
-        let course = Course::new(lesson, &backend);
+    fn start_lesson(lesson: Lesson) -> Result<Self, String> {
+        if directed::is_directed(&lesson) {
+            let step_name = lesson.steps.first().map(|step| step.name.clone());
+            return Self::directed(lesson, SavedPosition { step_name, ..SavedPosition::default() });
+        }
+        let backend = Backend::Sim(Box::new(Sim::lesson(&lesson)?));
+        Ok(Self::with_course(Course::new(lesson, &backend), backend))
+    }
+
+    fn directed(lesson: Lesson, left: SavedPosition) -> Result<Self, String> {
+        let (course, backend) = Course::of_directed(lesson, left)?;
+        Ok(Self::with_course(course, backend))
+    }
+
+    fn with_course(course: Course, backend: Backend) -> Self {
         let lab = Self::new(backend);
         lab.0.state.borrow_mut().course = Some(course);
         lab

@@ -61,6 +61,10 @@ impl Stepper {
         is_new
     }
 
+    pub(super) fn complete(&mut self, step: usize) {
+        self.completed = self.completed.max(step + 1);
+    }
+
     fn reset(&mut self, step: usize) {
         *self = Self { completed: step, furthest: step, starts: std::mem::take(&mut self.starts), ..Self::default() };
     }
@@ -145,7 +149,7 @@ impl Course {
         };
         let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
-        let can_rewind = backend.seed().is_some();
+        let can_rewind = backend.seed().is_some() && !self.has_take();
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
         StepView {
             scene: scene.scene,
@@ -180,7 +184,9 @@ impl Course {
     pub(super) fn complete_step(&mut self, backend: &Backend, is_playing: bool, is_flying: bool) -> bool {
         let (step, now) = (self.progress.step, backend.now());
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
-        if !is_open || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
+        // A take ends at its own time, which is after its condition is met.
+        let is_take = self.has_take() && self.kind() == Some(&StepKind::Observe);
+        if !is_open || is_take || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
             return false;
         }
         let waited = now.ms_since(*self.stepper.met_at.get_or_insert(now));

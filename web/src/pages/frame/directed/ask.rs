@@ -1,0 +1,252 @@
+//! What the learner does in a directed step: predict, start the step and read the verdict, or try to meet a target.
+
+use std::rc::Rc;
+
+use lab_lessons::directed::{self, Captions, Direction};
+use yew::prelude::*;
+
+use super::super::action::focus;
+use crate::{
+    base::icon::Glyph,
+    state::{
+        context::use_lab,
+        lab::{DirectedView, Lab, StepPhase},
+    },
+    views::widgets::text::filled,
+};
+
+/// Options up to this length stand side by side.
+const SHORT_LETTERS: usize = 9;
+/// The number of missed tries after which a hint is offered.
+const MISSES: usize = 2;
+
+#[derive(Properties, PartialEq)]
+pub(in super::super) struct AskProps {
+    pub step: usize,
+    pub view: Rc<DirectedView>,
+}
+
+/// What the main button does.
+#[derive(Clone, PartialEq)]
+enum Primary {
+    /// Nothing, because no option is selected.
+    Choose,
+    LockIn,
+    /// Points to the button in the picture, with this instruction.
+    Point(String),
+    Run(String),
+    Skip,
+    Wait,
+    Next,
+    Restore,
+}
+
+impl Primary {
+    fn of(view: &DirectedView, direction: &Direction, captions: &Captions<'_>) -> Self {
+        let line = |label| view.variables.fill(captions.line(label).unwrap_or_default());
+        let is_met = view.tries.iter().any(|it| it.outcome.is_target_met);
+        match view.phase {
+            _ if view.is_altered => Self::Restore,
+            _ if view.is_borrowed => Self::Next,
+            StepPhase::Ready if direction.play.is_some() => Self::Run(format!("Run try {}", view.tries.len() + 1)),
+            StepPhase::Ready if direction.is_prediction() && view.choice.is_none() => Self::Choose,
+            StepPhase::Ready if direction.is_prediction() && !view.is_locked => Self::LockIn,
+            StepPhase::Ready if view.control.is_some() => Self::Point(line("instruction")),
+            StepPhase::Ready => Self::Run(line("button")),
+            StepPhase::Started if view.span.is_none() => Self::Wait,
+            StepPhase::Started => Self::Skip,
+            StepPhase::Done if direction.play.is_some() && !is_met => Self::Point("Change a setting".into()),
+            StepPhase::Done => Self::Next,
+        }
+    }
+
+    fn content(&self) -> Html {
+        match self {
+            Self::Choose | Self::LockIn => html! { { "Lock in" } },
+            Self::Point(text) => html! { <><Glyph name="arrow" /><span>{ filled(text) }</span></> },
+            Self::Run(label) => html! { <><Glyph name="play" /><span>{ filled(label) }</span></> },
+            Self::Skip => html! { <><Glyph name="next" />{ "Skip to the result" }</> },
+            Self::Wait => html! { { "Waiting for the cluster" } },
+            Self::Next => html! { <>{ "Next" }<Glyph name="arrow" /></> },
+            Self::Restore => html! { <><Glyph name="replay" />{ "Restore the step" }</> },
+        }
+    }
+
+    fn press(&self, lab: &Lab, step: usize, view: &DirectedView) {
+        match self {
+            Self::Choose => focus(".dr-options input"),
+            Self::LockIn => lab.lock_in_choice(),
+            Self::Point(_) => focus(".dr-press, .dr-knobs input"),
+            Self::Run(_) => lab.perform_step(),
+            Self::Skip => view.span.iter().for_each(|(_, end)| lab.seek_in_step(*end)),
+            Self::Wait => {}
+            Self::Next => lab.go_to_step(step + 1),
+            Self::Restore => lab.restore_step(),
+        }
+    }
+}
+
+#[component]
+pub(in super::super) fn Ask(props: &AskProps) -> Html {
+    let (lab, view, step) = (use_lab(), &props.view, props.step);
+    let hinted = use_state_eq(|| None::<usize>);
+    let is_first = use_mut_ref(|| true);
+    use_effect_with(
+        (step, view.phase, view.is_locked, view.control.is_some()),
+        move |(_, phase, is_locked, has_control)| {
+            // The control appears or disappears under the keyboard's focus.
+            let active = gloo::utils::document().active_element();
+            let is_lost = active.is_none_or(|it| it.tag_name() == "BODY" || it.class_list().contains("dr-press"));
+            match is_first.replace(false) {
+                false if *phase == StepPhase::Ready && *is_locked && *has_control => focus(".dr-press"),
+                false if is_lost => focus(".ls-action > .is-primary"),
+                _ => {}
+            }
+        },
+    );
+    let Some(lesson) = lab.lesson() else { return Html::default() };
+    let Some(direction) = lesson.steps.get(step).and_then(directed::of) else { return Html::default() };
+    let captions = Captions::of(&lesson, step);
+    let primary = Primary::of(view, direction, &captions);
+    let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
+        let lab = lab.clone();
+        html! { <button class="ui-quiet" aria-label={label} title={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /></button> }
+    };
+    let is_unmet =
+        direction.play.is_some() && view.tries.iter().all(|it| !it.outcome.is_target_met) && !view.is_borrowed;
+    let is_hinted = is_unmet && *hinted == Some(step);
+    let help = match () {
+        () if is_unmet && view.tries.len() >= MISSES && !is_hinted => {
+            quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step))))
+        }
+        () if direction.play.is_some() && primary != Primary::Next => {
+            quiet("right", "Skip this step", Box::new(move |lab| lab.go_to_step(step + 1)))
+        }
+        () if primary == Primary::Next && view.span.is_some_and(|(start, end)| start < end) => {
+            quiet("replay", "Show me", Box::new(Lab::perform_step))
+        }
+        () => Html::default(),
+    };
+    let (content, status) = match () {
+        () if view.is_altered => {
+            (Html::default(), html! { { "You have changed the cluster, so the step's text may no longer apply." } })
+        }
+        () if direction.play.is_some() && view.is_borrowed => {
+            (Html::default(), html! { { "This step repeats a run, so it needs the simulator." } })
+        }
+        () if direction.play.is_some() => target(&lab, &captions, direction, view, is_hinted),
+        () if direction.is_prediction() => (question(&lab, &captions, direction, view), verdict(&captions, view)),
+        () if matches!(primary, Primary::Run(_)) => {
+            (Html::default(), filled(&view.variables.fill(captions.line("instruction").unwrap_or_default())))
+        }
+        () => (Html::default(), Html::default()),
+    };
+    let class =
+        classes!("ui-button", "is-primary", matches!(primary, Primary::Point(_) | Primary::Skip).then_some("is-plain"));
+    let disabled = matches!(primary, Primary::Choose | Primary::Wait).then_some("true");
+    let onclick = Callback::from({
+        let (lab, primary, view) = (lab.clone(), primary.clone(), view.clone());
+        move |_: MouseEvent| primary.press(&lab, step, &view)
+    });
+    html! {
+        <div class="ls-action dr-ask">
+            <div class="dr-task">{ content }<p class="dr-status" role="status">{ status }</p></div>
+            <button {class} {onclick} aria-disabled={disabled}>{ primary.content() }</button>
+            <span class="ls-back">if step > 0 { { quiet("left", "Back", Box::new(move |lab| lab.go_to_step(step - 1))) } }</span>
+            <span class="ls-help">{ help }</span>
+        </div>
+    }
+}
+
+fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &DirectedView) -> Html {
+    let options = captions.options(direction, &view.variables);
+    let is_short = options.iter().all(|(_, text)| text.chars().count() <= SHORT_LETTERS);
+    let is_open = !view.is_locked && view.phase == StepPhase::Ready;
+    let option = |(name, text): &(String, String)| {
+        let is_chosen = view.choice.as_ref() == Some(name);
+        let is_right = view.outcome.as_ref().map(|outcome| outcome.holding.contains(name));
+        let (class, remark) = match (is_right, is_chosen) {
+            (Some(true), _) => ("is-right", "What happened"),
+            (Some(false), true) => ("is-wrong", "You"),
+            (None, true) => ("is-chosen", ""),
+            _ if is_open => ("", ""),
+            _ => ("is-other", ""),
+        };
+        let (lab, choice) = (lab.clone(), name.clone());
+        html! {
+            <label key={name.clone()} {class}>
+                <input type="radio" name="prediction" checked={is_chosen} disabled={!is_open} onchange={move |_| lab.choose(&choice)} />
+                if is_right == Some(true) { <Glyph name="done" /> }
+                <span>{ filled(text) }</span>
+                if !remark.is_empty() { <small>{ remark }</small> }
+            </label>
+        }
+    };
+    let now = match view.phase {
+        _ if is_open => 0,
+        StepPhase::Ready | StepPhase::Started => 1,
+        StepPhase::Done => 2,
+    };
+    let beat = |(at, name): (usize, &'static str)| {
+        let glyph = ["done", "half", "todo"][(at.cmp(&now) as isize + 1) as usize];
+        html! { <li aria-current={(at == now).then_some("step")}><Glyph name={glyph} />{ name }</li> }
+    };
+    let lab = lab.clone();
+    let onsubmit = move |event: SubmitEvent| {
+        event.prevent_default();
+        lab.lock_in_choice();
+    };
+    html! {
+        <form class={classes!("dr-question", (!is_open).then_some("is-locked"))} aria-label="Question" {onsubmit}>
+            <ol class="dr-beats">{ for ["Predict", "Do it", "Result"].into_iter().enumerate().map(beat) }</ol>
+            <fieldset>
+                <legend>{ filled(&view.variables.fill(captions.line("question").unwrap_or_default())) }</legend>
+                <div class={classes!("dr-options", is_short.then_some("is-short"))}>{ for options.iter().map(option) }</div>
+            </fieldset>
+            // Lets Enter submit the form.
+            <button hidden=true />
+        </form>
+    }
+}
+
+/// Renders the reply to the option that the learner chose.
+fn verdict(captions: &Captions<'_>, view: &DirectedView) -> Html {
+    let Some((outcome, choice)) = view.outcome.as_ref().zip(view.choice.as_ref()) else { return Html::default() };
+    let reply =
+        captions.named("option", choice, &view.variables).and_then(|mut fields| fields.pop()).unwrap_or_default();
+    let (class, word) = match &outcome.holding[..] {
+        // A real cluster's timing can give a result that the lesson did not foresee.
+        [] => return html! { { "None of the options happened on this cluster." } },
+        holding if holding.contains(choice) => ("is-good", "Correct."),
+        _ => ("is-bad", "Not quite."),
+    };
+    html! { <><b {class}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+}
+
+/// Renders a free step's target, and the reply to the try on screen or else the hint.
+fn target(
+    lab: &Lab,
+    captions: &Captions<'_>,
+    direction: &Direction,
+    view: &DirectedView,
+    is_hinted: bool,
+) -> (Html, Html) {
+    let line = |label| filled(&view.variables.fill(captions.line(label).unwrap_or_default()));
+    let is_met = view.outcome.as_ref().is_some_and(|outcome| outcome.is_target_met);
+    let content = html! { <p class={classes!("dr-target", is_met.then_some("is-met"))}><Glyph name={if is_met { "done" } else { "todo" }} /><span>{ line("target") }</span></p> };
+    let solution: Vec<_> =
+        direction.play.iter().flat_map(|play| &play.knobs).map(|knob| knob.solution.clone()).collect();
+    let status = match &view.outcome {
+        _ if is_hinted => {
+            let lab = lab.clone();
+            html! { <>{ line("hint") }{ " " }<button class="dr-solve" onclick={move |_| lab.set_knobs(solution.clone())}>{ "Set it for me" }</button></> }
+        }
+        Some(outcome) => {
+            let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
+            let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
+            html! { <><b {class}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+        }
+        None => Html::default(),
+    };
+    (content, status)
+}

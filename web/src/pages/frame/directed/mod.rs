@@ -1,0 +1,106 @@
+//! The frame of a directed step: its text, its picture with the controls, and below the text what the learner does next.
+
+mod ask;
+mod knobs;
+mod scrubber;
+
+use std::rc::Rc;
+
+use lab_lessons::{
+    Lesson, Part,
+    directed::{self, Captions},
+};
+use yew::prelude::*;
+
+pub(super) use self::ask::Ask;
+use super::{prose::Prose, snippet::snippet};
+use crate::{
+    base::icon::Glyph,
+    state::{
+        context::use_lab,
+        lab::{CourseView, DirectedView, Snapshot, StepPhase},
+    },
+    views::{
+        directed::PictureView,
+        widgets::{health::HealthLine, mirror::WholeMirror, text::filled},
+    },
+};
+
+/// Returns the step's view if the step has a text and a button of its own. A closing question and the summary have
+/// those of any other lesson.
+pub(super) fn own<'a>(lesson: &Lesson, course: &'a CourseView) -> Option<&'a DirectedView> {
+    let step = lesson.steps.get(course.step).filter(|_| course.step + 1 < course.steps)?;
+    let is_question = matches!(step.kind, lab_lessons::StepKind::Predict(_));
+    course.directed.as_deref().filter(|_| !is_question)
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct StageProps {
+    pub snapshot: Rc<Snapshot>,
+    pub pointed: Option<Part>,
+    pub is_covered: bool,
+}
+
+#[component]
+pub(super) fn Stage(props: &StageProps) -> Html {
+    let (lab, snapshot) = (use_lab(), &props.snapshot);
+    let onseek = use_callback(lab.clone(), |to, lab| lab.seek_in_step(to));
+    let Some((course, lesson)) = snapshot.course.as_ref().zip(lab.lesson()) else { return Html::default() };
+    let (Some(view), Some(direction)) = (&course.directed, directed::of(&lesson.steps[course.step])) else {
+        return Html::default();
+    };
+    let captions = Captions::of(&lesson, course.step);
+    let is_due = view.phase == StepPhase::Ready && !view.is_altered && (view.is_locked || !direction.is_prediction());
+    let control = view.control.clone().filter(|_| !view.is_borrowed).map(|row| {
+        let lab = lab.clone();
+        let label = view.variables.fill(captions.line("button").unwrap_or_default());
+        let class = classes!("dr-press", (!is_due).then_some("is-reserved"));
+        (row, html! { <button {class} onclick={move |_| lab.perform_step()}><Glyph name="bolt" />{ filled(&label) }</button> })
+    });
+    let earlier = view.tries.len().saturating_sub(usize::from(view.phase == StepPhase::Done));
+    let previous = view.tries[..earlier].last().map(|it| (format!("Try {earlier}"), it.picture.clone()));
+    let has_knobs = direction.play.is_some() && !view.is_borrowed;
+    html! {
+        <>
+            <div class="hide"><HealthLine snapshot={snapshot.clone()} focus={course.about.clone().unwrap_or_default()} /></div>
+            <WholeMirror snapshot={snapshot.clone()} />
+            <div class="dr-stage">
+                <PictureView key={course.step} picture={view.picture.clone()} extremes={view.extremes.clone()} span={view.span}
+                    {previous} {control} pointed={props.pointed.clone()} {onseek}>
+                    if has_knobs { { knobs::panel(&lab, &captions, direction, view) } }
+                </PictureView>
+            </div>
+            <scrubber::Scrubber snapshot={snapshot.clone()} view={view.clone()} is_covered={props.is_covered} />
+        </>
+    }
+}
+
+/// Renders the step's text, which gives way to the explanation once the step has played.
+pub(super) fn text(lesson: &Lesson, course: &CourseView, view: &DirectedView, pointed: Option<&Part>) -> Html {
+    let captions = Captions::of(lesson, course.step);
+    let step = &lesson.steps[course.step];
+    let is_free = directed::of(step).is_some_and(|direction| direction.play.is_some());
+    let after = captions.after_key();
+    let outcome = view
+        .outcome
+        .as_ref()
+        .filter(|it| lesson.words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));
+    let (key, variables) = outcome.map_or((&captions.key, &view.variables), |outcome| (&after, &outcome.variables));
+    let mut prose = Prose::new(variables, pointed);
+    let aside = captions.line("aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    let code = step.scene.as_ref().and_then(|scene| scene.code.as_ref());
+    html! {
+        <>
+            <h2 aria-live="polite">{ filled(&variables.fill(lesson.words.heading(key))) }</h2>
+            { prose.paragraphs(lesson.words.paragraphs(key)) }
+            if let Some(code) = code {
+                <div class="dr-wide">{ snippet(code) }</div>
+                <details class="dr-more dr-narrow"><summary>{ "Code" }</summary>{ snippet(code) }</details>
+            }
+            { knobs::tries(&captions, step, view) }
+            if let Some((label, text)) = aside {
+                <details class="dr-more"><summary>{ filled(label) }</summary><p>{ prose.render(text) }</p></details>
+            }
+        </>
+    }
+}

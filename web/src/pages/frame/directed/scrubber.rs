@@ -1,0 +1,74 @@
+//! The bar under a directed picture: play, a slider over the step's run with its callouts' numbers, and Inspect.
+
+use std::rc::Rc;
+
+use lab_runtime::seam::Time;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use super::super::playback::{Playback, speed_menu};
+use crate::{
+    base::{icon::Glyph, pace},
+    state::{
+        context::{use_click, use_lab},
+        lab::{DirectedView, Snapshot, StepPhase},
+        ui::UiAction,
+    },
+};
+
+/// The least distance between two numbers on the slider, in percent of its length.
+const MARK_GAP: f64 = 5.0;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct ScrubberProps {
+    pub snapshot: Rc<Snapshot>,
+    pub view: Rc<DirectedView>,
+    pub is_covered: bool,
+}
+
+#[component]
+pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
+    let (lab, inspect) = (use_lab(), use_click(|| UiAction::Inspect(true)));
+    let ScrubberProps { snapshot, view, is_covered } = props;
+    let Some((start, end)) = view.span.filter(|_| !view.is_altered && !is_covered) else {
+        return html! { <Playback snapshot={snapshot.clone()} is_covered={*is_covered} /> };
+    };
+    let now = snapshot.now.clamp(start, end);
+    let percent = |at: Time| 100.0 * (at.0 - start.0) as f64 / (end.0 - start.0).max(1) as f64;
+    let notes =
+        view.picture.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due || view.phase == StepPhase::Done);
+    let mut marks: Vec<(usize, f64)> =
+        notes.filter_map(|note| Some((note.number?, percent(note.at.clamp(start, end))))).collect();
+    marks.sort_unstable_by_key(|(number, _)| *number);
+    let mut least = 0.0;
+    let count = marks.len();
+    for (index, (_, place)) in marks.iter_mut().enumerate() {
+        *place = place.max(least).min(100.0 - MARK_GAP * (count - 1 - index) as f64);
+        least = *place + MARK_GAP;
+    }
+    let oninput = Callback::from({
+        let lab = lab.clone();
+        move |event: InputEvent| {
+            let share = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0;
+            lab.seek_in_step(Time(start.0 + ((end.0 - start.0) as f64 * share) as u64));
+        }
+    });
+    let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
+    let is_still = view.phase == StepPhase::Ready || start == end;
+    let toggle = Callback::from({
+        let lab = lab.clone();
+        move |_: MouseEvent| lab.toggle()
+    });
+    html! {
+        <section class="ls-playback" aria-label="Timeline">
+            <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>
+            <div class="ls-slider" style={format!("--at:{:.1}%", percent(now))}>
+                { for marks.iter().map(|(number, place)| html! { <b class="dr-moment" style={format!("left:{place:.1}%")} aria-hidden="true">{ number }</b> }) }
+                <input type="range" aria-label="Time" aria-valuetext={pace::seconds(now)} min="0" max="100" value={format!("{:.0}", percent(now))} disabled={is_still} {oninput} />
+            </div>
+            <span class="ls-clock" title="Simulated time since the step began. It slows down where much happens.">{ pace::tenths(now.ms_since(start)) }</span>
+            { speed_menu(&lab, snapshot) }
+            <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
+        </section>
+    }
+}

@@ -1,0 +1,373 @@
+//! The steps of a directed lesson. In the simulator each step is a [`Take`], which replaces the cluster when the step
+//! opens, so nothing that the learner did before can spoil it. On a live cluster, `steps.rs` runs the lines instead.
+
+use std::rc::Rc;
+
+use lab_common::sorted::SortedMap;
+use lab_lessons::{
+    Variables,
+    directed::{
+        self, Direction, Opening, Outcome, Plan, Take,
+        picture::{Picture, Tone},
+    },
+};
+use lab_runtime::seam::Time;
+use lab_sim::goal::Value;
+
+use super::{
+    Lab, State,
+    course::{Course, current},
+    steps::StepPhase,
+};
+use crate::state::{
+    backend::{Backend, Sim},
+    settings::less_motion,
+};
+
+#[derive(Default)]
+pub(super) struct Director {
+    /// The steps that have been simulated on the learner's own cluster, in order.
+    pub(super) takes: Vec<Rc<Take>>,
+    shown: Option<Shown>,
+    /// The option that is selected, but not locked in.
+    choice: Option<String>,
+    /// The knobs and tries of each free step, by its index.
+    free: SortedMap<usize, (Vec<Value>, Vec<Try>)>,
+    /// On a live cluster, how each step began and how it ended.
+    live: SortedMap<usize, (Opening, Option<LiveEnding>)>,
+}
+
+type LiveEnding = (Rc<Picture>, Outcome);
+
+/// The take on screen.
+struct Shown {
+    take: Rc<Take>,
+    phase: StepPhase,
+    premise: Rc<Picture>,
+    ending: Rc<Picture>,
+    /// Whether the cluster has left the take, through Inspect or `window.lab`.
+    is_altered: bool,
+}
+
+/// A finished run of a free step.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Try {
+    pub knobs: Vec<Value>,
+    pub outcome: Outcome,
+    pub picture: Rc<Picture>,
+}
+
+/// A directed step as the page renders it.
+#[derive(Clone, PartialEq)]
+pub(crate) struct DirectedView {
+    pub picture: Picture,
+    /// The pictures at the premise and at the ending, for which the layout reserves space.
+    pub extremes: [Rc<Picture>; 2],
+    pub phase: StepPhase,
+    /// Whether the picture is an earlier step's.
+    pub is_borrowed: bool,
+    pub is_altered: bool,
+    /// The ID of the row on which the step's button stands.
+    pub control: Option<String>,
+    /// The variables at the premise.
+    pub variables: Variables,
+    /// What the step ended with, once it has.
+    pub outcome: Option<Outcome>,
+    pub choice: Option<String>,
+    pub is_locked: bool,
+    /// The times of the premise and the ending. A live cluster has none.
+    pub span: Option<(Time, Time)>,
+    pub knobs: Vec<Value>,
+    pub tries: Vec<Try>,
+}
+
+impl Course {
+    fn direction(&self) -> Option<&Direction> {
+        self.director.as_ref().and(directed::of(self.lesson.steps.get(self.progress.step)?))
+    }
+
+    fn shown(&self) -> Option<&Shown> {
+        self.director.as_ref()?.shown.as_ref()
+    }
+
+    /// Whether the cluster on screen is a take's.
+    pub(super) fn has_take(&self) -> bool {
+        self.shown().is_some()
+    }
+
+    /// Returns the key under which the learner's answers hold this step's prediction.
+    fn prediction_key(&self) -> String {
+        format!("step.{}", self.lesson.steps[self.progress.step].name)
+    }
+
+    fn locked_choice(&self) -> Option<&String> {
+        self.progress.evidence.learner.answers.get(&self.prediction_key()).map(|(choice, _)| choice)
+    }
+
+    /// Whether the step may start, which a prediction may only once it is locked in.
+    fn may_start(&self) -> bool {
+        self.direction().is_some_and(|direction| !direction.is_prediction() || self.locked_choice().is_some())
+    }
+
+    /// Opens the current step. `left_at` is the time at which the learner left it on an earlier visit.
+    pub(super) fn direct(&mut self, backend: &mut Backend, left_at: Option<Time>) -> Result<(), String> {
+        let step = self.progress.step;
+        let lesson = self.lesson.clone();
+        let (Some(director), Some(direction)) = (&mut self.director, directed::of(&lesson.steps[step])) else {
+            return Ok(());
+        };
+        director.choice = None;
+        if backend.world().is_none() {
+            return Ok(());
+        }
+        if direction.play.is_some() {
+            let (knobs, _) = director.free.entry(step).or_insert_with(|| (direction.starting_knobs(), Vec::new()));
+            let take = Take::of_try(&lesson, step, knobs)?;
+            self.show(backend, Rc::new(take), StepPhase::Ready);
+            return Ok(());
+        }
+        directed::takes_up_to(&lesson, step, &mut director.takes)?;
+        let take = director.takes.iter().rfind(|take| take.step <= step).ok_or("the step has no picture")?.clone();
+        let has_played = !self.is_step_open() || left_at == Some(take.ends_at());
+        let is_over = has_played || take.step < step || take.starts_at() == take.ends_at();
+        self.show(backend, take, if is_over { StepPhase::Done } else { StepPhase::Ready });
+        Ok(())
+    }
+
+    /// Replaces the cluster with that of `take`, at its ending if the `phase` is done and otherwise at its premise.
+    fn show(&mut self, backend: &mut Backend, take: Rc<Take>, phase: StepPhase) {
+        let performed = if phase == StepPhase::Ready { &take.premise } else { &take.ending };
+        *backend = Backend::Sim(Box::new(Sim::beginning_with(&take.premise.world, &performed.world)));
+        let moment = if phase == StepPhase::Done { &take.ending } else { &take.premise };
+        backend.seek(moment.world.now());
+        self.replace_run(&take.begin, &moment.progress);
+        let premise = Rc::new(take.plan.draw(&self.lesson, &take.premise.progress, false));
+        let ending = Rc::new(take.plan.draw(&self.lesson, &take.ending.progress, true));
+        if let Some(director) = &mut self.director {
+            director.shown = Some(Shown { take, phase, premise, ending, is_altered: false });
+        }
+    }
+
+    /// Plays the take from its premise, or without motion jumps to its ending. Returns whether playback should run.
+    pub(super) fn start_take(&mut self, backend: &mut Backend) -> bool {
+        let Some(shown) = self.shown().filter(|shown| shown.phase != StepPhase::Ready || self.may_start()) else {
+            return false;
+        };
+        let (take, phase) = (shown.take.clone(), shown.phase);
+        self.show(backend, take.clone(), StepPhase::Started);
+        if let Some(shown) =
+            self.director.as_mut().and_then(|it| it.shown.as_mut()).filter(|_| phase == StepPhase::Done)
+        {
+            // The verdict stays while the learner watches again.
+            shown.phase = StepPhase::Done;
+        }
+        if less_motion() {
+            backend.seek(take.ends_at());
+        }
+        backend.now() < take.ends_at()
+    }
+
+    /// Advances the take by `elapsed_ms` of wall-clock time. Returns whether playback should continue, or `None` if the
+    /// cluster on screen does not follow a take.
+    pub(super) fn play_take(&mut self, backend: &mut Backend, elapsed_ms: f64) -> Option<bool> {
+        let shown = self.shown().filter(|shown| !shown.is_altered && self.back_to.is_none())?;
+        if shown.phase == StepPhase::Ready || backend.now() >= shown.take.ends_at() {
+            return Some(self.start_take(backend));
+        }
+        backend.run_until(shown.take.advance(backend.now(), elapsed_ms));
+        Some(backend.now() < shown.take.ends_at())
+    }
+
+    pub(super) fn note_alteration(&mut self) {
+        if let Some(shown) = self.director.as_mut().and_then(|it| it.shown.as_mut()).filter(|_| self.back_to.is_none())
+        {
+            shown.is_altered = true;
+        }
+    }
+
+    /// Notes that the step has ended, or that the cluster has left its take.
+    pub(super) fn follow_direction(&mut self, backend: &Backend) {
+        let step = self.progress.step;
+        if backend.world().is_none() {
+            return self.follow_live_step();
+        }
+        let Some(director) = self.director.as_mut().filter(|_| self.back_to.is_none()) else { return };
+        let Some(shown) = &mut director.shown else { return };
+        let has_run_on = shown.phase == StepPhase::Ready && backend.now() != shown.take.starts_at();
+        shown.is_altered |= has_run_on || current(backend) != 0;
+        if shown.phase == StepPhase::Started && !shown.is_altered && backend.now() >= shown.take.ends_at() {
+            shown.phase = StepPhase::Done;
+            if let Some((knobs, tries)) = director.free.get_mut(&step) {
+                tries.push(Try {
+                    knobs: knobs.clone(),
+                    outcome: shown.take.outcome.clone(),
+                    picture: shown.ending.clone(),
+                });
+            }
+        }
+        if shown.phase == StepPhase::Done && shown.take.step == step {
+            self.stepper.complete(step);
+        }
+    }
+
+    fn follow_live_step(&mut self) {
+        let step = self.progress.step;
+        let (lesson, progress) = (&self.lesson, &self.progress);
+        let is_done = !self.is_step_open();
+        let direction = directed::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
+        let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
+        let (opening, ending) = director.live.entry(step).or_insert_with(|| (Opening::at(lesson, progress), None));
+        if ending.is_none() && self.stepper.has_started {
+            opening.sample(lesson, progress);
+        }
+        if ending.is_none() && is_done {
+            let picture = Plan::new(lesson, opening.clone(), progress).draw(lesson, progress, true);
+            *ending = Some((Rc::new(picture), Outcome::of(lesson, direction, progress)));
+        }
+    }
+
+    pub(super) fn directed_view(&self) -> Option<DirectedView> {
+        let director = self.director.as_ref().filter(|_| self.back_to.is_none())?;
+        let mut view = match &director.shown {
+            Some(shown) => self.take_view(shown),
+            None => self.live_view(director)?,
+        };
+        view.is_locked = self.locked_choice().is_some();
+        view.choice = self.locked_choice().or(director.choice.as_ref()).cloned();
+        if let Some((knobs, tries)) = director.free.get(&self.progress.step) {
+            view.knobs.clone_from(knobs);
+            view.tries.clone_from(tries);
+        }
+        Some(view)
+    }
+
+    fn take_view(&self, shown: &Shown) -> DirectedView {
+        let (lesson, take) = (&self.lesson, &shown.take);
+        let mut picture = if shown.is_altered {
+            let opening = Opening::at(lesson, &take.premise.progress);
+            Plan::new(lesson, opening, &self.progress).draw(lesson, &self.progress, true)
+        } else {
+            take.plan.draw(lesson, &self.progress, shown.phase != StepPhase::Ready)
+        };
+        // The callouts describe the take.
+        picture.rows.iter_mut().for_each(|row| row.notes.retain(|_| !shown.is_altered));
+        DirectedView {
+            extremes: [shown.premise.clone(), shown.ending.clone()],
+            is_borrowed: take.step != self.progress.step,
+            is_altered: shown.is_altered,
+            outcome: (shown.phase == StepPhase::Done).then(|| take.outcome.clone()),
+            span: Some((take.starts_at(), take.ends_at())),
+            ..DirectedView::of(picture, shown.phase, &take.plan, self)
+        }
+    }
+
+    fn live_view(&self, director: &Director) -> Option<DirectedView> {
+        let lesson = &self.lesson;
+        let (step, (opening, ending)) = director.live.iter().rfind(|(step, _)| **step <= self.progress.step)?;
+        let plan = Plan::new(lesson, opening.clone(), &self.progress);
+        let view = match ending {
+            Some((picture, outcome)) => DirectedView {
+                outcome: Some(outcome.clone()),
+                ..DirectedView::of((**picture).clone(), StepPhase::Done, &plan, self)
+            },
+            None => {
+                let has_started = self.stepper.has_started;
+                let mut picture = plan.draw(lesson, &self.progress, has_started);
+                // A result is not known before the ending.
+                picture.rows.iter_mut().for_each(|row| row.notes.retain(|note| note.tone == Tone::Plain));
+                DirectedView::of(picture, if has_started { StepPhase::Started } else { StepPhase::Ready }, &plan, self)
+            }
+        };
+        Some(DirectedView { is_borrowed: *step != self.progress.step, ..view })
+    }
+}
+
+impl DirectedView {
+    fn of(picture: Picture, phase: StepPhase, plan: &Plan, course: &Course) -> Self {
+        let copy = Rc::new(picture.clone());
+        Self {
+            picture,
+            extremes: [copy.clone(), copy],
+            phase,
+            is_borrowed: false,
+            is_altered: false,
+            control: plan.control(&course.lesson),
+            variables: plan.opening.variables.clone(),
+            outcome: None,
+            choice: None,
+            is_locked: false,
+            span: None,
+            knobs: Vec::new(),
+            tries: Vec::new(),
+        }
+    }
+}
+
+impl State {
+    /// Applies `change` to a directed lesson, which may replace the cluster.
+    fn redirect(
+        &mut self,
+        change: impl FnOnce(&mut Course, &mut Backend) -> Result<bool, String>,
+    ) -> Result<(), String> {
+        let Some(course) = &mut self.course else { return Ok(()) };
+        let plays = change(course, &mut self.backend)?;
+        self.timeline.note_other_cluster(&self.backend);
+        self.playback.press(plays, self.backend.now());
+        Ok(())
+    }
+}
+
+impl Lab {
+    /// Selects an option of the step's prediction.
+    pub(crate) fn choose(&self, option: &str) {
+        self.change_course(|course| course.director.iter_mut().for_each(|it| it.choice = Some(option.into())));
+    }
+
+    pub(crate) fn lock_in_choice(&self) {
+        self.change_course(|course| {
+            let Some(choice) = course.director.as_mut().and_then(|director| director.choice.take()) else { return };
+            let is_right = course.shown().is_some_and(|shown| shown.take.outcome.holding.contains(&choice));
+            course.progress.answered(&course.prediction_key(), &choice, is_right);
+        });
+    }
+
+    /// Starts the step, or plays it again.
+    pub(crate) fn perform_step(&self) {
+        if self.is_live() {
+            return self.run_step();
+        }
+        self.try_change(|state| state.redirect(|course, backend| Ok(course.start_take(backend))));
+    }
+
+    /// Returns the cluster to the step's own run, after the learner has changed it.
+    pub(crate) fn restore_step(&self) {
+        self.try_change(|state| state.redirect(|course, backend| course.direct(backend, None).map(|()| false)));
+    }
+
+    /// Moves to the time `to` of a step that has started.
+    pub(crate) fn seek_in_step(&self, to: Time) {
+        self.change(|state| {
+            let shown = state.course.as_ref().and_then(Course::shown);
+            if let Some(take) = shown.filter(|it| it.phase != StepPhase::Ready).map(|it| it.take.clone()) {
+                state.playback.pause();
+                state.backend.seek(to.clamp(take.starts_at(), take.ends_at()));
+                state.timeline.note_jump();
+            }
+        });
+    }
+
+    /// Prepares a try of the free step with these `values` of its knobs. If it cannot run, the knobs stay as they were.
+    pub(crate) fn set_knobs(&self, values: Vec<Value>) {
+        self.try_change(|state| {
+            state.redirect(|course, backend| {
+                let step = course.progress.step;
+                let take = Take::of_try(&course.lesson, step, &values)?;
+                if let Some((knobs, _)) = course.director.as_mut().and_then(|director| director.free.get_mut(&step)) {
+                    *knobs = values;
+                }
+                course.show(backend, Rc::new(take), StepPhase::Ready);
+                Ok(false)
+            })
+        });
+    }
+}

@@ -1,0 +1,158 @@
+//! Draws the picture of a directed step: a stack of rows, in which every mark takes a cell of a grid.
+
+mod geometry;
+mod notes;
+mod parts;
+mod records;
+mod series;
+
+use std::rc::Rc;
+
+use lab_lessons::{
+    Part,
+    directed::picture::{Body, Party, Picture, Row, Tone},
+};
+use lab_runtime::seam::Time;
+use yew::prelude::*;
+
+use self::geometry::Geometry;
+use crate::{
+    base::{hooks::use_size, icon::Glyph},
+    views::widgets::text::filled,
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct PictureProps {
+    pub picture: Picture,
+    /// The pictures at the premise and at the ending. Space is reserved for both, so that nothing moves.
+    pub extremes: [Rc<Picture>; 2],
+    /// The times of those pictures.
+    #[prop_or_default]
+    pub span: Option<(Time, Time)>,
+    /// The ending of the previous try, with its name.
+    #[prop_or_default]
+    pub previous: Option<(String, Rc<Picture>)>,
+    /// A button, and the ID of the row on which it stands.
+    #[prop_or_default]
+    pub control: Option<(String, Html)>,
+    #[prop_or_default]
+    pub pointed: Option<Part>,
+    /// Called with the time of the callout that the learner selects.
+    #[prop_or_default]
+    pub onseek: Callback<Time>,
+    /// What follows the rows.
+    #[prop_or_default]
+    pub children: Html,
+}
+
+/// One row, with what is needed to lay it out.
+struct Cx<'a> {
+    props: &'a PictureProps,
+    geometry: &'a Geometry,
+    row: &'a Row,
+    premise: &'a Row,
+    ending: &'a Row,
+}
+
+#[component]
+pub(crate) fn PictureView(props: &PictureProps) -> Html {
+    let area = use_node_ref();
+    let (width, _) = use_size(&area);
+    let geometry = Geometry::new(width, &props.picture, &props.extremes[1]);
+    let row = |row: &Row| {
+        let [premise, ending] =
+            [0, 1].map(|at| props.extremes[at].rows.iter().find(|it| it.id == row.id).unwrap_or(row));
+        Cx { props, geometry: &geometry, row, premise, ending }.draw()
+    };
+    html! {
+        <div class={classes!("dr-picture", geometry.is_narrow.then_some("is-narrow"))} style={geometry.style()} ref={area}>
+            { for props.picture.rows.iter().map(row) }
+            <key="end">{ props.children.clone() }</>
+        </div>
+    }
+}
+
+impl Cx<'_> {
+    fn draw(&self) -> Html {
+        let row = self.row;
+        let (kind, cells) = match &row.body {
+            Body::Log(log) => ("dr-log dr-part dr-grid", self.log(log)),
+            Body::Lane(lane) => ("dr-lane dr-part dr-grid", self.lane(lane)),
+            Body::Tally(counts) => ("dr-tally dr-grid", self.tally(counts)),
+            Body::Shelf(shelf) => ("dr-shelf dr-part dr-grid", self.shelf(shelf)),
+            Body::Messages(messages) => ("dr-talk", self.messages(messages)),
+            Body::Group(group) => ("dr-group dr-part", self.group(group)),
+            Body::Cards(cards) => ("dr-cards", self.cards(cards)),
+            Body::Plot(plot) => ("dr-plot dr-part", self.plot(plot)),
+            Body::Bands(bands) => ("dr-bands dr-part", self.bands(bands)),
+        };
+        let control = self.props.control.as_ref().filter(|(id, _)| *id == row.id).map(|(_, button)| button.clone());
+        let has_head = !row.party.name.is_empty() || control.is_some();
+        html! {
+            <key={row.id.clone()}>
+                <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}>
+                    <div class="dr-head" hidden={!has_head}>{ party(&row.party, self.glyph()) }{ control }</div>
+                    <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
+                    { cells }
+                    { self.note_beside() }
+                </div>
+                { self.jump() }
+                { self.notes_below() }
+            </>
+        }
+    }
+
+    fn glyph(&self) -> &'static str {
+        match self.row.body {
+            Body::Tally(_) => "check",
+            Body::Shelf(_) => "external",
+            Body::Plot(_) => "pulse",
+            Body::Bands(_) => "clock",
+            _ => glyph(&self.row.party),
+        }
+    }
+
+    /// Returns the class of a part that the learner points at in the text.
+    fn lit(&self, part: &str) -> Option<&'static str> {
+        self.props.pointed.as_ref().is_some_and(|pointed| pointed.matches(&Part::parse(part))).then_some("is-lit")
+    }
+}
+
+fn party(party: &Party, glyph: &'static str) -> Html {
+    html! {
+        <div class={classes!("dr-who", tone_class(party.tone))}>
+            <Glyph name={glyph} /><b>{ filled(&party.name) }</b>
+            if !party.state.is_empty() { <small>{ filled(&party.state) }</small> }
+        </div>
+    }
+}
+
+fn glyph(party: &Party) -> &'static str {
+    match party.part.split(':').next().unwrap_or_default() {
+        _ if matches!(party.tone, Tone::Leader | Tone::NewLeader) => "crown",
+        "partition" | "topic" => "log",
+        "broker" | "coordinator" => "broker",
+        "controller" => "hex",
+        "producer" | "buffer" => "producer",
+        "consumer" => "consumer",
+        "group" => "group",
+        "table" | "external" => "external",
+        "registry" => "book",
+        "isr" => "isr",
+        "" => "pause",
+        kind if kind.ends_with("timer") => "timer",
+        _ => "app",
+    }
+}
+
+fn tone_class(tone: Tone) -> Option<&'static str> {
+    match tone {
+        Tone::Plain => None,
+        Tone::Good => Some("is-good"),
+        Tone::Bad => Some("is-bad"),
+        Tone::Leader => Some("is-leader"),
+        Tone::NewLeader => Some("is-leader is-new"),
+        Tone::Down => Some("is-down"),
+        Tone::Absent => Some("is-absent"),
+    }
+}

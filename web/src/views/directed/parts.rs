@@ -1,0 +1,124 @@
+//! The rows about parts rather than records: messages between two parties, a group's assignment, and cards.
+
+use lab_lessons::directed::picture::{Body, Card, Group, Heading, Hop, Messages, Party, Queue, Row};
+use yew::prelude::*;
+
+use super::{Cx, glyph, party, tone_class};
+use crate::{base::icon::Glyph, state::model::key::KeyStyle, views::widgets::text::filled};
+
+/// A pile is full at this lag or, if that is more, at the step's highest.
+const FULL_PILE: i64 = 20;
+
+impl Cx<'_> {
+    pub(super) fn messages(&self, messages: &Messages) -> Html {
+        let all = if let Body::Messages(ending) = &self.ending.body { &ending.hops[..] } else { &[] };
+        let hops: Vec<(&Hop, bool)> = messages
+            .hops
+            .iter()
+            .map(|hop| (hop, true))
+            .chain(all.iter().skip(messages.hops.len()).map(|hop| (hop, false)))
+            .collect();
+        let hop = |(index, (hop, is_due)): (usize, &(&Hop, bool))| {
+            let heading = match hop.heading {
+                Heading::Right => "is-right",
+                Heading::Left => "is-left",
+                Heading::Nowhere => "is-local",
+            };
+            let class = classes!(
+                "dr-hop",
+                heading,
+                tone_class(hop.tone),
+                hop.is_lost.then_some("is-lost"),
+                (!is_due).then_some("is-reserved")
+            );
+            let is_last_of_its_time = hops.get(index + 1).is_none_or(|(next, _)| next.at != hop.at);
+            let [left, message, right] = &hop.texts;
+            html! {
+                <key={format!("{} {is_due}", messages.folded + index)}>
+                    <div {class} aria-hidden="true">
+                        <span>{ filled(left) }</span>
+                        <div class="dr-wire">
+                            <i>if hop.is_lost && hop.heading == Heading::Left { <Glyph name="fail" /> }</i>
+                            if !message.is_empty() { <b>{ filled(message) }</b> }
+                            <i>if hop.is_lost && hop.heading == Heading::Right { <Glyph name="fail" /> }</i>
+                        </div>
+                        <span>{ filled(right) }</span>
+                    </div>
+                    if is_last_of_its_time { { self.notes_of(hop) } }
+                </>
+            }
+        };
+        let other = &messages.other;
+        html! {
+            <>
+                <i class={classes!("dr-post", "dr-part", tone_class(self.row.party.tone), self.lit(&self.row.party.part))} />
+                <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} />
+                <div class="dr-head is-other">{ party(other, glyph(other)) }</div>
+                <small class="dr-earlier">if messages.folded > 0 { { format!("+{} earlier", messages.folded) } }</small>
+                <div class="dr-hops">{ for hops.iter().enumerate().map(hop) }</div>
+            </>
+        }
+    }
+
+    pub(super) fn group(&self, group: &Group) -> Html {
+        let of = |row: &'_ Row| if let Body::Group(group) = &row.body { Some(group.clone()) } else { None };
+        let all: Vec<Group> = [self.row, self.premise, self.ending].into_iter().filter_map(of).collect();
+        let full = all.iter().flat_map(|it| &it.queues).filter_map(|queue| queue.lag).fold(FULL_PILE, i64::max);
+        let queue = |(line, queue): (usize, &Queue)| {
+            let part = format!("partition:{}", queue.name);
+            let class = classes!("dr-queue", (!queue.exists).then_some("is-reserved"), self.lit(&part));
+            let link = classes!(
+                "dr-link",
+                (!queue.exists || queue.reader.part.is_empty()).then_some("is-reserved"),
+                tone_class(queue.reader.tone)
+            );
+            let style = format!("grid-row:{}", line + 1);
+            html! {
+                <>
+                    <div {class} style={style.clone()} data-part={part}>
+                        <b>{ &queue.name }</b>
+                        if let Some(lag) = queue.lag {
+                            <span class="dr-pile"><i style={format!("width:{}%", 100 * lag / full)} /></span><output>{ format!("lag {lag}") }</output>
+                        }
+                    </div>
+                    <i class={link} {style} />
+                </>
+            }
+        };
+        // Neighbouring partitions with one reader share its card.
+        let mut readers = Vec::new();
+        let mut line = 1;
+        for shared in group.queues.chunk_by(|a, b| a.reader == b.reader && a.exists == b.exists) {
+            let style = format!("grid-row:{line} / span {}", shared.len());
+            readers.extend(shared[0].exists.then(|| self.member(&shared[0].reader, style)));
+            line += shared.len();
+        }
+        let has_others = all.iter().any(|it| !it.others.is_empty());
+        let has_lag = group.queues.iter().any(|queue| queue.lag.is_some());
+        html! {
+            <>
+                <div class={classes!("dr-queues", has_lag.then_some("has-lag"))} aria-hidden="true">{ for group.queues.iter().enumerate().map(queue) }{ for readers }</div>
+                if has_others { <div class="dr-others" aria-hidden="true">{ for group.others.iter().map(|other| self.member(other, String::new())) }</div> }
+            </>
+        }
+    }
+
+    fn member(&self, member: &Party, style: String) -> Html {
+        let colour = KeyStyle::of(member.part.split_once(':').map(|(_, name)| name)).class;
+        let class = classes!("dr-member", "dr-part", colour, tone_class(member.tone), self.lit(&member.part));
+        html! { <div {class} {style} data-part={member.part.clone()}>{ party(member, glyph(member)) }</div> }
+    }
+
+    pub(super) fn cards(&self, cards: &[Card]) -> Html {
+        let card = |card: &Card| {
+            let class = classes!("dr-card", "dr-part", tone_class(card.party.tone), self.lit(&card.party.part));
+            html! {
+                <div {class} data-part={card.party.part.clone()}>
+                    { party(&card.party, glyph(&card.party)) }
+                    if let Some(percent) = card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
+                </div>
+            }
+        };
+        html! { <div class="dr-deck" aria-hidden="true">{ for cards.iter().map(card) }</div> }
+    }
+}

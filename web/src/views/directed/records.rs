@@ -1,0 +1,201 @@
+//! The rows that have a column for each record: logs, lanes, tallies and shelves.
+
+use lab_lessons::directed::picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind};
+use yew::prelude::*;
+
+use super::{
+    Cx,
+    geometry::{cell, text_width},
+};
+use crate::{base::icon::Glyph, state::model::key::KeyStyle};
+
+/// Narrower tiles show a key only by its letter.
+const KEY_PX: f64 = 76.0;
+
+/// A pin's label, with its line and its distances from the left edge of the row's content.
+struct Flag<'a> {
+    pin: &'a Pin,
+    line: usize,
+    from: f64,
+    to: f64,
+    points_left: bool,
+}
+
+impl Cx<'_> {
+    fn column(&self, offset: i64) -> Option<i64> {
+        Some(self.geometry.column(self.row, offset)).filter(|column| (0..self.geometry.columns).contains(column))
+    }
+
+    pub(super) fn log(&self, log: &Log) -> Html {
+        let Some(axis) = self.row.axis else { return Html::default() };
+        let first = self.geometry.first(axis);
+        let tiles =
+            log.tiles.iter().filter_map(|it| Some(self.tile(it, self.column(it.offset)?, it.offset < axis.subject)));
+        let offsets = (first..axis.end.max(first + 1)).filter(|_| log.has_offsets).map(|offset| {
+            html! { <span class="dr-offset" style={cell(offset - first, 1)}>{ offset }</span> }
+        });
+        let stamps = log.stamps.iter().filter(|stamp| stamp.last >= first).map(|stamp| {
+            let from = stamp.first.max(first);
+            let count = stamp.last.min(axis.end - 1) - from + 1;
+            let is_cramped = text_width(&stamp.text, 13.0) > self.geometry.column_width() * count as f64;
+            html! { <span class={classes!("dr-stamp", is_cramped.then_some("is-cramped"))} style={cell(from - first, count)}>{ &stamp.text }</span> }
+        });
+        let has_stamps = matches!(&self.ending.body, Body::Log(log) if !log.stamps.is_empty());
+        let before = first.min(log.end_offset) - log.start_offset;
+        let after = log.end_offset - axis.end.max(log.start_offset);
+        html! {
+            <div class="dr-cells" aria-hidden="true">
+                { self.pins(log) }
+                if before > 0 { <span class="dr-folded is-before">{ format!("+{before}") }</span> }
+                <>{ for tiles }</>
+                if after > 0 { <span class="dr-folded" style={cell(axis.end - first, 1)}>{ format!("+{after}") }</span> }
+                if has_stamps { <span class="dr-stamp is-reserved" /> }
+                <>{ for stamps }</>
+                if log.has_offsets && !self.geometry.is_narrow { <span class="dr-offset is-word">{ "Offset" }</span> }
+                <>{ for offsets }</>
+            </div>
+        }
+    }
+
+    fn tile(&self, tile: &Tile, column: i64, is_context: bool) -> Html {
+        let key = KeyStyle::of(tile.key.as_deref());
+        let kind = match tile.kind {
+            TileKind::Record => None,
+            TileKind::Tombstone => Some("is-tombstone"),
+            TileKind::Marker => Some("is-marker"),
+            TileKind::Open => Some("is-open"),
+            TileKind::Aborted => Some("is-aborted"),
+            TileKind::Removed | TileKind::Empty => Some("is-empty"),
+            TileKind::Wrong => Some("is-wrong"),
+        };
+        let width = self.geometry.column_width();
+        let name = tile.key.as_ref().filter(|name| width >= KEY_PX.max(text_width(name, 16.0) + 46.0));
+        let is_long = text_width(&tile.value, if self.geometry.is_narrow { 15.0 } else { 19.0 }) > width - 18.0;
+        let part = tile.key.as_ref().map(|key| format!("key:{key}"));
+        let class =
+            classes!("dr-tile", key.class, kind, is_context.then_some("is-context"), is_long.then_some("is-long"));
+        let class = classes!(class, part.as_ref().and_then(|part| self.lit(part)));
+        html! {
+            <div key={tile.offset} {class} style={cell(column, 1)} data-part={part}>
+                if tile.key.is_some() { <span><i>{ key.letter }</i>{ name }</span> }
+                <b>{ &tile.value }</b>
+            </div>
+        }
+    }
+
+    /// Draws the lines of the pins, and their labels above the tiles.
+    fn pins(&self, log: &Log) -> Html {
+        let poles = log.pins.iter().filter_map(|pin| {
+            let column = self.geometry.column(self.row, pin.offset);
+            let class = classes!("dr-pole", pin_class(pin));
+            (0..=self.geometry.columns).contains(&column).then(|| html! { <i {class} style={cell(column, 1)} /> })
+        });
+        let lines =
+            [self.row, self.premise, self.ending].into_iter().flat_map(|row| self.flags(row)).map(|it| it.line + 1);
+        let flags = self.flags(self.row).into_iter().map(|Flag { pin, line, from, to, points_left }| {
+            let inner = self.geometry.width - 2.0 * self.geometry.padding;
+            let side = if points_left { format!("left:{from:.0}px") } else { format!("right:{:.0}px", inner - to) };
+            let class = classes!("dr-flag", pin_class(pin), self.lit(pin.part));
+            html! { <span {class} data-part={pin.part} style={format!("--line:{line};{side}")}>{ &pin.text }</span> }
+        });
+        html! { <><>{ for poles }</><div class="dr-flags" style={format!("--lines:{}", lines.max().unwrap_or(0))}>{ for flags }</div></> }
+    }
+
+    /// Places the labels of a row's pins. One that would overlap another turns to the other side or takes another line.
+    fn flags<'r>(&self, row: &'r Row) -> Vec<Flag<'r>> {
+        let geometry = self.geometry;
+        let mut flags: Vec<Flag<'r>> = Vec::new();
+        let Body::Log(log) = &row.body else { return flags };
+        let inner = geometry.width - 2.0 * geometry.padding;
+        for pin in log.pins.iter().filter(|_| log.has_flags) {
+            let x = (geometry.x(geometry.column(row, pin.offset) as f64) - geometry.padding).clamp(0.0, inner);
+            let width = text_width(&pin.text, if geometry.is_narrow { 13.0 } else { 14.0 }) + 18.0;
+            let place = |index: usize| {
+                let points_left = index.is_multiple_of(2);
+                let from = if points_left { x } else { x - width };
+                Flag { pin, line: index / 2, from, to: from + width, points_left }
+            };
+            let is_free = |new: &Flag<'_>| {
+                let overlaps = |old: &Flag<'_>| old.line == new.line && old.from < new.to && new.from < old.to;
+                new.from >= 0.0 && new.to <= inner && !flags.iter().any(overlaps)
+            };
+            let flag = (0..2 * log.pins.len()).map(place).find(is_free);
+            flags.push(flag.unwrap_or_else(|| Flag { from: 0.0, to: width, ..place(2 * flags.len()) }));
+        }
+        flags
+    }
+
+    pub(super) fn lane(&self, lane: &Lane) -> Html {
+        let is_worked_on = |deed: &&Deed| !matches!(deed.kind, DeedKind::Unknown | DeedKind::Held);
+        let worked: Vec<i64> =
+            lane.deeds.iter().filter(is_worked_on).filter_map(|deed| self.column(deed.offset)).collect();
+        let trail = worked.first().zip(worked.last()).map(|(first, last)| {
+            let count = last - first + 1;
+            html! { <i class="dr-trail" style={format!("{};--count:{count}", cell(*first, count))} /> }
+        });
+        let deed = |deed: &Deed| {
+            let (kind, glyph) = match deed.kind {
+                DeedKind::Done => ("is-done", Some("check")),
+                DeedKind::Again => ("is-done is-again", Some("replay")),
+                DeedKind::Busy => ("is-busy", Some("timer")),
+                DeedKind::Held => ("is-held", Some("memory")),
+                DeedKind::Failed => ("is-failed", Some("alert")),
+                DeedKind::Passed => ("is-held", Some("x")),
+                DeedKind::Crash => ("is-crash", Some("bolt")),
+                DeedKind::Unknown => ("is-unknown", None),
+            };
+            // Where the words do not fit, the icon stands for them.
+            let has_text = glyph.is_none() || text_width(&deed.text, 13.0) <= self.geometry.column_width() - 6.0;
+            let class = classes!("dr-deed", kind, KeyStyle::of(deed.key.as_deref()).class);
+            let style = cell(self.column(deed.offset)?, 1);
+            Some(html! {
+                <div key={format!("{} {kind}", deed.offset)} {class} {style}>
+                    if let Some(name) = glyph { <Glyph {name} /> }
+                    if has_text { <span>{ &deed.text }</span> }
+                </div>
+            })
+        };
+        html! { <div class="dr-cells" aria-hidden="true">{ trail }<>{ for lane.deeds.iter().filter_map(deed) }</></div> }
+    }
+
+    /// Draws the arrow from a crash to the offset at which the next lane resumed, in a line of its own.
+    pub(super) fn jump(&self) -> Html {
+        let jump = |row: &Row| if let Body::Lane(lane) = &row.body { lane.jump } else { None };
+        let arrow = jump(self.row).map(|jump| {
+            let from = self.geometry.x(self.geometry.column(self.row, jump.from) as f64 + 0.5);
+            let to = self.geometry.x(self.geometry.column(self.row, jump.to) as f64);
+            let style = format!("left:{:.0}px;width:{:.0}px", from.min(to), (from - to).abs());
+            html! { <i class={if to < from { "is-back" } else { "is-ahead" }} {style} /> }
+        });
+        html! { if jump(self.ending).is_some() { <div class="dr-jump" aria-hidden="true">{ arrow }</div> } }
+    }
+
+    pub(super) fn tally(&self, counts: &[Count]) -> Html {
+        let count = |count: &Count| {
+            let class =
+                classes!("dr-count", count.is_wrong.then_some("is-wrong"), (count.times == 0).then_some("is-zero"));
+            let text = if count.times == 0 { "0".to_owned() } else { format!("{}×", count.times) };
+            Some(html! { <span {class} style={cell(self.column(count.offset)?, 1)}>{ text }</span> })
+        };
+        html! { <div class="dr-cells" aria-hidden="true">{ for counts.iter().filter_map(count) }</div> }
+    }
+
+    pub(super) fn shelf(&self, shelf: &Shelf) -> Html {
+        let tiles = shelf.tiles.iter().zip(0..).map(|(tile, column)| self.tile(tile, column, false));
+        html! {
+            <div class="dr-cells" aria-hidden="true">
+                if shelf.folded > 0 { <span class="dr-folded is-before">{ format!("+{}", shelf.folded) }</span> }
+                if shelf.tiles.is_empty() { <span class="dr-nothing" style={cell(0, 2)}>{ "Empty" }</span> }
+                <>{ for tiles }</>
+            </div>
+        }
+    }
+}
+
+fn pin_class(pin: &Pin) -> Option<&'static str> {
+    match pin.part {
+        _ if pin.is_past => Some("is-past"),
+        "position" => Some("is-position"),
+        _ => None,
+    }
+}
