@@ -8,7 +8,7 @@ use lab_runtime::{
 
 use super::{
     health::{Health, Level, count},
-    is_internal, security,
+    is_internal, security, why,
 };
 
 /// How long a batch may be unacknowledged, and how long ago one may have failed, for its producer to be reported.
@@ -50,7 +50,7 @@ fn rejected(view: &ClusterView, recent: &[Event]) -> Option<Health> {
             Some(_) if access.is_denied => ("is not authorized", "it lacks a permission"),
             Some(_) => ("cannot log in", "the broker rejects its authentication"),
         };
-        Some(Health::new(Level::Outage, format!("Client {name} {state}"), cause))
+        Some(Health::new(Level::Outage, format!("Client {name} {state}"), cause).because(why::CLIENT_REJECTED))
     })
 }
 
@@ -70,7 +70,7 @@ fn failing(producer: &ProducerView, recent: &[Event]) -> Option<Health> {
         () if has_failed => (Level::Outage, "its latest send failed"),
         () => return None,
     };
-    Some(Health::new(level, format!("Producer {} cannot write", producer.name), cause))
+    Some(Health::new(level, format!("Producer {} cannot write", producer.name), cause).because(why::PRODUCER_FAILING))
 }
 
 fn blocked(view: &ClusterView, producer: &ProducerView) -> Option<Health> {
@@ -83,7 +83,8 @@ fn blocked(view: &ClusterView, producer: &ProducerView) -> Option<Health> {
         () => (Level::Outage, "cannot write"),
     };
     let waiting = count(producer.waiting as usize, "unacknowledged record");
-    Some(Health::new(level, format!("Producer {} {state}", producer.name), format!("it holds {waiting}")))
+    let symptom = format!("Producer {} {state}", producer.name);
+    Some(Health::new(level, symptom, format!("it holds {waiting}")).because(why::PRODUCER_WAITING))
 }
 
 fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientHistory<'_>) -> Option<Health> {
@@ -111,7 +112,8 @@ fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientH
         _ => return None,
     };
     let symptom = format!("A transaction is hanging on {}", partition.name);
-    Some(Health { partition: Some(partition.name.clone()), ..Health::new(Level::Outage, symptom, cause) })
+    let health = Health::new(Level::Outage, symptom, cause).because(why::HANGING_TRANSACTION);
+    Some(Health { partition: Some(partition.name.clone()), ..health })
 }
 
 /// Whether a group's running consumers have processed everything. Its lag status follows only with their next commit.
@@ -137,7 +139,7 @@ fn lagging(view: &ClusterView, lag: &[(String, LagStatus)]) -> Option<Health> {
         LagStatus::Stalled => (Level::Outage, "is stalled", "records wait, and a committed offset does not advance"),
         LagStatus::Stopped => (Level::Degraded, "has stopped", "records wait, and no member reads them"),
     };
-    Some(Health::new(level, format!("Group {group} {state}"), cause))
+    Some(Health::new(level, format!("Group {group} {state}"), cause).because(why::LAG))
 }
 
 #[cfg(test)]

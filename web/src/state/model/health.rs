@@ -11,7 +11,7 @@ use lab_runtime::{
 pub(crate) use super::client_health::{ClientHistory, has_caught_up};
 use super::{
     application, brokers, client_health, controllers, directories, headlines, is_internal, reconciliation, share,
-    tiered,
+    tiered, why,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +30,8 @@ pub(crate) struct Health {
     /// A short description of the problem's effect on clients, such as `orders-0 is unavailable`.
     pub symptom: String,
     pub cause: String,
+    /// The rule of Kafka by which the cause leads to the symptom.
+    pub rule: &'static str,
     /// The timeout that the page counts down beside the problem, as (label, milliseconds remaining). The label names
     /// what happens at the timeout, such as `Election` or `Fencing`.
     pub countdown: Option<(&'static str, u64)>,
@@ -44,44 +46,45 @@ impl Health {
     /// affected.
     pub(crate) fn with_history(view: &ClusterView, focus: Option<&TopicPartition>, history: ClientHistory<'_>) -> Self {
         if view.nodes.is_empty() {
-            return Self::new(Level::Outage, "Not connected", "no node has reported its state");
+            return Self::new(Level::Outage, "Not connected", "no node has reported its state")
+                .because(why::NOT_CONNECTED);
         }
         let headlines = headlines(view);
         let mut partitions: Vec<PartitionView> = headlines.iter().map(|h| h.partition.clone()).collect();
         partitions.retain(|partition| !is_internal(partition));
         partitions.sort_by_key(|partition| Some(&partition.name) != focus);
         let cluster = Cluster { view, partitions };
-        let checks = [
-            Cluster::lost_majority,
-            Cluster::unavailable,
-            Cluster::stale_report,
-            Cluster::wrong_address,
-            Cluster::full_disk,
-            Cluster::under_min_isr,
-            Cluster::waiting_for_follower,
-            Cluster::no_active_controller,
-            Cluster::stalled_group,
-            Cluster::application_outage,
-            Cluster::network_fault,
-            Cluster::failed_directory,
-            Cluster::remote_storage,
-            Cluster::under_replicated,
-            Cluster::reassignment,
-            Cluster::node_down,
-            Cluster::unknown_broker,
-            Cluster::application_problem,
-            Cluster::directory_move,
+        let checks: [Check<'_>; 19] = [
+            (Cluster::lost_majority, why::LOST_MAJORITY),
+            (Cluster::unavailable, why::UNAVAILABLE),
+            (Cluster::stale_report, why::STALE_REPORT),
+            (Cluster::wrong_address, why::WRONG_ADDRESS),
+            (Cluster::full_disk, why::FULL_DISK),
+            (Cluster::under_min_isr, why::UNDER_MIN_ISR),
+            (Cluster::waiting_for_follower, why::WAITING_FOR_FOLLOWER),
+            (Cluster::no_active_controller, why::NO_ACTIVE_CONTROLLER),
+            (Cluster::stalled_group, why::STALLED_GROUP),
+            (Cluster::application_outage, why::APPLICATION),
+            (Cluster::network_fault, why::NETWORK_FAULT),
+            (Cluster::failed_directory, why::FAILED_DIRECTORY),
+            (Cluster::remote_storage, why::REMOTE_STORAGE),
+            (Cluster::under_replicated, why::UNDER_REPLICATED),
+            (Cluster::reassignment, why::REASSIGNMENT),
+            (Cluster::node_down, why::NODE_DOWN),
+            (Cluster::unknown_broker, why::UNKNOWN_BROKER),
+            (Cluster::application_problem, why::APPLICATION),
+            (Cluster::directory_move, why::DIRECTORY_MOVE),
         ];
         // An outage of the partition on screen comes before a worse one elsewhere.
         let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
-        let found = || checks.iter().filter_map(|check| check(&cluster));
+        let found = || checks.iter().filter_map(|&(check, rule)| Some(check(&cluster)?.because(rule)));
         let of_cluster = focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next());
         // A problem of the cluster explains those of its clients, so they are named only if there is none.
         let (problem, note) = of_cluster
             .map_or((None, None), |it| if it.level == Level::Healthy { (None, Some(it)) } else { (Some(it), None) });
         problem.or_else(|| client_health::problem(view, &headlines, history)).or(note).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
-            Self::new(Level::Healthy, "Healthy", cause)
+            Self::new(Level::Healthy, "Healthy", cause).because(why::HEALTHY)
         })
     }
 
@@ -91,7 +94,12 @@ impl Health {
     }
 
     pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
-        Self { level, symptom: symptom.into(), cause: cause.into(), countdown: None, partition: None }
+        Self { level, symptom: symptom.into(), cause: cause.into(), rule: "", countdown: None, partition: None }
+    }
+
+    /// Sets the rule, unless a more specific one is set already.
+    pub(super) fn because(self, rule: &'static str) -> Self {
+        Self { rule: if self.rule.is_empty() { rule } else { self.rule }, ..self }
     }
 
     fn about(self, partition: &PartitionView) -> Self {
@@ -142,6 +150,9 @@ pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
 pub(crate) fn runs(node: &NodeView) -> bool {
     matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
 }
+
+/// A test for one kind of problem, and the rule that explains it.
+type Check<'a> = (fn(&Cluster<'a>) -> Option<Health>, &'static str);
 
 struct Cluster<'a> {
     view: &'a ClusterView,
@@ -276,7 +287,7 @@ impl Cluster<'_> {
     /// A rebalance of a consumer group is no outage, because it pauses only the partitions that move (KIP-848).
     fn reconciliation(&self, group: &GroupView) -> Option<Health> {
         let cause = reconciliation::group_status(group, |member| member.client_id.clone())?;
-        Some(Health::new(Level::Degraded, format!("Group {} is rebalancing", group.id), cause))
+        Some(Health::new(Level::Degraded, format!("Group {} is rebalancing", group.id), cause).because(why::REBALANCE))
     }
 
     /// A failed member of a share group holds up only the records that it has locked, and the partitions that it
@@ -325,7 +336,7 @@ impl Cluster<'_> {
             (GroupState::CompletingRebalance, _) => "the group leader is assigning partitions".to_owned(),
             _ => return None,
         };
-        Some(Health::new(Level::Outage, format!("Group {} is rebalancing", group.id), cause))
+        Some(Health::new(Level::Outage, format!("Group {} is rebalancing", group.id), cause).because(why::REBALANCE))
     }
 
     fn application_outage(&self) -> Option<Health> {
@@ -459,6 +470,7 @@ mod tests {
         ] {
             let health = after(scenario, lines, wait_ms);
             let line = format!("{}: {}", health.symptom, health.cause);
+            assert!(!health.rule.is_empty(), "{line}");
             assert!(health.level == level && line.contains(text), "{scenario} {lines:?}: {health:?}");
         }
     }

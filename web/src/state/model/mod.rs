@@ -23,6 +23,7 @@ mod strip;
 pub(crate) mod subject;
 pub(crate) mod tiered;
 mod transaction;
+pub(crate) mod why;
 
 use lab_common::id::NodeId;
 use lab_runtime::{

@@ -8,13 +8,13 @@ use yew::prelude::*;
 use crate::{
     base::{icon::Glyph, pace},
     state::{
-        context::{use_choose, use_lab},
+        context::use_lab,
         lab::Snapshot,
         model::{
             self,
             health::{ClientHistory, Health, Level, count},
+            why,
         },
-        ui::{Selection, Tab, UiAction},
     },
 };
 
@@ -32,15 +32,16 @@ pub(crate) struct HealthLineProps {
     /// would seem to contradict it, and is omitted during an outage.
     #[prop_or_default]
     pub event: Option<String>,
-    /// Whether the status line ends with a "Why?" button, which shows the chain of events that led to the partition's
-    /// state.
+    /// Whether the status line ends with a "Why?" button, which explains the line's cause below it.
     #[prop_or_default]
     pub has_why: bool,
 }
 
 #[component]
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
-    let (snapshot, choose, lab) = (&props.snapshot, use_choose(), use_lab());
+    let snapshot = &props.snapshot;
+    let lab = use_lab();
+    let is_why_open = use_state_eq(|| false);
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
     if snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
         return html! {
@@ -62,9 +63,16 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         (health.level, health.countdown) = (Level::Outage, None);
         health.symptom = "The primary cluster is down".into();
         health.cause = format!("the backup lacks {}", count(missing, "acknowledged record"));
+        health.rule = why::PRIMARY_DOWN;
     }
+    // In an incident, finding the cause is the exercise.
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
+    let mut explanation = is_why_open.then(|| match is_exercise {
+        true => why::INCIDENT.to_owned(),
+        false => lab.history(|history| why::explain(&health, &snapshot.view, history.until(snapshot.now))),
+    });
     if let Some(lesson) = lab.lesson() {
-        for text in [&mut health.symptom, &mut health.cause] {
+        for text in [&mut health.symptom, &mut health.cause].into_iter().chain(explanation.as_mut()) {
             *text = model::application::with_labels(text, &snapshot.view, &lesson);
         }
     }
@@ -75,32 +83,30 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
-    // In an incident, finding the cause is the exercise.
-    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
     if is_exercise && health.level == Level::Healthy {
         // A client can fail without any sign that these checks detect.
         health.symptom = "Brokers are healthy".into();
     }
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
-    let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
-    let why = Callback::from(move |_: MouseEvent| {
-        choose.dispatch(UiAction::Select(Selection::Partition(partition.clone())));
-        choose.dispatch(UiAction::Tab(Tab::Why));
-    });
+    let expanded = explanation.is_some().to_string();
+    let toggle = Callback::from(move |_: MouseEvent| is_why_open.set(!*is_why_open));
     html! {
-        <div class={classes!("ui-health", class)}>
-            <Glyph name={glyph} />
-            <p role="status" aria-label="Cluster health">
-                if is_exercise || note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
-                    <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
-                }
-                // These change many times a second, which a screen reader must not announce.
-                <span aria-hidden="true">
-                    if let Some((next, ms)) = health.countdown.filter(|_| !is_exercise) { { format!(" {next} in {}.", pace::tenths(ms)) } }
-                    if let Some(note) = note { { format!(" {note}") } }
-                </span>
-            </p>
-            if props.has_why { <button onclick={why}>{ "Why?" }</button> }
-        </div>
+        <>
+            <div class={classes!("ui-health", class)}>
+                <Glyph name={glyph} />
+                <p role="status" aria-label="Cluster health">
+                    if is_exercise || note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                        <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
+                    }
+                    // These change many times a second, which a screen reader must not announce.
+                    <span aria-hidden="true">
+                        if let Some((next, ms)) = health.countdown.filter(|_| !is_exercise) { { format!(" {next} in {}.", pace::tenths(ms)) } }
+                        if let Some(note) = note { { format!(" {note}") } }
+                    </span>
+                </p>
+                if props.has_why { <button aria-expanded={expanded} onclick={toggle}>{ "Why?" }</button> }
+            </div>
+            if let Some(explanation) = explanation { <p class="ui-why">{ explanation }</p> }
+        </>
     }
 }
