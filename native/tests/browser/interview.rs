@@ -6,6 +6,8 @@ use lab_lessons::{AnsweredBy, Kind, answers, lessons};
 use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(e => e.innerText).join(' ')";
+/// Skips the outcome if it is still playing. A short one may end before a key could be pressed.
+pub const SKIP: &str = "document.querySelector('.iv-skip')?.click()";
 const PLACE: &str = "document.querySelector('.iv-place')?.innerText ?? ''";
 
 struct Candidate {
@@ -57,6 +59,7 @@ impl Candidate {
     async fn lock_in(&self, sure: &str) {
         self.page.choose("radio", sure).await;
         self.page.press_button("Lock in").await;
+        self.page.eval(SKIP).await;
         let judged = |text: &str| text.contains("Correct.") || text.contains("Not quite.");
         self.page.until("a verdict", VERDICT, |verdict| verdict.as_str().is_some_and(judged)).await;
         self.page.wait_until_idle().await;
@@ -67,6 +70,7 @@ impl Candidate {
     async fn watch(&self) {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;
+            self.page.eval(SKIP).await;
             self.page.press_button("Back to the question").await;
         } else {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
@@ -208,6 +212,15 @@ async fn the_cluster_is_in_the_state_that_the_question_describes() {
     candidate.lock_in("Not sure").await;
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
     candidate.watch().await;
+
+    // The verdict waits for the outcome, which here lasts fifty simulated seconds.
+    page.goto(&server.url("/#question=slow-is-not-dead/stays")).await;
+    candidate.answer().await;
+    page.choose("radio", "Sure").await;
+    page.press_button("Lock in").await;
+    assert_eq!(page.eval(VERDICT).await, "");
+    page.press_button("Skip to the result").await;
+    page.until("a verdict", VERDICT, |verdict| verdict != "").await;
 
     page.goto(&server.url("/#question=acks/setting")).await;
     page.find("button", "Skip question").await;

@@ -2,7 +2,7 @@
 
 use lab_lessons::{Kind, interview::Round, interview::prepare, lesson, lessons, quiz};
 
-use crate::{page::Page, server::Server};
+use crate::{interview::SKIP, page::Page, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
@@ -60,6 +60,7 @@ impl<'a> Candidate<'a> {
     async fn lock_in(&self, expected: &str, picture: &str) {
         self.page.choose("radio", "Sure").await;
         self.page.press_button("Lock in").await;
+        self.page.eval(SKIP).await;
         let verdict = self.page.until("a verdict", VERDICT, |text| text != "").await;
         assert!(verdict.as_str().is_some_and(|text| text.starts_with(expected)), "{picture}: {verdict}");
         self.page.screenshot(&format!("question-{picture}")).await;

@@ -44,15 +44,31 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
     let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| UiAction::Inspect(false)));
     let place = snapshot.interview.as_ref().map(|interview| &interview.place);
     let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
-    use_effect_with((is_showing, section.clone()), |(is_showing, section)| {
-        if let Some(section) = section.cast::<Element>().filter(|_| *is_showing) {
+    let is_watching = matches!(place, Some(Place::Asking { active, .. }) if active.is_watching());
+    let is_locked = matches!(place, Some(Place::Asking { active, .. }) if active.locked);
+    let last_locked = use_mut_ref(|| false);
+    let was_locked = last_locked.replace(is_locked);
+    use_effect_with((is_showing, section.clone()), move |(is_showing, section)| {
+        // With reduced motion, "Lock in" gives the verdict immediately, and that must stay in view.
+        if let Some(section) = section.cast::<Element>().filter(|_| *is_showing && (is_watching || was_locked)) {
             section.scroll_into_view_with_bool(false);
+        }
+    });
+    let skip_button = use_node_ref();
+    use_effect_with((is_watching, skip_button.clone()), |(is_watching, button)| {
+        // The button that began the demonstration has disappeared, and the keyboard focus with it.
+        if let Some(button) = button.cast::<HtmlElement>().filter(|_| *is_watching) {
+            let _ = button.focus();
         }
     });
     let Some(Place::Asking { active, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
     let subject = Subject::new(*scene, partition.as_ref().unwrap_or(&ui.partition).clone());
     let has_events = active.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
     let toggle = lab.clone();
+    let skip = Callback::from({
+        let lab = lab.clone();
+        move |_: MouseEvent| lab.skip_demonstration()
+    });
     let back = move |_: MouseEvent| {
         // This button is about to disappear, so the focus returns to "Show me".
         let show_me = gloo::utils::document().query_selector(".question .result + button").ok().flatten();
@@ -74,7 +90,11 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
                 <div class="iv-playback">
                     <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
                     <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
-                    <button class="ui-button" onclick={back}>{ "Back to the question" }</button>
+                    if is_watching {
+                        <button class="ui-button iv-skip" ref={skip_button} onclick={skip}>{ "Skip to the result" }</button>
+                    } else {
+                        <button class="ui-button" onclick={back}>{ "Back to the question" }</button>
+                    }
                 </div>
             }
             { inspector(snapshot, ui, close) }

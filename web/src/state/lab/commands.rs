@@ -340,7 +340,7 @@ impl Lab {
         });
     }
 
-    /// Submits the answer. In a lesson, the simulation then plays the outcome before the verdict is shown.
+    /// Submits the answer. The simulation then plays the outcome before the verdict is shown.
     pub fn lock_in(&self) {
         self.stop_watching();
         self.try_change(|state| {
@@ -353,7 +353,12 @@ impl Lab {
                 Memory::note_first_answer(course.lesson(), &active.name, right);
             }
             match &mut state.interview {
-                Some(interview) => interview.answered(course, text, right),
+                Some(interview) => {
+                    interview.answered(course, text, right);
+                    // The search needs the cluster as the question found it, which the demonstration replaces.
+                    course.find_cause(&state.backend);
+                    state.demonstrate()?;
+                }
                 None => {
                     course.save_position(&state.backend);
                     // A directed lesson's closing question keeps its picture, and plays its outcome on request.

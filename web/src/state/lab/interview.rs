@@ -75,8 +75,8 @@ pub enum Place {
         says: Option<String>,
         active: Box<ActiveQuestion>,
         sure: Option<bool>,
-        /// Whether the simulation is running to demonstrate the answer to the current interview question, because the
-        /// learner pressed "Show me".
+        /// Whether the simulation is running to demonstrate the answer to the current interview question, after
+        /// "Lock in" or "Show me".
         showing: bool,
         /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
         /// not shown.

@@ -49,7 +49,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let lab = use_lab();
     let active = &props.active;
     let next = use_node_ref();
-    use_focus_after(active.locked && !props.is_framed, &next);
+    use_focus_after(active.locked && !active.is_watching() && !props.is_framed, &next);
     use_subject(active);
     let lock_in = use_scroll_to_lock_in(active);
     let focus = use_focus_soon();
@@ -57,8 +57,8 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         Ok(question) => question.clone(),
         Err(waits) => return html! { <offered::Waiting name={active.name.clone()} waits={waits.clone()} {focus} /> },
     };
-    if props.is_framed && active.is_watching() {
-        return watching::watching(active, &question);
+    if active.is_watching() {
+        return watching::watching(active, &question, props.is_framed);
     }
     let onsubmit = Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
@@ -129,7 +129,7 @@ fn use_scroll_to_lock_in(active: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// A hook that focuses `next` and scrolls it into view once the learner submits an answer (`locked`). Submitting
+/// A hook that focuses `next` and scrolls it into view once the verdict appears (`locked`). Submitting
 /// removes the "Lock in" button, so the keyboard focus would otherwise be lost.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {

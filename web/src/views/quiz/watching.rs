@@ -9,7 +9,8 @@ use crate::{
     views::widgets::text::filled,
 };
 
-pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
+/// In a lesson's pane (`is_framed`), the question is left out to keep the events in view.
+pub(super) fn watching(active: &ActiveQuestion, question: &Question, is_framed: bool) -> Html {
     let Some(watch) = &active.watch else { return Html::default() };
     let given = active.draft.text(question).unwrap_or_default();
     let change = |change: &lab_lessons::Change| {
@@ -17,6 +18,7 @@ pub(super) fn watching(active: &ActiveQuestion, question: &Question) -> Html {
     };
     html! {
         <form class="question is-watching" aria-label="Question">
+            if !is_framed { <p class="asked">{ filled(&question.stem) }</p> }
             <p class="locked"><span>{ filled(&given) }</span><b><Glyph name="lock" />{ "Locked in" }</b></p>
             <progress aria-label="Simulation" max="100" value={watch.percent.to_string()}></progress>
             <ol class="happenings" aria-label="Events so far">{ for watch.changes.iter().map(change) }</ol>
