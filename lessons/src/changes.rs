@@ -56,6 +56,15 @@ impl Changes {
         }
     }
 
+    /// Like [`Self::list`], but without the reads and writes that would have happened anyway. They remain if the action
+    /// `sends` records, or was performed on the client that reports them.
+    pub fn effects(&self, view: &ClusterView, limit: usize, sends: bool) -> Vec<Change> {
+        let is_target = |node| self.events.iter().any(|(weight, it)| *weight == Weight::Action && it.node == node);
+        let mut own = self.clone();
+        own.events.retain(|(weight, event)| *weight != Weight::Traffic || sends || is_target(event.node));
+        own.list(view, limit)
+    }
+
     /// Returns up to `limit` changes until the time of `view`, oldest first.
     pub fn list(&self, view: &ClusterView, limit: usize) -> Vec<Change> {
         let mut past: Vec<_> = self.events.iter().filter(|(_, event)| event.at <= view.at).collect();

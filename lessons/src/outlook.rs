@@ -53,7 +53,36 @@ impl Progress {
         let unmet = || goals.iter().filter(|goal| !goal.met && (lesson.boss || clause.is_some()));
         let goal = unmet().find(|goal| goal.broken).or_else(|| unmet().next())?;
         let label = variables.fill(lesson.words.heading(&format!("goal.{}", goal.name)));
-        Some(format!("{}: {label}.", if goal.broken { "Missed goal" } else { "Still to do" }))
+        Some(match goal.broken {
+            true => format!("This run can no longer meet the goal “{label}”."),
+            false => format!("Still to do: {label}."),
+        })
+    }
+
+    /// Returns the indexes of the clauses of the step's `done` condition that are false.
+    pub fn unmet_clauses(&self, lesson: &Lesson) -> Vec<usize> {
+        let Some(done) = lesson.steps.get(self.step).and_then(|step| step.done.as_ref()) else { return Vec::new() };
+        let clauses = done.clauses();
+        (0..clauses.len()).filter(|index| !self.facts.holds(clauses[*index], &self.evidence)).collect()
+    }
+
+    /// Describes a false clause of the step's `done` condition that stays false when the solution is played on a copy
+    /// of `world`. A clause that the learner broke, and so is not in `unmet_before`, is preferred.
+    pub fn obstacle(&self, lesson: &Lesson, world: &World, unmet_before: &[usize]) -> Option<String> {
+        let mut lasting = self.unmet_clauses(lesson);
+        // With one false clause there is no choice, and `unmet` describes it.
+        if lesson.boss || lasting.len() < 2 {
+            return None;
+        }
+        let mut rehearsal = Rehearsal::new(lesson, self, world);
+        rehearsal.complete_step(true);
+        rehearsal.progress.step = self.step;
+        let unmet_after = rehearsal.progress.unmet_clauses(lesson);
+        lasting.retain(|clause| unmet_after.contains(clause));
+        let clause = *lasting.iter().find(|clause| !unmet_before.contains(clause)).or(lasting.first())?;
+        let key = format!("step.{}", lesson.steps[self.step].name);
+        let text = lesson.words.labels(&key, "unmet").nth(clause)?;
+        Some(self.variables(lesson).fill_known_sentences(text)).filter(|text| !text.is_empty())
     }
 
     /// Whether a goal's `broken` condition says that it can no longer be met.

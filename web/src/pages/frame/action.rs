@@ -171,6 +171,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let is_hinted = hint.is_some() && *hinted == Some(course.step);
     let (line, glyph, class) = match phase {
         _ if verdict == Some(Verdict::Lost) && !is_hinted => (None, "", ""),
+        // An offer can complete the step without being the answer that the step asks for.
+        StepPhase::Done if course.scene.took_other_offer => (text("result"), "info", ""),
         StepPhase::Done => (text("result"), "done", "is-result"),
         _ if is_hinted => (hint.clone(), "bulb", ""),
         _ => (text("instruction"), "arrow", ""),

@@ -21,6 +21,8 @@ pub(super) struct Moves {
     pub(super) undone: usize,
     review_at: Option<Time>,
     outlook: Option<Outlook>,
+    /// The text of the clause that can no longer hold, if the lesson was judged lost.
+    obstacle: Option<String>,
     judged_at: Time,
     /// Whether the learner has chosen to continue the step although the lesson was judged lost.
     is_dismissed: bool,
@@ -33,6 +35,10 @@ struct Move {
     action: Option<Action>,
     /// The number of the solution's actions that the move performs, or 0 if it is not part of the solution.
     solves: usize,
+    /// Whether the move sends records, so that reads and acknowledgements can be its effects.
+    sends: bool,
+    /// The clauses of the step's condition that were false before the move.
+    unmet_before: Vec<usize>,
     changes: Changes,
     /// The number of the cluster's events that `changes` has seen.
     seen: usize,
@@ -89,6 +95,11 @@ impl Moves {
         self.done.iter().any(|it| it.step == step)
     }
 
+    /// Whether the latest move in `step` is an offer that is not part of the solution.
+    pub(super) fn took_other_offer(&self, step: usize) -> bool {
+        self.done.iter().rfind(|it| it.step == step).is_some_and(|it| it.offer.is_some() && it.solves == 0)
+    }
+
     /// Schedules a review in case the step that starts or resumes at `now` never completes.
     pub(super) fn watch(&mut self, now: Time) {
         self.review_at.get_or_insert(now.plus_ms(OVERDUE_MS));
@@ -134,7 +145,11 @@ impl Course {
         self.moves.take_back(self.moves.count_until(at));
         self.stepper.starts.values_mut().for_each(|start| *start = at.min(*start));
         let changes = Changes::since(at, self.progress.about(&self.lesson));
-        self.moves.done.push(Move { step, at, offer, action: action.cloned(), solves, changes, seen });
+        let sends = offer.is_some_and(|offer| self.lesson.steps[step].offer[offer].contains("produce"))
+            || matches!(action, Some(Action::Produce { .. } | Action::Type { .. }));
+        let unmet_before = self.progress.unmet_clauses(&self.lesson);
+        let action = action.cloned();
+        self.moves.done.push(Move { step, at, offer, action, solves, sends, unmet_before, changes, seen });
         let own = || self.moves.done.iter().filter(|it| it.step == step);
         let delay_ms = match () {
             () if own().any(|it| it.solves == 0) => REVIEW_MS,
@@ -186,6 +201,11 @@ impl Course {
         let delay_ms = if outlook == Some(Outlook::Completes) { OVERDUE_MS } else { WAITING_MS };
         (self.moves.outlook, self.moves.review_at) = (outlook, Some(backend.now().plus_ms(delay_ms)));
         self.moves.judged_at = backend.now();
+        let first = self.moves.done.iter().find(|it| it.step == self.progress.step);
+        let world = backend.world().filter(|_| outlook == Some(Outlook::Lost));
+        self.moves.obstacle = first
+            .zip(world)
+            .and_then(|(first, world)| self.progress.obstacle(&self.lesson, world, &first.unmet_before));
         outlook
     }
 
@@ -210,11 +230,11 @@ impl Course {
             _ => Verdict::Open,
         };
         let view = self.progress.evidence.view();
-        let changes = latest.map(|it| it.changes.list(view, MAX_CHANGES)).unwrap_or_default();
+        let changes = latest.map(|it| it.changes.effects(view, MAX_CHANGES, it.sends)).unwrap_or_default();
         Some(MoveReply {
             changes: changes.iter().map(|change| application::with_labels(&change.text, view, &self.lesson)).collect(),
             why: why.filter(|_| is_reviewed).map(|text| variables.fill_known_sentences(text)),
-            unmet: self.progress.unmet(&self.lesson),
+            unmet: self.moves.obstacle.clone().filter(|_| is_lost).or_else(|| self.progress.unmet(&self.lesson)),
             offer: latest.filter(|it| it.step == self.progress.step).and_then(|it| it.offer),
             verdict,
             can_undo: latest.is_some() && backend.world().is_some(),

@@ -1,6 +1,9 @@
 //! The steps of a scene lesson: running a step's action, stopping time when its goal is met, and replaying it.
 
-use std::collections::VecDeque;
+use std::{
+    collections::VecDeque,
+    hash::{DefaultHasher, Hash, Hasher},
+};
 
 use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
@@ -98,6 +101,8 @@ pub(crate) struct StepView {
     pub phase: StepPhase,
     pub can_replay: bool,
     pub reply: Option<MoveReply>,
+    /// Whether the learner's latest move in the step was an offer other than its solution.
+    pub took_other_offer: bool,
 }
 
 impl Course {
@@ -161,10 +166,12 @@ impl Course {
             phase,
             can_replay,
             reply: self.reply(backend, variables),
+            took_other_offer: !is_free && self.moves.took_other_offer(step),
         }
     }
 
-    /// Returns the step's offers as (index, label), except those that use a variable without a value.
+    /// Returns the step's offers as (index, label), except those that use a variable without a value. They are shuffled,
+    /// so that a position does not reveal the solution, and a step always has the same order.
     fn offers(&self, variables: &Variables) -> Vec<(usize, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
@@ -173,7 +180,13 @@ impl Course {
             .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))
             .zip(&step.offer);
         let known = offers.enumerate().filter(|(_, (label, lines))| variables.knows(label) && variables.knows(lines));
-        known.map(|(index, (label, _))| (index, variables.fill(label))).collect()
+        let mut shuffled: Vec<_> = known.map(|(index, (label, _))| (index, variables.fill(label))).collect();
+        shuffled.sort_unstable_by_key(|(index, _)| {
+            let mut hasher = DefaultHasher::new();
+            (&self.lesson.name, &step.name, index).hash(&mut hasher);
+            hasher.finish()
+        });
+        shuffled
     }
 
     /// Completes the current lesson step if its goal is met and its queued commands have run. Returns whether this call
