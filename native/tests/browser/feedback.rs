@@ -16,9 +16,9 @@ const REPLY: &str = "[aria-label='Reply to your move']";
 #[tokio::test]
 async fn a_prediction_is_played_before_it_is_judged() {
     let Some(server) = Server::serve() else { return };
-    let address = server.url("/#lesson=acks&step=minimum");
+    let address = server.url("/#lesson=slow-is-not-dead&step=predict");
     let page = Page::open(&address, 1440, 900).await;
-    let wrong = "It stores the record and waits for a second replica";
+    let wrong = "The controller removes it because of late heartbeats";
     let asked_at = page.eval("lab.view().at").await;
     page.choose("radio", wrong).await;
     set_speed(&page, 0.25).await;
@@ -32,9 +32,10 @@ async fn a_prediction_is_played_before_it_is_judged() {
     page.press_button("Continue").await;
     page.until("the marks", MARKS, |marks| marks == "1,2,3").await;
     assert!(page.text(VERDICT).await.starts_with("Not quite."));
-    assert!(page.text(".option.missed").await.contains("A new record is not stored at all."));
+    assert!(page.text(".option.missed").await.contains("Heartbeats use a different link."));
+    assert!(page.is_fully_visible("form[aria-label=Question] legend").await);
     let evidence = page.text("[aria-label=Evidence]").await;
-    assert!(evidence.contains("NOT_ENOUGH_REPLICAS"), "{evidence}");
+    assert!(evidence.contains("never shrank"), "{evidence}");
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
     page.press_button("Next").await;
     assert_eq!(page.eval("lab.view().at").await, asked_at, "the lesson continues on the learner's own run");
@@ -49,6 +50,11 @@ async fn a_prediction_is_played_before_it_is_judged() {
     page.press_button("Lock in").await;
     assert_eq!((page.eval(PRIMARY).await, page.text("[aria-label=Evidence]").await), ("Next".into(), evidence));
     page.until("the marks", MARKS, |marks| marks == "1,2,3").await;
+
+    page.reload().await;
+    assert_eq!(page.text(".ls-answer").await, format!("Your answer was not correct: {wrong}"));
+    page.press_button("Skip to the main button").await;
+    assert_eq!(page.eval("document.activeElement.innerText.trim()").await, "Next");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -83,14 +89,24 @@ async fn a_wrong_move_is_explained_and_undone_also_after_a_reload() {
     assert_eq!(page.eval(acls).await, "User:checkout");
 
     // A move in the scene gets a reply too, and time stops.
-    page.goto(&server.url("/#lesson=kill-the-leader&step=kill")).await;
+    page.goto(&server.url("/#lesson=unclean-election")).await;
     let leader = page.eval("+document.querySelector('[aria-label=\"Partition orders-0\"]').dataset.leader").await;
-    let follower = leader.as_i64().expect("a leader") % 3 + 1;
-    page.press_button(&format!("Kill broker {follower}")).await;
+    page.press_button(&format!("Pause broker {leader}")).await;
+    page.until("the offer to undo", PRIMARY, |label| label == "Undo this move").await;
     page.until("a pause", "steady.stands()", |stands| stands == true).await;
     let reply = page.text(REPLY).await;
-    assert!(reply.contains(&format!("Broker {follower} was killed")), "{reply}");
-    assert!(page.text(".ls-unmet").await.contains(&leader.to_string()), "{reply}");
+    assert!(reply.contains(&format!("Broker {leader} was paused")), "{reply}");
+    // The followers have not been paused either, but they still could be.
+    assert!(page.text(".ls-unmet").await.contains("The leader must keep running"), "{reply}");
+    page.press_button("Why?").await;
+    let why = page.text(".ui-why").await;
+    assert!(why.starts_with(&format!("Broker {leader} was paused")) && why.contains("leader accepts writes"), "{why}");
+
+    // An offer that completes the step, but is not its solution, gets no tick.
+    page.goto(&server.url("/#lesson=how-many-partitions&step=size")).await;
+    page.press_button("Twelve partitions").await;
+    page.until("the end of the step", PRIMARY, |label| label == "Next").await;
+    assert!(page.text(".ls-instruction:not(.is-result)").await.contains("twice as many"));
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -75,6 +75,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     };
     html! {
         <div class={classes!("ui-site", "ls-frame", layout)} {onpointerover} {onfocusin}>
+            <button class="skip" onclick={|_: MouseEvent| action::focus(".ls-action > .is-primary")}>{ "Skip to the main button" }</button>
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} side={side.clone().unwrap_or_default()} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">

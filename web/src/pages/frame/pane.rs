@@ -118,8 +118,25 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
             if let Some(active) = &course.active { <QuestionForm active={active.clone()} is_framed=true /> }
-            else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
+            else if is_done { { stored_answer(lesson, course, &step.kind) } }
             if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }
+        </>
+    }
+}
+
+/// Renders a prediction that was answered earlier. It is not asked again, because the cluster has changed since.
+fn stored_answer(lesson: &Lesson, course: &CourseView, kind: &StepKind) -> Html {
+    let StepKind::Predict(quiz) = kind else { return Html::default() };
+    let Some((given, is_right)) = course.answer.as_ref().filter(|(given, _)| !given.is_empty()) else {
+        return html! { <p>{ "You have answered this question." }</p> };
+    };
+    let key = format!("quiz.{quiz}");
+    let stem = lesson.words.heading(&key);
+    let verdict = if *is_right { "Your answer was correct: " } else { "Your answer was not correct: " };
+    html! {
+        <>
+            if course.variables.knows(stem) { <p>{ filled(&course.variables.fill(stem)) }</p> }
+            <p class="ls-answer"><b>{ verdict }</b>{ filled(given) }</p>
         </>
     }
 }

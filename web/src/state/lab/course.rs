@@ -79,6 +79,8 @@ pub struct CourseView {
     /// `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
     pub active: Option<ActiveQuestion>,
+    /// The stored answer to the current step's prediction, and whether it was right.
+    pub(crate) answer: Option<(String, bool)>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
     pub questions: Vec<Offered>,
     /// The partition that the current lesson step is about, if any.
@@ -381,6 +383,10 @@ impl Course {
             acts: self.passed_with.map(|acts| (acts, lesson.par())),
             passed: progress.passed,
             active: self.active.clone(),
+            answer: match self.kind() {
+                Some(StepKind::Predict(quiz)) => progress.evidence.learner.answers.get(quiz).cloned(),
+                _ => None,
+            },
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: self.demonstrated_partition().or_else(|| progress.about(lesson)),
             anomalies: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
