@@ -262,6 +262,14 @@ mod tests {
     }
 
     #[test]
+    fn tasks_find_their_example() {
+        for (query, name) in [("python consumer example", "first-consumer"), ("delay a message", "poison-pill")] {
+            let found = addresses(query);
+            assert!(found.iter().take(3).any(|address| address.contains(name)), "{query}: {found:?}");
+        }
+    }
+
+    #[test]
     fn comparisons_are_found() {
         assert_in_top_two(&[
             ("Kafka against RabbitMQ", "#handbook=topics-and-partitions/rabbitmq"),
