@@ -7,6 +7,14 @@ const CONTROLS: &str = "[...document.querySelectorAll('a[href], button, input, s
     .filter(e => e.checkVisibility()).length";
 const LEADER: &str = "document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 const HEALTH: &str = "document.querySelector('[role=status][aria-label=\"Cluster health\"]').innerText";
+const STEPS: &str = "document.querySelector('.hm-steps[aria-live]').textContent";
+const CAN_KILL: &str = "(it => it.textContent === 'Kill the leader' && !it.ariaDisabled)\
+    (document.querySelector('.hm-action .is-primary'))";
+
+async fn wait_for_the_result(page: &Page) -> String {
+    let steps = page.until("the result", STEPS, |text| text.as_str().is_some_and(|it| it.contains("took over"))).await;
+    steps.as_str().expect("the steps are text").to_owned()
+}
 
 #[tokio::test]
 async fn killing_the_leader_shows_the_outage_and_the_election() {
@@ -27,9 +35,43 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     let names_cause = |text: &str| text.contains("orders-0") && text.contains("broker 1");
     page.until("the cause of the outage", HEALTH, |text| text.as_str().is_some_and(names_cause)).await;
     assert_eq!(page.eval(LEADER).await, "1", "the controller has not noticed yet");
-    page.until("a new leader", LEADER, |leader| leader == "2" || leader == "3").await;
-    page.press_button("Learn how failover works").await;
-    page.find("heading", "Leader failover").await;
+    let steps = wait_for_the_result(&page).await;
+    let leader = page.eval(LEADER).await;
+    let leader = leader.as_str().expect("a broker's ID");
+    assert!(
+        steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over in")),
+        "{steps}"
+    );
+    assert!(steps.contains("No acknowledged record was lost."), "{steps}");
+    let result = page.text(".hm-result").await;
+    assert!(result.contains("acknowledged, 0 lost") && result.contains("orders waited in the producer"), "{result}");
+    page.wait_until_idle().await;
+    assert_eq!(page.activity().await, "", "playback pauses at the result");
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+
+    page.press_button("Break it again").await;
+    page.until("broker 1 to rejoin the ISR", CAN_KILL, |can_kill| can_kill == true).await;
+    page.press_button("Kill the leader").await;
+    let steps = wait_for_the_result(&page).await;
+    assert!(steps.contains(&format!("You killed broker {leader}")), "{steps}");
+    page.press_button("Start the course").await;
+    page.until("a lesson", "location.hash", |hash| hash.as_str().is_some_and(|it| it.starts_with("#lesson="))).await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
+}
+
+#[tokio::test]
+async fn a_double_click_stays_on_the_page_and_the_result_fits_the_screen() {
+    let Some(server) = Server::serve() else { return };
+    for (width, height) in [(1280, 720), (390, 844)] {
+        let page = Page::open(&server.url("/"), width, height).await;
+        page.press_button("Kill the leader").await;
+        page.press("Enter").await;
+        wait_for_the_result(&page).await;
+        assert_eq!(page.eval("location.hash").await, "");
+        for part in [".hm-stage", ".hm-steps", ".hm-action"] {
+            assert!(page.is_fully_visible(part).await, "{part} at {width}x{height}");
+        }
+        page.close().await;
+    }
 }

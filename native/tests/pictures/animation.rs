@@ -13,7 +13,7 @@ pub const CLOCK: &str = include_str!("clock.js");
 const FRAME_MS: u16 = 50;
 const MAX_BYTES: u64 = 1_500_000;
 const WIDTH: u32 = 1200;
-const LEADER: &str = "+document.querySelector('[aria-label=\"Partition orders-0\"]').dataset.leader";
+const HAS_ENDED: &str = "!!document.querySelector('.hm-steps strong')";
 
 #[tokio::test]
 async fn record_the_home_page() {
@@ -30,11 +30,9 @@ async fn record_the_home_page() {
     film.record(&page, 500).await;
     page.press("Enter").await;
     page.eval("document.activeElement.blur()").await;
-    film.record(&page, 1000).await;
-    // The rest of the session timeout plays at twice its speed.
-    while page.eval(LEADER).await == 1 {
-        assert!(film.frames.len() < 600, "no new leader was elected");
-        film.add(&page, 2 * FRAME_MS).await;
+    while page.eval(HAS_ENDED).await == false {
+        assert!(film.frames.len() < 600, "the failover did not end");
+        film.add(&page, FRAME_MS).await;
     }
     film.record(&page, 4000).await;
     page.close().await;
@@ -52,7 +50,7 @@ async fn crop_to_hero(page: &Page) -> u32 {
     page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
     let height = page.eval("document.querySelector('main').offsetHeight").await.as_u64().expect("pixels") as u32;
     page.emulate_display(WIDTH, height, &[("prefers-color-scheme", "light")]).await;
-    // The scene measures its space when it is first painted.
+    // The picture measures its space when it is first painted.
     page.png().await;
     height
 }

@@ -17,23 +17,19 @@ pub(crate) struct Subject {
     pub scene: Scene,
     /// The partition that the diagram shows. A diagram of a whole topic shows this partition's topic.
     pub partition: TopicPartition,
-    /// Whether to draw the home page's simplified replication diagram, which shows a producer, the replicas and a
-    /// consumer.
-    pub is_overview: bool,
     /// Whether this is a replication scene that also shows which replica a consumer fetches from.
     pub shows_reads: bool,
 }
 
 impl Subject {
     pub(crate) fn new(scene: Scene, partition: TopicPartition) -> Self {
-        Self { scene, partition, is_overview: false, shows_reads: false }
+        Self { scene, partition, shows_reads: false }
     }
 
     /// Returns the kinds of message that this diagram animates, grouped into stages. The stages play in order, such as
     /// produce, then replicate, then acknowledge. The kinds within one stage (an inner slice) play at the same time.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
-            Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
             Scene::Replication if self.shows_reads => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack, Hop::Consume]],
             Scene::Replication | Scene::Storage => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
             Scene::Flow | Scene::Gate | Scene::Machine => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],

@@ -22,7 +22,6 @@ mod join;
 mod log;
 mod machine;
 mod mirroring;
-mod overview;
 mod pipeline;
 mod quorum;
 mod replicas;
@@ -109,8 +108,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         move || lab.pace_for(None)
     });
     let history = use_mut_ref(History::default);
-    let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
-    let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
+    let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (FULL_SIZE.1 + 2.0 * MARGIN)).max(1.0);
     let (is_live, mut is_flying, mut note, mut event) = (snapshot.live.is_some(), false, None, None);
     let picture = lab.history(|event_history| {
         let (view, events) = (&*snapshot.view, event_history.until(snapshot.now));
@@ -174,7 +172,6 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");
     }
     match cx.subject.scene {
-        Scene::Replication if cx.subject.is_overview => overview::draw(cx, canvas),
         Scene::Replication => replication::draw(cx, canvas),
         Scene::Gate if let Some(security) = &cx.view.security => gate::draw(cx, canvas, security),
         Scene::Gate => empty(cx, canvas, "This scene needs a cluster with listeners or quotas."),

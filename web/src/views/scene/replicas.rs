@@ -1,4 +1,4 @@
-//! The replicas of one partition as rows on a shared offset axis, which the replication scene and the overview both draw.
+//! The replicas of one partition as rows on a shared offset axis.
 
 use lab_common::id::NodeId;
 use lab_runtime::{
@@ -189,7 +189,7 @@ impl<'a> Replicas<'a> {
         let behind_ms = leader.and_then(|log| {
             let follower = log.followers.iter().find(|follower| follower.id == node.id)?;
             let is_behind = follower.in_sync && follower.end_offset < log.log_end_offset;
-            (is_behind && follower.lag_ms >= NOTABLE_LAG_MS && !cx.subject.is_overview).then_some(follower.lag_ms)
+            (is_behind && follower.lag_ms >= NOTABLE_LAG_MS).then_some(follower.lag_ms)
         });
         let (part, class, text) = match behind_ms {
             _ if self.partition.removing.contains(&node.id) => {
@@ -220,7 +220,7 @@ impl<'a> Replicas<'a> {
             _ => "Out of sync",
         };
         match node.process {
-            ProcessState::Alive if is_leader && !cx.subject.is_overview => {
+            ProcessState::Alive if is_leader => {
                 format!("Leader, epoch {}", self.partition.leader_epoch)
             }
             ProcessState::Alive => role.to_owned(),

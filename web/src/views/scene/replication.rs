@@ -230,7 +230,7 @@ fn reads(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, consumer: &C
 
 /// Finds the first broker that has a replica of the partition and has stopped sending heartbeats. Returns its id and
 /// the milliseconds until it is fenced, or `None` if there is no such broker.
-pub(super) fn silent_broker(cx: &Cx<'_>, replicas: &Replicas<'_>) -> Option<(NodeId, u64)> {
+fn silent_broker(cx: &Cx<'_>, replicas: &Replicas<'_>) -> Option<(NodeId, u64)> {
     replicas.rows.iter().find_map(|(node, _)| Some((node.id, fenced_in_ms(cx.view, node.id)?)))
 }
 

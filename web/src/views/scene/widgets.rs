@@ -71,7 +71,7 @@ pub(super) fn log(
 }
 
 /// Renders a partition's records as small boxes (tiles). Each entry of `records` holds a record, its position and its
-/// tile. Clicking a tile shows the record's details in the inspector panel, except on the home page.
+/// tile. Clicking a tile shows the record's details in the inspector panel.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
     tiles(cx, partition, records, true)
 }
@@ -81,7 +81,7 @@ fn tiles(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rec
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
         let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
         let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
-        let id = Some(id).filter(|_| can_inspect && !cx.subject.is_overview);
+        let id = Some(id).filter(|_| can_inspect);
         html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
     };
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }

@@ -1,25 +1,24 @@
-//! The home page: a running cluster, one call to action, and links to the site's three sections.
+//! The home page: a running cluster whose leader the visitor kills, and links to the site's three sections.
+
+mod failover;
+mod stage;
+mod story;
 
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use lab_common::id::{NodeId, TopicPartition};
-use lab_lessons::Scene;
-use lab_runtime::view::{Action, ProcessState};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
+use self::story::Story;
 use crate::{
     base::{icon::Glyph, route::Section},
     pages::site::{SiteHeader, path_place},
     state::{
-        context::use_lab,
         lab::Snapshot,
         memory::{Memory, use_memory},
-        model::{self, health::runs, subject::Subject},
         path::{self, Stop},
     },
-    views::{scene::SceneView, widgets::health::HealthLine},
 };
 
 const COMMAND: &str = "kafka-lab up";
@@ -35,54 +34,15 @@ pub(crate) struct HomeProps {
 
 #[component]
 pub(crate) fn Home(props: &HomeProps) -> Html {
-    let (lab, snapshot) = (use_lab(), &props.snapshot);
-    let partition = TopicPartition::new("orders", 0);
-    let subject = Subject { is_overview: true, ..Subject::new(Scene::Replication, partition.clone()) };
-    let toggle = Callback::from(move |_: MouseEvent| lab.toggle());
-    let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     html! {
         <div class="ui-site hm-page">
             <SiteHeader section={Section::Home} />
             <main class="hm-hero" id="cluster" tabindex="-1" aria-label="Cluster">
                 <h1>{ "Learn Apache Kafka by " }<em>{ "breaking a cluster" }</em>{ " in your browser." }</h1>
-                <div class="ui-page hm-scene"><SceneView snapshot={snapshot.clone()} {subject} verbs={vec!["kill", "start"]} has_status=false /></div>
-                <div class="hm-action">
-                    <Invitation snapshot={snapshot.clone()} partition={partition.clone()} />
-                    <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
-                </div>
-                <HealthLine snapshot={snapshot.clone()} focus={partition} />
+                <Story snapshot={props.snapshot.clone()} />
             </main>
             <Ways />
         </div>
-    }
-}
-
-#[derive(Properties, PartialEq)]
-struct InvitationProps {
-    snapshot: Rc<Snapshot>,
-    partition: TopicPartition,
-}
-
-/// Renders the home page's main button. If the partition's leader is running and no broker is down, the button kills
-/// that leader. Otherwise it opens the failover lesson.
-///
-/// The same HTML element is used in both cases, so that it keeps the keyboard focus when its action changes.
-#[component]
-fn Invitation(props: &InvitationProps) -> Html {
-    let (lab, view) = (use_lab(), &props.snapshot.view);
-    let headlines = model::headlines(view);
-    let leader = headlines.iter().find(|h| h.partition.name == props.partition).map(|h| NodeId(h.partition.leader));
-    let leader = leader.filter(|leader| view.node(*leader).is_some_and(runs));
-    let is_whole = model::brokers(view).all(|(node, _)| node.process != ProcessState::Down);
-    let victim = leader.filter(|_| is_whole);
-    let onclick = Callback::from(move |_: MouseEvent| match victim {
-        Some(node) => lab.act_on_scene(&Action::Kill { node }),
-        None => drop(gloo::utils::window().location().set_hash("lesson=kill-the-leader")),
-    });
-    html! {
-        <button class="ui-button is-primary" {onclick}>
-            if victim.is_some() { <Glyph name="bolt" />{ "Kill the leader" } } else { { "Learn how failover works" }<Glyph name="arrow" /> }
-        </button>
     }
 }
 
@@ -122,10 +82,10 @@ fn Ways() -> Html {
     }
 }
 
-/// Renders the card of the lesson or challenge that the learner should take next.
-fn next_step(memory: &Memory) -> Html {
+/// Returns the address of the lesson or challenge that the learner should take next, a call to action and a description.
+fn next_stop(memory: &Memory) -> (String, &'static str, String) {
     let followed = memory.learning_path();
-    let (href, title, text) = match path::next(memory, followed) {
+    match path::next(memory, followed) {
         Some(stop) => {
             let title = if memory.lessons.is_empty() { "Start the course" } else { "Continue the course" };
             let detail = match stop {
@@ -137,6 +97,10 @@ fn next_step(memory: &Memory) -> Html {
             (stop.address(), title, format!("{} · {detail}", stop.title()))
         }
         None => ("#course".into(), "Choose what to learn next", "You have finished your lessons.".into()),
-    };
+    }
+}
+
+fn next_step(memory: &Memory) -> Html {
+    let (href, title, text) = next_stop(memory);
     html! { <a class="ui-card is-next" {href}><span class="ui-badge"><Glyph name="book" /></span><div><h2>{ title }</h2><p>{ text }</p></div><Glyph name="right" /></a> }
 }
