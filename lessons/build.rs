@@ -10,6 +10,13 @@ use std::{
 
 use toml::{Table, Value};
 
+const WORDS_PER_MINUTE: usize = 170;
+// The time that a step takes in addition to its text.
+const RUN_SECONDS: usize = 15;
+const CODE_PANEL_SECONDS: usize = 30;
+const PREDICTION_SECONDS: usize = 40;
+const FREE_STEP_SECONDS: usize = 90;
+
 fn main() {
     let root = PathBuf::from(env::var("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     // The challenges are not part of this crate.
@@ -44,10 +51,12 @@ fn main() {
             let title = words.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or_default().trim();
             // Unreadable values default to empty here; the lesson check reports them.
             let lesson = read(&folder.join("lesson.toml"));
-            let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
             let is_incident = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
+            let stated = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let lesson = Value::Table(lesson);
+            // An incident's time goes into the diagnosis, which its text does not show.
+            let minutes = if is_incident { stated.try_into().unwrap_or_default() } else { minutes(&lesson, &words) };
             let (terms, problems) = (strings(&lesson, "terms"), strings(&lesson, "problems"));
             let introduces = strong_in_steps(&words);
             writeln!(
@@ -67,7 +76,64 @@ fn main() {
     let code = code + &paths(&course) + &search_data(&root, &course) + &interview_questions(&root);
     let code = code + &exercises(&root, &course, with_files) + &handbook(&root) + &designs(&root);
     let code = code + &step_names(&root, &course) + &merges(&root, &course, with_files);
+    let code = code + &chapters(&course) + &assumed_paths(&course);
     fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
+}
+
+/// Estimates the minutes that a lesson takes. `lesson` is its `lesson.toml`, and `words` the content of its `en.md`.
+fn minutes(lesson: &Value, words: &str) -> usize {
+    let steps = Vec::from_iter(items(lesson.get("step")));
+    let is_read = |section: &&str| {
+        let key = section.split([':', '\n']).next().unwrap_or_default();
+        match key.split_once('.') {
+            Some(("step", _)) => true,
+            Some(("quiz", name)) => steps.iter().any(|step| text(step, "quiz") == name),
+            _ => key == "takeaway",
+        }
+    };
+    let read: usize = words.split("\n## ").filter(is_read).map(words_read).sum();
+    let seconds = read * 60 / WORDS_PER_MINUTE + steps.iter().copied().map(activity_seconds).sum::<usize>();
+    ((seconds + 30) / 60).max(1)
+}
+
+/// Counts the words that a learner reads in a section of `en.md`. Of its replies, only one of average length counts.
+fn words_read(section: &str) -> usize {
+    let count = |text: &str| text.split_whitespace().filter(|word| word.contains(char::is_alphanumeric)).count();
+    let (heading, body) = section.split_once('\n').unwrap_or((section, ""));
+    let mut read = heading.split_once(": ").map_or(0, |(_, title)| count(title));
+    let mut replies = Vec::new();
+    for line in body.lines() {
+        let Some((key, value)) = line.strip_prefix("- ").and_then(|item| item.split_once(": ")) else {
+            read += count(line);
+            continue;
+        };
+        let fields = Vec::from_iter(value.split(" | ").map(count));
+        match (section.starts_with("quiz."), key, fields.as_slice()) {
+            (true, _, [option, reply]) | (false, "option", [_, option, reply]) => {
+                read += option;
+                replies.push(*reply);
+            }
+            (false, "reply", [.., reply]) => replies.push(*reply),
+            // These appear only on request, or after a wrong move.
+            (false, "aside" | "hint" | "unmet", _) => {}
+            // The first of several fields is an identifier.
+            (_, _, [_, shown @ ..]) if !shown.is_empty() => read += shown.iter().sum::<usize>(),
+            _ => read += count(value),
+        }
+    }
+    read + replies.iter().sum::<usize>() / replies.len().max(1)
+}
+
+/// Returns the time that the `[[step]]` table `step` takes in addition to its text.
+fn activity_seconds(step: &Value) -> usize {
+    let seconds_if = |key: &str, seconds: usize| if step.get(key).is_some() { seconds } else { 0 };
+    let activity = match text(step, "kind") {
+        "play" => FREE_STEP_SECONDS,
+        "predict" => PREDICTION_SECONDS + seconds_if("option", RUN_SECONDS),
+        "observe" | "act" => RUN_SECONDS,
+        _ => 0,
+    };
+    activity + seconds_if("code", CODE_PANEL_SECONDS)
 }
 
 /// Returns Rust code that defines the constant `EXERCISES`: (lesson name, content of its `exercise.toml`) for each
@@ -174,6 +240,31 @@ fn paths(course: &Table) -> String {
         "pub(crate) const PATHS: &[crate::course::LearningPath] = &[\n{rows}];\n\
          pub(crate) const PATH_CHALLENGES: &[(&str, crate::course::PathChallenge)] = &[\n{challenges}];\n"
     )
+}
+
+/// Returns Rust code that defines the constant `PATH_CHAPTERS`: (path name, chapter) for each chapter, in order.
+fn chapters(course: &Table) -> String {
+    let mut rows = String::new();
+    for path in items(course.get("path")) {
+        let name = text(path, "name");
+        let firsts = Vec::from_iter(items(path.get("chapter")).map(|chapter| text(chapter, "first")));
+        for chapter in items(path.get("chapter")) {
+            let [title, question, picture, first] =
+                ["title", "question", "picture", "first"].map(|key| text(chapter, key));
+            let from_first = strings(path, "lessons").into_iter().skip_while(|lesson| *lesson != first);
+            let lessons = Vec::from_iter(from_first.take_while(|lesson| *lesson == first || !firsts.contains(lesson)));
+            let fields = format!("title: {title:?}, question: {question:?}, picture: {picture:?}");
+            writeln!(rows, "({name:?}, crate::course::PathChapter {{ {fields}, lessons: &{lessons:?} }}),")
+                .expect("a string accepts writes");
+        }
+    }
+    format!("pub(crate) const PATH_CHAPTERS: &[(&str, crate::course::PathChapter)] = &[\n{rows}];\n")
+}
+
+/// Returns Rust code that defines the constant `ASSUMED_PATHS`: each path's name, with its `assumes` or an empty string.
+fn assumed_paths(course: &Table) -> String {
+    let rows = Vec::from_iter(items(course.get("path")).map(|path| (text(path, "name"), text(path, "assumes"))));
+    format!("pub(crate) const ASSUMED_PATHS: &[(&str, &str)] = &{rows:?};\n")
 }
 
 /// Returns Rust code that defines the constant `ASKED`: (ID, difficulty level, text) for each interview question in

@@ -54,6 +54,14 @@ struct PathLessons {
     lessons: Vec<String>,
     #[serde(default)]
     challenges: Vec<ChallengePlace>,
+    #[serde(default, rename = "chapter")]
+    chapters: Vec<ChapterStart>,
+    assumes: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct ChapterStart {
+    first: String,
 }
 
 #[derive(Deserialize)]
@@ -87,6 +95,29 @@ impl LearningPath {
         let name = self.name;
         library::PATH_CHALLENGES.iter().filter(move |(path, _)| *path == name).map(|(_, challenge)| challenge)
     }
+
+    /// Returns the chapters of this learning path in order. A path need not have any.
+    pub fn chapters(&self) -> impl Iterator<Item = &'static PathChapter> + use<> {
+        let name = self.name;
+        library::PATH_CHAPTERS.iter().filter(move |(path, _)| *path == name).map(|(_, chapter)| chapter)
+    }
+
+    /// Returns the path whose terms a learner on this path is assumed to know.
+    pub(crate) fn assumed(&self) -> Option<&'static Self> {
+        let (_, assumed) = library::ASSUMED_PATHS.iter().find(|(name, _)| *name == self.name)?;
+        path(assumed)
+    }
+}
+
+/// Consecutive lessons of a learning path that answer one question.
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PathChapter {
+    pub title: &'static str,
+    pub question: &'static str,
+    /// The name of the illustration that the web page shows for this chapter.
+    pub picture: &'static str,
+    pub lessons: &'static [&'static str],
 }
 
 /// A programming challenge on a learning path.
@@ -151,7 +182,13 @@ pub(crate) fn place(lesson: &str) -> Option<(u32, String)> {
 
 fn read(text: &str) -> Result<Vec<Module>, String> {
     let Course { modules, paths } = toml::from_str(text).map_err(|error| error.to_string())?;
-    for PathLessons { name, lessons, challenges } in paths {
+    for PathLessons { name, lessons, challenges, chapters, assumes } in &paths {
+        if let Some(assumed) = assumes.as_ref().filter(|assumed| paths.iter().all(|path| path.name != **assumed)) {
+            return Err(format!("path {name:?} assumes {assumed:?}, which is not a path; use the name of a path"));
+        }
+        if let Some(ChapterStart { first }) = chapters.iter().find(|it| !lessons.contains(&it.first)) {
+            return Err(format!("path {name:?} begins a chapter at {first:?}; use one of the path's lessons"));
+        }
         let is_listed = |lesson: &String| modules.iter().any(|module| module.lessons.contains(lesson));
         if let Some(lesson) = lessons.iter().find(|lesson| !is_listed(lesson)) {
             return Err(format!("path {name:?} names lesson {lesson:?}, which no module lists; add it to a module"));
@@ -177,6 +214,17 @@ mod tests {
     fn what_is_compiled_in_is_what_the_file_says() {
         let read = read(include_str!("../course.toml")).expect("it can be read");
         assert_eq!(read, modules());
+    }
+
+    #[test]
+    fn a_path_assumes_an_existing_path_and_begins_chapters_at_its_own_lessons() {
+        let course = "[[module]]\nname = 'Basics'\nlessons = ['keys']\n[[path]]\nname = 'short'\nlessons = ['keys']\n";
+        for (line, expected) in
+            [("assumes = 'long'", "is not a path"), ("chapter = [{ first = 'isr' }]", "a chapter at")]
+        {
+            assert!(read(&format!("{course}{line}")).is_err_and(|error| error.contains(expected)), "{line}");
+        }
+        assert_eq!(path(INTERVIEW).and_then(LearningPath::assumed), path(CORE));
     }
 
     #[test]

@@ -19,6 +19,8 @@ pub(crate) struct RawLesson {
     pub number: Option<u32>,
     #[serde(rename = "module")]
     _module: Option<String>,
+    /// The duration of an incident. `build.rs` computes that of any other lesson from its text.
+    #[serde(default)]
     pub minutes: u32,
     /// Whether the learner can also take this lesson on a real cluster, instead of only in the simulator.
     #[serde(default)]

@@ -23,6 +23,14 @@ const RELEASED: LessonFiles = LessonFiles {
     quiz: include_str!("kill-the-leader-0.2.0/quiz.toml"),
 };
 
+/// Likewise, `first-record` as it was in release 0.4.0, when it had a scene and scripts.
+const FIRST_RECORD: LessonFiles = LessonFiles {
+    name: "first-record",
+    lesson: include_str!("first-record-0.4.0/lesson.toml"),
+    words: include_str!("first-record-0.4.0/en.md"),
+    quiz: include_str!("first-record-0.4.0/quiz.toml"),
+};
+
 /// Returns the files of the test lesson, `kill-the-leader`, without the two quiz questions that take minutes of
 /// simulated time.
 fn kill_the_leader() -> LessonFiles {
@@ -94,11 +102,19 @@ fn the_lessons_of_releases_still_load() {
 }
 
 #[test]
+fn only_an_incident_states_its_minutes() {
+    let lesson = Lesson::read(&broken("lesson.toml", "minutes = 8", "")).expect("the minutes are optional");
+    assert_eq!(Some(lesson.minutes), lab_lessons::entry("kill-the-leader").map(|entry| entry.minutes));
+    let incident = broken_in(folder("incident-order"), "lesson.toml", "minutes = ", "# minutes = ");
+    let problems = Lesson::read(&incident).expect_err("an incident needs its minutes");
+    assert!(problems.iter().any(|it| it.to_string().contains("the incident has no duration")), "{problems:?}");
+}
+
+#[test]
 fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
     // Each case: file, original text, replacement, text that locates the line, expected message.
     let cases = [
         ("lesson.toml", "minutes = 8", "minuts = 8", "minuts", "unknown field `minuts`"),
-        ("lesson.toml", "minutes = 8", "minutes = 80", "minutes = 80", "must be from 1 to 10"),
         ("lesson.toml", "\"sandbox\"", "\"sandbx\"", "sandbx", "no scenario \"sandbx\""),
         (
             "lesson.toml",
@@ -235,7 +251,7 @@ fn a_wrong_engine_is_noticed() {
 /// edited question is valid while the log is empty, but not once the log has three records.
 #[test]
 fn a_question_that_is_false_at_some_moment_is_found() {
-    let lesson = broken_in(folder("first-record"), "quiz.toml", "offset > 1000000", "offset >= 2");
+    let lesson = broken_in(FIRST_RECORD, "quiz.toml", "offset > 1000000", "offset >= 2");
     let at_the_beginning = check::check(&lesson, once(1));
     assert_eq!(at_the_beginning.troubles, Vec::<String>::new());
     let later = check::check(&lesson, Effort { seeds: 1, moments: 8 }).troubles.join("\n");
@@ -245,7 +261,7 @@ fn a_question_that_is_false_at_some_moment_is_found() {
 #[test]
 fn an_answer_that_its_words_do_not_explain_is_found() {
     let expects = "expects = 't(\"orders\").p(0).leo'";
-    let lesson = broken_in(folder("first-record"), "quiz.toml", expects, "expects = '77'");
+    let lesson = broken_in(FIRST_RECORD, "quiz.toml", expects, "expects = '77'");
     let all = check::check(&lesson, once(1)).troubles.join("\n");
     assert!(all.contains("but `expects` is 77"), "{all}");
 }
@@ -262,7 +278,7 @@ fn an_option_whose_claim_is_false_is_not_offered() {
 
 #[test]
 fn a_sentence_that_nobody_ever_reads_is_found() {
-    let lesson = broken_in(folder("first-record"), "lesson.toml", "read > 0", "read > 100");
+    let lesson = broken_in(FIRST_RECORD, "lesson.toml", "read > 0", "read > 100");
     let all = check::check(&lesson, once(1)).troubles.join("\n");
     let expected = ["first-record/en.md:", "this sentence is never shown", "Consumer A"];
     assert!(all.lines().any(|line| expected.iter().all(|&part| line.contains(part))), "{all}");

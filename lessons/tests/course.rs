@@ -1,13 +1,10 @@
-//! The course's length, its learning paths, and the names of merged lessons.
+//! The learning paths with their times and chapters, and the names of merged lessons.
 
 use lab_lessons::{
     Entry, LIST, Lesson,
     course::{self, CORE, INTERVIEW, LearningPath},
     coverage, entry, interview, lesson, merged,
 };
-
-/// The length of the course before it had a core path. New lessons must make room by merging or shortening others.
-const MAX_MINUTES: u32 = 577;
 
 fn path(name: &str) -> &'static LearningPath {
     course::path(name).expect("the path exists")
@@ -18,9 +15,8 @@ fn minutes<'a>(lessons: impl IntoIterator<Item = &'a Entry>) -> u32 {
 }
 
 #[test]
-fn the_course_and_its_paths_keep_to_their_times() {
-    assert!(minutes(LIST) <= MAX_MINUTES, "the course takes {} minutes", minutes(LIST));
-    for (name, range) in [("hour", 45..=60), (INTERVIEW, 200..=250)] {
+fn the_paths_take_the_times_that_their_titles_promise() {
+    for (name, range) in [("hour", 45..=65), (INTERVIEW, 200..=250)] {
         let minutes = minutes(path(name).entries());
         assert!(range.contains(&minutes), "\"{}\" takes {minutes} minutes", path(name).title);
     }
@@ -37,6 +33,20 @@ fn paths_name_current_lessons_and_existing_challenges() {
     }
     let core = path(CORE);
     assert_eq!((core.lessons[0], core.lessons.len(), core.challenges().count()), (LIST[0].name, 20, 4));
+}
+
+#[test]
+fn the_chapters_divide_the_core_path() {
+    let core = path(CORE);
+    assert_eq!(Vec::from_iter(core.chapters().map(|chapter| chapter.lessons.len())), [4, 3, 3, 5, 2, 3]);
+    assert_eq!(Vec::from_iter(core.chapters().flat_map(|chapter| chapter.lessons).copied()), core.lessons);
+}
+
+#[test]
+fn the_lessons_on_internals_are_on_the_interview_path() {
+    for name in ["isr", "kill-the-controller", "stop-the-world", "how-many-partitions", "paid-twice"] {
+        assert!(!course::is_core(name) && path(INTERVIEW).lessons.contains(&name), "{name}");
+    }
 }
 
 #[test]

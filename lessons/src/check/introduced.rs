@@ -1,27 +1,60 @@
 //! Checks that each basic glossary term is introduced, in bold in a step, before any lesson uses it. The glossary's further terms
-//! are exempt.
+//! are exempt. The rule holds in the order of the course, and in that of each learning path.
 //!
 //! A lesson is read in the learner's order: the first step, the goals beside it, the other steps with their questions, and finally
 //! the hints, the takeaway and the remaining questions. Optional notes (`simplified`, `for-real`) may mention later terms.
 
 use super::Check;
-use crate::{Inline, Lesson, StepKind, Variables, glossary, inline, lessons};
+use crate::{
+    Inline, Lesson, StepKind, Variables,
+    course::{self, LearningPath},
+    glossary, inline, lessons,
+};
 
 impl Check<'_> {
     pub(super) fn words_are_introduced(&mut self) {
         let lesson = self.lesson;
-        let mut reading = Reading::default();
-        for earlier in lessons().iter().filter(|earlier| earlier.number < lesson.number) {
-            reading.lesson(earlier);
+        let all = lessons();
+        let mut orders = vec![(String::new(), Vec::from_iter(all.iter().filter(|it| it.number < lesson.number)))];
+        // A lesson without scenes is in the format of a release that had no paths.
+        for path in course::paths().iter().filter(|_| lesson.has_scenes()) {
+            let Some(names) = known_before(path, &lesson.name) else { continue };
+            let earlier = Vec::from_iter(all.iter().filter(|it| names.contains(&it.name.as_str())));
+            orders.push((format!(" on the path {:?}", path.name), earlier));
         }
-        reading.early.clear();
-        reading.lesson(lesson);
-        for (key, word, text) in reading.early {
-            let problem = format!("{word:?} is used before it is introduced: {text}");
-            let cure = format!("define it as **{word}** in a step before this use, or avoid the term");
-            self.report(&format!("words.{key}"), "", problem, cure);
+        // One fix usually serves every order, so a term is reported only for the first in which it comes too early.
+        let mut reported = Vec::new();
+        for (order, earlier) in orders {
+            for (key, word, text) in early_uses(lesson, &earlier) {
+                if reported.contains(&word) {
+                    continue;
+                }
+                reported.push(word);
+                let problem = format!("{word:?} is used before it is introduced{order}: {text}");
+                let cure = format!("define it as **{word}** in a step before this use, or avoid the term");
+                self.report(&format!("words.{key}"), "", problem, cure);
+            }
         }
     }
+}
+
+/// Returns the lessons whose terms a learner on `path` knows before the lesson `name`, or `None` if it is not on the
+/// path.
+fn known_before(path: &LearningPath, name: &str) -> Option<Vec<&'static str>> {
+    let index = path.lessons.iter().position(|lesson| *lesson == name)?;
+    let assumed = path.assumed().map(|assumed| assumed.lessons).unwrap_or_default();
+    Some([assumed, &path.lessons[..index]].concat())
+}
+
+/// Returns the terms that `lesson` uses before it or one of the `earlier` lessons has introduced them.
+fn early_uses(lesson: &Lesson, earlier: &[&Lesson]) -> Vec<(String, &'static str, String)> {
+    let mut reading = Reading::default();
+    for earlier in earlier {
+        reading.lesson(earlier);
+    }
+    reading.early.clear();
+    reading.lesson(lesson);
+    reading.early
 }
 
 /// The state of a scan for glossary terms that are used before a lesson introduces them. The scan reads the lessons'
@@ -107,5 +140,19 @@ impl Reading {
                 self.early.push((key.to_owned(), word.name, text.to_owned()));
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_knows_only_its_earlier_lessons_and_the_path_that_it_assumes() {
+        let known = |path: &str, lesson: &str| known_before(course::path(path).expect("the path exists"), lesson);
+        assert_eq!(known("core", "keys"), Some(vec!["what-is-kafka", "first-record"]));
+        assert_eq!(known("core", "isr"), None);
+        assert!(known("core", "kill-the-leader").is_some_and(|names| !names.contains(&"isr")));
+        assert!(known("operations", "isr").is_some_and(|names| names.contains(&"keys")));
     }
 }

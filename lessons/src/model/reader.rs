@@ -187,7 +187,8 @@ impl<'a> Reader<'a> {
         self.troubles.extend(hard_coded_numbers(&self.english));
         // The learner cannot stray from the steps of a directed lesson, so its goals need no other scripts.
         let own_scripts = (!is_directed).then_some(&scripts[..]);
-        self.check_minimum_content(&raw.sources, raw.minutes, own_scripts, raw.is_incident || templates.len() >= 2);
+        let has_minutes = !raw.is_incident || raw.minutes > 0;
+        self.check_minimum_content(&raw.sources, has_minutes, own_scripts, raw.is_incident || templates.len() >= 2);
         scripts.extend((has_scenes && !raw.is_incident).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
@@ -199,7 +200,7 @@ impl<'a> Reader<'a> {
             name: name.into(),
             number,
             module,
-            minutes: raw.minutes,
+            minutes: crate::entry(name).map_or(raw.minutes, |entry| entry.minutes),
             native: raw.native,
             boss: raw.is_incident,
             sources: raw.sources,

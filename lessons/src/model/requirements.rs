@@ -92,11 +92,11 @@ impl Reader<'_> {
     }
 
     /// Reports each minimum requirement that the lesson fails. A lesson needs a cited source, two correct and two wrong
-    /// solution scripts, two quiz questions, and a duration of 1 to 10 minutes.
+    /// solution scripts, two quiz questions, and, if it is an incident, a stated duration.
     pub(super) fn check_minimum_content(
         &mut self,
         sources: &[String],
-        minutes: u32,
+        has_minutes: bool,
         scripts: Option<&[Script]>,
         has_questions: bool,
     ) {
@@ -106,7 +106,7 @@ impl Reader<'_> {
             }
         };
         want(!sources.is_empty(), "no source is given", "write sources = [\"class, KIP or command\", ...]");
-        want((1..=10).contains(&minutes), "`minutes` must be from 1 to 10", "correct it, or split the lesson");
+        want(has_minutes, "the incident has no duration", "write minutes = N, with N of at least 1");
         want(has_questions, "there are fewer than two questions", "write two or more [[quiz]] in quiz.toml");
         let Some(scripts) = scripts else { return };
         let right = scripts.iter().filter(|s| s.fails.is_none()).count();
