@@ -49,6 +49,7 @@ async fn run(page: &Page) -> Value {
 async fn the_starter_fails_and_a_right_program_is_recorded() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    page.press_button("4 Consumer groups").await;
     page.find("link", "Challenge: At-least-once delivery About 25 min, in the browser").await.focus().await;
     assert_eq!(page.eval(SCRIPTS).await, json!([]));
     page.press("Enter").await;

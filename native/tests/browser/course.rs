@@ -3,6 +3,7 @@
 use crate::{page::Page, server::Server};
 
 const LESSON_LINKS: &str = "document.querySelectorAll('.co-module a:not(.co-challenge)').length";
+const OPEN_STOPS: &str = "document.querySelectorAll('.co-stops:not([hidden]) li').length";
 const FIRST_RESULT: &str = "document.querySelector('[aria-label=\"Search results\"] a')?.hash ?? ''";
 const FOCUSED: &str = "document.activeElement.hash ?? document.activeElement.ariaLabel";
 const HIGHLIGHTED: &str = ".hb-entry[aria-current]";
@@ -17,27 +18,39 @@ pub async fn type_text(page: &Page, text: &str) {
 #[tokio::test]
 async fn course_lists_lessons_with_their_states_and_paths() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    let page = Page::open(&server.url("/#course"), 1280, 720).await;
     page.find("navigation", "Lessons").await;
     page.find("link", "Start").await;
-    assert_eq!(page.eval(LESSON_LINKS).await, lab_lessons::LIST.len());
-    assert!(page.text("[aria-label='Up next']").await.contains("Core path, 1 of 20"));
+    assert!(page.text(".co-head").await.contains("0 of 20 lessons done"));
+    assert_eq!(page.eval("document.querySelectorAll('.co-chapter .co-thumb').length").await, 6);
+
+    // The longest chapter opens by keyboard, and fits a small laptop.
+    page.press_button("4 Consumer groups").await;
+    page.until("the chapter's stops", OPEN_STOPS, |count| count == 7).await;
+    assert!(page.is_fully_visible(".co-others").await);
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
     // The core path leads to a challenge, and from there to the next lesson.
-    let passed = r#"{"what-is-kafka": {"passed": true}, "first-record": {"passed": true}, "keys": {"passed": true}}"#;
-    page.eval(&format!(r#"localStorage['kafka-lab.learner'] = '{{"began_on_core": true, "lessons": {passed}}}'"#))
-        .await;
+    let core = lab_lessons::course::paths()[0];
+    let before = core.lessons.iter().take_while(|name| **name != "lost-answer");
+    let passed = Vec::from_iter(before.map(|name| format!(r#""{name}": {{"passed": true}}"#))).join(", ");
+    let progress = format!(r#"{{"began_on_core": true, "lessons": {{{passed}}}}}"#);
+    page.eval(&format!("localStorage['kafka-lab.learner'] = '{progress}'")).await;
     page.reload().await;
     page.find("link", "Continue").await.focus().await;
     page.press("Enter").await;
     page.find("heading", "Your first producer").await;
-    assert_eq!(page.eval("document.querySelector('.ch-next').hash").await, "#lesson=followers-pull");
+    assert_eq!(page.eval("document.querySelector('.ch-next').hash").await, "#lesson=lost-answer");
     page.goto(&server.url("/#course")).await;
 
     page.eval(&format!("localStorage['kafka-lab.learner'] = '{PROGRESS}'")).await;
     page.reload().await;
     let resume = page.find("link", "Continue").await;
     assert_eq!(resume.call("function() { return this.hash; }").await, "#lesson=isr");
+    page.find("link", &format!("All {} lessons", lab_lessons::LIST.len())).await.focus().await;
+    page.press("Enter").await;
+    page.find("heading", "All lessons").await;
+    assert_eq!(page.eval(LESSON_LINKS).await, lab_lessons::LIST.len());
     for (lesson, state) in [("keys", "Done"), ("no-key", "Tested out"), ("isr", "In progress"), ("acks", "Not started")]
     {
         let row = page.text(&format!("nav a[href=\"#lesson={lesson}\"]")).await;
@@ -46,10 +59,15 @@ async fn course_lists_lessons_with_their_states_and_paths() {
     assert_eq!(page.eval("localStorage['kafka-lab.learner']").await, PROGRESS);
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
-    let path = lab_lessons::course::paths()[0];
+    // A lesson that is in progress stays within reach of a learner whose path does not have it.
+    page.press_button("Follow the core path").await;
+    page.find("button", "Stop following “Core path”").await;
+    assert_eq!(page.eval("document.querySelector('.co-unfinished a').hash").await, "#lesson=isr");
+
+    let path = lab_lessons::course::path("hour").expect("the path exists");
     page.goto(&server.url(&format!("/#course={}", path.name))).await;
     page.find("heading", path.title).await;
-    assert_eq!(page.eval(LESSON_LINKS).await, path.lessons.len());
+    page.until("the path's lessons", LESSON_LINKS, |count| *count == path.lessons.len()).await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

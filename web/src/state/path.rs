@@ -79,6 +79,15 @@ pub(crate) fn next(memory: &Memory, path: Option<&LearningPath>) -> Option<Stop>
     started.min_by(|a, b| used_ms(b).total_cmp(&used_ms(a))).or_else(|| Some(first_new()?.1)).copied()
 }
 
+/// Returns the most recently used lesson that is in progress but not on `path`, which [`next`] does not offer.
+pub(crate) fn unfinished_outside(memory: &Memory, path: &LearningPath) -> Option<&'static Entry> {
+    let used_ms = |lesson: &Entry| memory.places.get(lesson.name).map_or(0.0, |place| place.at_ms);
+    let outside = LIST.iter().filter(|lesson| !path.lessons.contains(&lesson.name));
+    outside
+        .filter(|lesson| memory.status(lesson) == Status::InProgress)
+        .max_by(|a, b| used_ms(a).total_cmp(&used_ms(b)))
+}
+
 /// Returns the label and the address of what follows the lesson `name`.
 pub(crate) fn after_lesson(memory: &Memory, name: &str) -> (String, String) {
     let is_it = |stop: Stop| matches!(stop, Stop::Lesson(lesson) if lesson.name == name);
@@ -159,15 +168,29 @@ mod tests {
     #[test]
     fn a_skipped_challenge_waits_for_the_end_and_optional_lessons_come_after_the_path() {
         let (mut memory, core) = (read(r#""path": "core""#), course::path(CORE).expect("the path exists"));
-        let skipped = core.lessons.iter().position(|name| *name == "followers-pull").expect("a core lesson");
+        let skipped = core.lessons.iter().position(|name| *name == "lost-answer").expect("a core lesson");
         core.lessons[..skipped].iter().for_each(|name| pass(&mut memory, name));
         assert_eq!(continues(&memory), "#challenge=first-producer");
-        pass(&mut memory, "followers-pull");
-        assert_eq!(continues(&memory), "#lesson=isr");
-        assert_eq!(after_lesson(&memory, "tls-and-sasl").1, "#lesson=isr");
+        pass(&mut memory, "lost-answer");
+        pass(&mut memory, "groups-share-partitions");
+        assert_eq!(continues(&memory), "#lesson=leave-or-crash");
+        assert_eq!(after_lesson(&memory, "tls-and-sasl").1, "#lesson=leave-or-crash");
         core.lessons.iter().for_each(|name| pass(&mut memory, name));
         assert_eq!(continues(&memory), "#challenge=first-producer");
         assert_eq!(after_lesson(&memory, "tls-and-sasl").1, "#lesson=acls");
+    }
+
+    #[test]
+    fn a_lesson_outside_the_path_can_be_resumed_and_leads_back_to_the_path() {
+        let core = course::path(CORE).expect("the path exists");
+        let mut memory = read(r#""path": "core", "lessons": {"isr": {"step": 2}}"#);
+        for name in ["what-is-kafka", "first-record", "keys", "followers-pull"] {
+            pass(&mut memory, name);
+        }
+        assert_eq!(unfinished_outside(&memory, core).map(|lesson| lesson.name), Some("isr"));
+        pass(&mut memory, "isr");
+        assert_eq!(unfinished_outside(&memory, core), None);
+        assert_eq!(after_lesson(&memory, "isr").1, "#lesson=bootstrap-servers");
     }
 
     #[test]

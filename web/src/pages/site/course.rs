@@ -1,4 +1,7 @@
-//! The course page: the core path, the other learning paths, and the optional lessons by module.
+//! The course page: a learning path as chapters or as a list, and the index of all lessons by module.
+
+mod chapters;
+mod thumbnail;
 
 use lab_lessons::{
     Entry, LIST,
@@ -19,10 +22,13 @@ use crate::{
 
 /// The most key terms that are listed under a lesson's title.
 const MAX_TERMS: usize = 4;
+/// The name that `#course=NAME` has for the index of all lessons.
+const INDEX: &str = "all";
 
 #[derive(Properties, PartialEq)]
 pub(super) struct CourseProps {
-    /// The name of the learning path (a selection of lessons for one goal) to show, or empty for the whole course.
+    /// The name of the learning path (a selection of lessons for one goal) to show, or [`INDEX`]. If it is empty,
+    /// the page shows the core path.
     pub path: String,
 }
 
@@ -30,77 +36,121 @@ pub(super) struct CourseProps {
 pub(super) fn CoursePage(props: &CourseProps) -> Html {
     let (mut memory, heading) = (use_memory(), use_node_ref());
     memory.path = Memory::load().path;
-    use_effect_with((props.path.clone(), heading.clone()), |(_, heading)| show_top(heading));
-    let shown = course::path(&props.path);
-    let size = match shown {
-        Some(path) => path_size(path),
-        None => format!("{} in {}", counted(LIST.len(), "lesson"), counted(modules().count(), "module")),
-    };
-    // The overview continues the path that the learner follows.
-    let (followed, redraw) = (shown.or(memory.learning_path()), use_force_update());
+    let redraw = use_force_update();
+    let opened = use_state_eq(|| None::<usize>);
+    let named = course::path(&props.path);
+    let shown = named.or(course::path(CORE)).filter(|_| props.path != INDEX);
+    // Unless the address names a path, the page continues the one that the learner follows.
+    let followed = named.or(memory.learning_path());
     let next = path::next(&memory, followed);
+    use_effect_with((props.path.clone(), followed, heading.clone()), |(_, _, heading)| show_top(heading));
+    let with_chapters = shown.filter(|path| path.chapters().next().is_some());
+    let is_next_in_chapter = with_chapters.is_some() && with_chapters == followed && next.is_some();
+    let is_unknown = named.is_none() && !props.path.is_empty() && props.path != INDEX;
     // Opening a lesson or challenge from a path's page chooses that path.
     let choose = move |event: MouseEvent| {
         let links = "a[href^='#lesson='], a[href^='#challenge=']";
         let link = event.target_dyn_into::<Element>().and_then(|it| it.closest(links).ok()?);
-        shown.filter(|_| link.is_some()).into_iter().for_each(|path| Memory::follow(Some(path.name)));
+        named.filter(|_| link.is_some()).into_iter().for_each(|path| Memory::follow(Some(path.name)));
     };
     let follow = Callback::from(move |path: Option<&'static str>| {
         Memory::follow(path);
         redraw.force_update();
     });
+    let body = match (with_chapters, shown) {
+        (Some(path), _) => {
+            let on_open = Callback::from({
+                let opened = opened.clone();
+                move |index: usize| opened.set(Some(index))
+            });
+            chapters::chapters(path, next.filter(|_| is_next_in_chapter), *opened, &on_open, &memory)
+        }
+        (None, Some(path)) => path_stops(path, next, &memory),
+        (None, None) => index(next, &memory),
+    };
     html! {
         <main class="ui-page co-page" onclick={choose}>
-            <div class="co-intro">
-                <div>
-                    <div class="co-title">
-                        <h1 tabindex="-1" ref={heading}>{ shown.map_or("Course", |path| path.title) }</h1><p>{ size }</p>
-                    </div>
-                    <SearchField is_large=true />
-                </div>
-                { resume_card(next, followed, &memory) }
+            <div class="co-head">
+                <h1 tabindex="-1" ref={heading}>{ shown.map_or("All lessons", |path| path.title) }</h1>
+                <p>{ shown.map(|path| path.summary).unwrap_or_default() }</p>
+                { standing(shown, &memory) }
+                <SearchField />
             </div>
-            if let Some(path) = shown {
-                <div class="co-section"><a class="ui-quiet" href="#course"><Glyph name="left" />{ "All modules and paths" }</a>{ legend() }</div>
-                { path_stops(path, next, &memory) }
-            } else {
-                if !props.path.is_empty() {
-                    <p class="co-notice" role="alert">{ "This link names a learning path that does not exist. Choose one below." }</p>
-                }
-                { overview(next, &memory, &follow) }
+            if is_unknown {
+                <p class="co-notice" role="alert">{ "This link names a learning path that does not exist. Choose one below." }</p>
             }
+            if !is_next_in_chapter {
+                <div class="co-following">
+                    { resume_card(next, followed, &memory) }
+                    if named.is_none() { { follow_button(followed, &follow) } }
+                </div>
+            }
+            if let Some(lesson) = followed.and_then(|path| path::unfinished_outside(&memory, path)) {
+                <p class="co-unfinished">
+                    { status_icon(Status::InProgress) }
+                    <span>{ "Also in progress: " }<a href={lesson_address(lesson)}>{ lesson.title }</a></span>
+                </p>
+            }
+            { body }
+            if let Some(path) = shown { { other_paths(path) } }
         </main>
     }
 }
 
-/// Renders the core path, the other paths and the optional lessons. `follow` chooses a path, or the whole course.
-fn overview(next: Option<Stop>, memory: &Memory, follow: &Callback<Option<&'static str>>) -> Html {
-    let followed = memory.learning_path();
-    let is_on_core = followed.is_some_and(|path| path.name == CORE);
-    let others = Vec::from_iter(paths().iter().filter(|path| path.name != CORE));
-    let optional = Vec::from_iter(LIST.iter().filter(|lesson| !course::is_core(lesson.name)));
+/// Renders how far the learner is on `path`, or the size of the whole course.
+fn standing(path: Option<&LearningPath>, memory: &Memory) -> Html {
+    let Some(path) = path else {
+        return html! { <small>{ format!("{} in {}", counted(LIST.len(), "lesson"), counted(modules().count(), "module")) }</small> };
+    };
+    let left = Vec::from_iter(path.entries().into_iter().filter(|lesson| !is_finished(memory.status(lesson))));
+    html! {
+        <small>
+            { format!("{} of {} done", path.lessons.len() - left.len(), counted(path.lessons.len(), "lesson")) }
+            if !left.is_empty() { <span class="co-wide">{ format!(" · {} left", duration(minutes(&left))) }</span> }
+        </small>
+    }
+}
+
+fn is_finished(status: Status) -> bool {
+    matches!(status, Status::Done | Status::TestedOut)
+}
+
+/// Renders the button that leaves the followed path for the whole course, or else chooses the core path.
+fn follow_button(followed: Option<&LearningPath>, follow: &Callback<Option<&'static str>>) -> Html {
+    let (label, chosen) = match followed {
+        Some(path) => (format!("Stop following “{}”", path.title), None),
+        None => ("Follow the core path".to_owned(), Some(CORE)),
+    };
+    html! { <button class="ui-quiet" onclick={follow.reform(move |_: MouseEvent| chosen)}>{ label }</button> }
+}
+
+/// Renders the links to the paths other than `shown`, and to the index.
+fn other_paths(shown: &LearningPath) -> Html {
+    let link = |path: &LearningPath| {
+        html! { <a class="ui-button co-wide" href={format!("#course={}", path.name)}><Glyph name={path.icon} />{ path.title }</a> }
+    };
+    html! {
+        <nav class="co-others" aria-label="Other paths">
+            <span class="co-wide">{ "Other paths" }</span>
+            { for paths().iter().filter(|path| path.name != shown.name).map(link) }
+            <a class="ui-button" href={format!("#course={INDEX}")}>
+                <span class="co-wide">{ format!("All {} lessons", LIST.len()) }</span>
+                <span class="co-narrow">{ format!("Other paths, and all {} lessons", LIST.len()) }</span>
+                <Glyph name="right" />
+            </a>
+        </nav>
+    }
+}
+
+/// Renders every path, the link to the challenges, and every lesson with its key terms.
+fn index(next: Option<Stop>, memory: &Memory) -> Html {
     html! {
         <>
-            if let Some(core) = course::path(CORE) {
-                <div class="co-section">
-                    <div class="co-title"><h2>{ core.title }</h2><p>{ path_size(core) }</p></div>
-                    <button class="ui-quiet" onclick={follow.reform(move |_| (!is_on_core).then_some(CORE))}>
-                        { if is_on_core { "Stop following the core path" } else { "Follow the core path" } }
-                    </button>
-                </div>
-                { path_stops(core, next, memory) }
-            }
-            if !others.is_empty() {
-                <div class="co-section"><h2>{ "Other paths" }</h2>
-                    if let Some(path) = followed.filter(|_| !is_on_core) {
-                        <button class="ui-quiet" onclick={follow.reform(|_| None)}>{ format!("Stop following “{}”", path.title) }</button>
-                    }
-                </div>
-                <ul class="co-grid co-paths" aria-label="Learning paths">{ for others.iter().map(|path| path_card(path, memory)) }</ul>
-            }
+            <div class="co-section"><h2>{ "Learning paths" }</h2></div>
+            <ul class="co-grid co-paths" aria-label="Learning paths">{ for paths().iter().map(|path| path_card(path, memory)) }</ul>
             { challenges_card(memory) }
-            <div class="co-section"><div class="co-title"><h2>{ "Optional depth" }</h2><p>{ size(&optional) }</p></div>{ legend() }</div>
-            <nav class="co-grid" aria-label="Optional lessons">
+            <div class="co-section"><h2>{ "Lessons by module" }</h2>{ legend() }</div>
+            <nav class="co-grid" aria-label="Lessons">
                 { for modules().enumerate().map(|(index, lessons)| module_card(index + 1, lessons, next, memory)) }
             </nav>
         </>
@@ -113,7 +163,6 @@ fn modules() -> impl Iterator<Item = &'static [Entry]> {
 }
 
 fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory) -> Html {
-    let is_new = path::stops(path).iter().all(|stop| stop.status(memory) == Status::NotStarted);
     let (label, steps) = match next {
         Some(Stop::Lesson(lesson)) => {
             let (is_started, step) = (memory.status(lesson) == Status::InProgress, memory.resume_step(lesson));
@@ -133,7 +182,7 @@ fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory)
         }
     };
     let (title, action, href) = match next {
-        Some(stop) => (stop.title(), if is_new { "Start" } else { "Continue" }, stop.address()),
+        Some(stop) => (stop.title(), resume_label(path, memory), stop.address()),
         None => ("Practise for an interview", "Practise", "#interview".into()),
     };
     html! {
@@ -143,6 +192,11 @@ fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory)
             <a class="ui-button is-primary" {href} aria-describedby="co-next">{ action }<Glyph name="arrow" /></a>
         </section>
     }
+}
+
+fn resume_label(path: Option<&LearningPath>, memory: &Memory) -> &'static str {
+    let is_new = path::stops(path).iter().all(|stop| stop.status(memory) == Status::NotStarted);
+    if is_new { "Start" } else { "Continue" }
 }
 
 /// Returns a lesson's place on a path, such as "Kafka in an hour, 2 of 8", or `None` if it is not on the path.
@@ -184,19 +238,24 @@ fn path_card(path: &LearningPath, memory: &Memory) -> Html {
     }
 }
 
-fn path_progress(path: &LearningPath, memory: &Memory) -> Html {
-    let class = |stop: Stop| match stop.status(memory) {
+/// Renders a bar with one segment for each stop, which shows its status.
+fn status_bar(stops: &[Stop], memory: &Memory) -> Html {
+    let class = |stop: &Stop| match stop.status(memory) {
         Status::Done => Some("is-done"),
         Status::TestedOut => Some("is-tested"),
         Status::InProgress => Some("is-current"),
         Status::NotStarted => None,
     };
+    step_bar(stops.iter().map(class).collect())
+}
+
+fn path_progress(path: &LearningPath, memory: &Memory) -> Html {
     let mut text = progress(&path.entries(), memory);
     if let all @ 1.. = path.challenges().count() {
         let solved = path.challenges().filter(|it| memory.challenges.contains(it.name)).count();
         text += &format!(" · {solved} of {all} solved");
     }
-    html! { <div class="co-path-foot">{ step_bar(path::stops(Some(path)).into_iter().map(class).collect()) }<small>{ text }</small></div> }
+    html! { <div class="co-path-foot">{ status_bar(&path::stops(Some(path)), memory) }<small>{ text }</small></div> }
 }
 
 /// Renders a path's lessons, numbered, each with the challenges that follow it on the path.
@@ -209,20 +268,20 @@ fn path_stops(path: &LearningPath, next: Option<Stop>, memory: &Memory) -> Html 
     };
     html! {
         <nav class="ui-card co-module co-sequence" aria-label="Lessons">
-            <div class="co-module-head"><p>{ path.summary }</p>{ path_progress(path, memory) }</div>
+            <div class="co-module-head">{ legend() }{ path_progress(path, memory) }</div>
             <ol>{ for path.entries().into_iter().map(row) }</ol>
         </nav>
     }
 }
 
-/// Renders a module's optional lessons, each with its challenges other than those of the core path.
+/// Renders a module's lessons, each with its challenges.
 fn module_card(number: usize, all: &'static [Entry], next: Option<Stop>, memory: &Memory) -> Html {
-    let (name, lessons) = (all[0].module, Vec::from_iter(all.iter().filter(|lesson| !course::is_core(lesson.name))));
+    let name = all[0].module;
+    let lessons = Vec::from_iter(all);
     let is_started = lessons.iter().any(|lesson| memory.status(lesson) != Status::NotStarted);
     let summary = if is_started { progress(&lessons, memory) } else { duration(minutes(&lessons)) };
-    let is_core = |name: &str| course::path(CORE).is_some_and(|core| core.challenges().any(|it| it.name == name));
     let row = |lesson: &'static Entry| {
-        let challenges = challenge::after_lesson(lesson.name).filter(|listing| !is_core(&listing.name));
+        let challenges = challenge::after_lesson(lesson.name);
         html! { <li>{ lesson_row(lesson, next, memory) }{ for challenges.map(|it| challenge_row(it, None, memory)) }</li> }
     };
     html! {
@@ -260,11 +319,16 @@ fn challenge_row(listing: &Listing, on_path: Option<&PathChallenge>, memory: &Me
             if is_solved { { status_icon(Status::Done) } } else { <Glyph name="app" class="co-state" /> }
             <span>{ "Challenge: " }{ &listing.title }</span>
             if let Some(challenge) = on_path {
-                <small class="co-terms">{ format!("About {} min, {}", challenge.minutes, if listing.browser { "in the browser" } else { "on your machine" }) }</small>
+                <small class="co-terms">{ challenge_detail(challenge) }</small>
             }
             if is_solved { <span class="hide">{ "Solved" }</span> }
         </a>
     }
+}
+
+fn challenge_detail(on_path: &PathChallenge) -> String {
+    let is_in_browser = challenge::listing(on_path.name).is_some_and(|listing| listing.browser);
+    format!("About {} min, {}", on_path.minutes, if is_in_browser { "in the browser" } else { "on your machine" })
 }
 
 fn challenges_card(memory: &Memory) -> Html {
