@@ -1,26 +1,27 @@
-//! Checks a directed lesson on disk, and prints each step's picture as text, for authors without a browser at hand.
+//! Prints the pictures of a directed lesson on disk as text, and then the mistakes in its steps.
 //!
-//! `cargo run -p lab-lessons --example pictures -- DIRECTORY [--seeds N] [--events]`. `--events` also lists each
-//! step's events, and `--seeds 0` checks only the steps.
+//! `cargo run -p lab-lessons --example pictures -- lessons/NAME [--events]`. `--events` also lists each step's events.
 
 use std::{error::Error, path::Path, process::ExitCode};
 
 use lab_lessons::{
-    Lesson, LessonFiles,
-    check::{Effort, check},
+    Lesson, LessonFiles, course,
     directed::{self, Take},
 };
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let files = LessonFiles::open(Path::new(args.first().ok_or("name a lesson's directory")?))?;
-    let seeds = args.iter().skip_while(|arg| *arg != "--seeds").nth(1).map_or(Ok(0), |seeds| seeds.parse())?;
-    if let Ok(lesson) = Lesson::read(&files) {
-        print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));
-    }
-    let problems = check(&files, Effort { seeds, moments: 4 }).troubles;
-    problems.iter().for_each(|problem| println!("{problem}"));
-    Ok(if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    let directory = Path::new(args.first().ok_or("name a lesson's directory")?);
+    course::open(&directory.join(".."))?;
+    let mistakes = match Lesson::read(&LessonFiles::open(directory)?) {
+        Ok(lesson) => {
+            print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));
+            directed::mistakes(&lesson)
+        }
+        Err(mistakes) => mistakes,
+    };
+    mistakes.iter().for_each(|mistake| println!("{mistake}"));
+    Ok(if mistakes.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn print_steps(lesson: &Lesson, has_events: bool) -> Result<(), String> {

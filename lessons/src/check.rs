@@ -120,6 +120,15 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
+/// Checks only a directed lesson's terms and steps, which is much quicker than also checking its questions.
+pub(crate) fn check_steps(lesson: &Lesson) -> Vec<Diagnostic> {
+    let mut check = Check::new(lesson, 0);
+    check.words_are_introduced();
+    check.terms_are_used();
+    check.directed_steps(false);
+    check.found.into_values().collect()
+}
+
 /// The minimum number of seeds that the checker tries in order to reproduce a pinned case. A pinned case is a cluster
 /// state in which Apache Kafka's real answer to a quiz question was recorded. Equals the default of `lesson check
 /// --seeds`.

@@ -22,7 +22,7 @@ pub use self::{
     take::{Outcome, Take, takes_up_to},
     text::{Captions, fields},
 };
-use crate::{Lesson, Step};
+use crate::{Diagnostic, Lesson, Step};
 
 /// The most columns that a step's subject may have. More do not fit on a phone.
 pub const MAX_COLUMNS: i64 = 8;
@@ -184,6 +184,11 @@ pub fn of(step: &Step) -> Option<&Direction> {
 
 pub fn is_directed(lesson: &Lesson) -> bool {
     lesson.steps.first().and_then(of).is_some()
+}
+
+/// Plays the steps of `lesson`, and returns the mistakes in their pictures and texts. `lesson check` includes these.
+pub fn mistakes(lesson: &Lesson) -> Vec<Diagnostic> {
+    crate::check::check_steps(lesson)
 }
 
 /// Returns the index of the step whose picture `step` shows. That is the step itself, or else the latest step with a

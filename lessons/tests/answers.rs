@@ -18,13 +18,16 @@ fn broken_references(answer: &Answer) -> Vec<String> {
         let found = lesson(name_of_lesson).is_ok_and(|lesson| {
             let step = lesson.steps.iter().find(|step| step.name == *name);
             match kind {
-                EvidenceKind::Simulated => step.is_some_and(|it| matches!(it.kind, StepKind::Act | StepKind::Observe)),
+                EvidenceKind::Simulated => step.is_some_and(|it| {
+                    let is_free = lab_lessons::directed::of(it).is_some_and(|direction| direction.play.is_some());
+                    is_free || matches!(it.kind, StepKind::Act | StepKind::Observe)
+                }),
                 EvidenceKind::Text => step.is_some(),
                 EvidenceKind::Question => lesson.quiz(name).is_some(),
             }
         });
         let expected = match kind {
-            EvidenceKind::Simulated => "act or observe step",
+            EvidenceKind::Simulated => "step that runs",
             EvidenceKind::Text => "step",
             EvidenceKind::Question => "question",
         };

@@ -1,10 +1,16 @@
 //! Tests of the scene-related lesson format, and of positions that learners saved before a lesson was rewritten.
 
 use lab_core::sim::Scenario;
-use lab_lessons::{FOLDERS, Lesson, LessonFiles};
+use lab_lessons::{Lesson, LessonFiles};
 
+/// Returns `kill-the-leader` as it was in release 0.4.0, when it had a scene.
 fn folder() -> LessonFiles {
-    *FOLDERS.iter().find(|folder| folder.name == "kill-the-leader").unwrap()
+    LessonFiles {
+        name: "kill-the-leader",
+        lesson: include_str!("kill-the-leader-0.4.0/lesson.toml"),
+        words: include_str!("kill-the-leader-0.4.0/en.md"),
+        quiz: include_str!("kill-the-leader-0.4.0/quiz.toml"),
+    }
 }
 
 /// Replaces the text `from` with `to` in the `kill-the-leader` lesson, and returns the concatenated error messages from

@@ -192,7 +192,7 @@ impl Reader<'_> {
         let is_run = kind == "play" || step.engine_kind() == "observe";
         let has_lines = !step.lines.is_empty() || !step.prepare.is_empty() || step.done.is_some();
         let has_knobs = !step.knobs.is_empty() || !step.replies.is_empty() || step.target.is_some();
-        let is_undirected = !step.highlight.is_empty() || step.diagram.is_some() || !step.offer.is_empty();
+        let is_undirected = (is_run && !step.highlight.is_empty()) || step.diagram.is_some() || !step.offer.is_empty();
         let lacks_condition = step.options.len() == 1 || step.options.iter().any(|option| option.holds.is_none());
         let lacks_last_reply = step.replies.last().is_none_or(|reply| reply.holds.is_some());
         let mistakes = [

@@ -62,6 +62,10 @@ impl<'a> Captions<'a> {
     pub fn options(&self, direction: &Direction, premise: &Variables) -> Vec<(String, String)> {
         let names = direction.options.iter().map(|(name, _)| name);
         let mut options: Vec<_> = names.map(|name| (name.clone(), premise.fill(self.first("option", name)))).collect();
+        // A literal number is written as code, like every digit in a lesson's text.
+        for (_, text) in options.iter_mut().filter(|(_, text)| text.trim_matches('`').parse::<i64>().is_ok()) {
+            text.retain(|letter| letter != '`');
+        }
         if options.iter().all(|(_, text)| text.parse::<i64>().is_ok()) {
             options.sort_by_key(|(_, text)| text.parse::<i64>().unwrap_or_default());
         } else {

@@ -76,7 +76,7 @@ impl Reader<'_> {
                 let lines = lines.collect();
                 return Some(SceneStep {
                     scene,
-                    highlight: Vec::new(),
+                    highlight: step.highlight.iter().map(|part| part.get_ref().clone()).collect(),
                     lines,
                     speed,
                     code,

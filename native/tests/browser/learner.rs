@@ -5,12 +5,12 @@ use lab_core::{
     trace::Event,
     view::{Action, ClusterView},
 };
-use lab_lessons::{Lesson, Line, Part, Progress, Step, StepKind, lesson};
+use lab_lessons::{Lesson, Line, Part, Progress, Step, StepKind, directed, lesson};
 use serde_json::{Value, json};
 
 use crate::page::Page;
 
-const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
+pub const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
 pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
 pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
 /// JavaScript that returns the cell texts of each row in a lesson's what-if table, which compares the metrics of two
@@ -52,7 +52,10 @@ impl<'a> Learner<'a> {
     /// Performs the lesson step at `index` as a learner would, and waits until the page's primary button reads "Next".
     pub async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
+        let direction = directed::of(step);
         match step.kind {
+            StepKind::Observe if direction.is_some() => self.perform(direction.is_some_and(|it| it.is_prediction())).await,
+            StepKind::Explain if direction.is_some_and(|it| it.play.is_some()) => self.meet_target().await,
             StepKind::Predict(_) => {
                 page.find("form", "Question").await;
                 let field = "document.querySelector('form[aria-label=Question] :is(input, textarea)')";
@@ -78,6 +81,41 @@ impl<'a> Learner<'a> {
         }
         let what = format!("{}: the end of step {}", self.lesson.name, step.name);
         page.until(&what, &format!("{PRIMARY}.innerText.trim()"), |label| label == "Next").await;
+    }
+
+    /// Locks in the first option if the directed step `is_prediction`, and starts the step with the button that then has
+    /// the focus.
+    async fn perform(&self, is_prediction: bool) {
+        let page = self.page;
+        set_speed(page, 16.0).await;
+        if is_prediction {
+            page.eval("document.querySelector('.dr-options input').focus()").await;
+            page.press(" ").await;
+            page.press_button("Lock in").await;
+            page.until("the lock", "!!document.querySelector('.dr-question.is-locked')", |it| it == true).await;
+        }
+        page.eval(&format!("(document.querySelector('.dr-press') ?? {PRIMARY}).focus()")).await;
+        page.press("Enter").await;
+    }
+
+    /// Misses a free step's target twice, and then takes the hint. A live cluster has no tries.
+    async fn meet_target(&self) {
+        let page = self.page;
+        if page.eval("!!document.querySelector('.dr-knobs')").await == false {
+            return;
+        }
+        set_speed(page, 16.0).await;
+        let run = async |number: u32, verdict: &str| {
+            page.press_button(&format!("Run try {number}")).await;
+            page.until(verdict, "document.querySelector('.dr-status b')?.innerText ?? ''", |it| it == verdict).await;
+        };
+        run(1, "Not yet.").await;
+        let knob = "document.querySelector('.dr-knobs :is(:checked, input:not([type=radio]))')";
+        page.eval(&format!("{knob}.dispatchEvent(new Event('change', {{ bubbles: true }}))")).await;
+        run(2, "Not yet.").await;
+        page.press_button("Hint").await;
+        page.press_button("Set it for me").await;
+        run(3, "Target met.").await;
     }
 
     /// Returns the lesson's current progress, computed from the page's view and events.

@@ -7,6 +7,12 @@ use crate::{
     server::Server,
 };
 
+/// Returns the text that places the step `step` in `lesson`, such as "Step 2 of 6".
+fn place_of(lesson: &str, step: &str) -> String {
+    let lesson = lab_lessons::entry(lesson).expect("a lesson");
+    format!("Step {} of {}", 1 + lesson.step_index(step).expect("a step"), lesson.steps)
+}
+
 #[tokio::test]
 async fn an_incident_is_investigated_and_solved() {
     let Some(server) = Server::serve() else { return };
@@ -38,8 +44,8 @@ async fn an_incident_is_investigated_and_solved() {
 async fn a_link_opens_a_step_with_the_earlier_ones_done() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=read-again&step=back"), 1440, 900).await;
-    page.until("the step", PLACE, |place| place == "Step 6 of 7").await;
-    page.find("button", "Offset 3: no key, value cake").await;
+    page.until("the step", PLACE, |place| *place == place_of("first-record", "back")).await;
+    assert!(page.eval("document.querySelectorAll('.dr-tile').length").await.as_u64() >= Some(3), "the earlier records");
     page.find("list", "Java code").await;
     assert!(page.text("[aria-label='Java code'] [aria-current]").await.contains("consumer.seek"));
     assert_eq!(page.eval("location.hash").await, "#lesson=first-record", "the lesson that absorbed it");
@@ -51,9 +57,7 @@ async fn a_link_opens_a_step_with_the_earlier_ones_done() {
     let stored = serde_json::json!(include_str!("../../../web/testdata/absorbed-lessons.json"));
     page.eval(&format!("localStorage['kafka-lab.learner'] = {stored}")).await;
     page.goto(&server.url("/#lesson=min-insync")).await;
-    let acks = lab_lessons::entry("acks").expect("a lesson");
-    let wall = format!("Step {} of {}", 1 + acks.step_index("wall").expect("a step"), acks.steps);
-    page.until("the step", PLACE, |place| *place == wall).await;
+    page.until("the step", PLACE, |place| *place == place_of("acks", "wall")).await;
     page.goto(&server.url("/#interview")).await;
     page.find("button", "Lock in").await;
     page.eval("localStorage.clear()").await;
@@ -90,11 +94,11 @@ async fn edit_a_schema(page: &Page, server: &Server) {
 #[tokio::test]
 async fn lost_and_repeated_records_are_marked() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=commit-after&step=watch"), 1440, 900).await;
+    let page = Page::open(&server.url("/#lesson=worker-pool&step=pool"), 1440, 900).await;
     page.find("list", "Java code").await;
     assert_eq!(page.text(".sc-record > em").await, "");
-    for (step, tag) in [("first", "twice"), ("restart", "lost")] {
-        page.goto(&server.url(&format!("/#lesson=commit-after&step={step}"))).await;
+    for (address, tag) in [("rebalance-listener&step=listener", "twice"), ("worker-pool&step=lowest", "lost")] {
+        page.goto(&server.url(&format!("/#lesson={address}"))).await;
         let tags = "[...document.querySelectorAll('.sc-record > em')].map(e => e.textContent).at(-1)";
         page.until(&format!("a record that is marked as {tag}"), tags, |last| last == tag).await;
     }
@@ -117,7 +121,8 @@ async fn two_tabs_share_their_place() {
         learner.next(1).await;
     })
     .await;
-    page.until("the step of the second tab", &after_return(PLACE), |place| place == "Step 3 of 7").await;
+    let is_third = |place: &serde_json::Value| place.as_str().is_some_and(|it| it.starts_with("Step 3 "));
+    page.until("the step of the second tab", &after_return(PLACE), is_third).await;
 
     let place = "document.querySelector('.iv-place')?.innerText ?? ''";
     page.goto(&server.url("/#interview")).await;
@@ -140,8 +145,7 @@ async fn two_tabs_share_their_place() {
     page.close().await;
 }
 
-/// Tests the consumer group lesson on a real cluster. Real consumers join the group, while the lesson's quiz question
-/// is evaluated on a simulated cluster.
+/// Tests the consumer group lesson on a real cluster. Real consumers join the group, and the picture shows their partitions.
 #[tokio::test]
 async fn a_live_group_divides_its_partitions() {
     let Some(cluster) = Server::up() else { return };
@@ -153,18 +157,14 @@ async fn a_live_group_divides_its_partitions() {
         page.until(&format!("members {expected}"), names, |names| names == expected).await;
     };
     members("A4").await;
-    learner.go_to(1).await;
-    learner.complete(1).await;
-    page.find("link", "Watch it in the simulator").await;
-    assert_eq!(page.axe_violations().await, Vec::<String>::new());
-
-    learner.next(1).await;
-    for name in ["Consumer B", "Consumer C", "Consumer D", "Consumer E"] {
-        page.press_button("Add consumer to billing").await;
-        page.find("listitem", name).await;
-    }
+    let grow = lab_lessons::entry("groups-share-partitions").and_then(|it| it.step_index("grow")).expect("a step");
+    learner.go_to(grow).await;
+    learner.complete(grow).await;
     members("A1 B1 C1 D1 E0").await;
-    page.until("the first goal", GOALS, |goals| goals == "true,false,false,false").await;
+    page.find("listitem", "Consumer E").await;
+    assert!(page.text(".dr-others").await.contains("Consumer E"), "the idle member is drawn");
+    page.until("the first goal", GOALS, |goals| goals.as_str().is_some_and(|it| it.starts_with("true"))).await;
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

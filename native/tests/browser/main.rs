@@ -15,6 +15,7 @@ mod console;
 mod contract;
 mod course;
 mod design;
+mod directed;
 mod feedback;
 mod fit;
 mod groups;

@@ -1,4 +1,4 @@
-//! Lessons walked by keyboard with the primary button, in the simulator and on a live cluster.
+//! Lessons with scenes, walked by keyboard with the primary button, in the simulator and on a live cluster.
 //!
 //! A run walks a fixed list. `LESSON=NAME,NAME` walks those lessons at both widths, and a full run walks all.
 
@@ -12,16 +12,18 @@ use crate::{
 
 const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 
-/// The lessons that are walked on a desktop unless this is a full run. With `ON_A_PHONE`, they cover four common scenes.
-const ON_A_DESKTOP: &[&str] = &["stop-the-world", "last-value"];
-const ON_A_PHONE: &[&str] = &["kill-the-leader", "paid-twice"];
+/// The lessons that are walked on a desktop unless this is a full run. With `ON_A_PHONE`, they cover three common scenes.
+const ON_A_DESKTOP: &[&str] = &["how-many-partitions"];
+const ON_A_PHONE: &[&str] = &["isr", "paid-twice"];
 
 /// Returns the lessons to walk: those `listed`, unless the environment variable `LESSON` or a full test run selects
 /// others.
 fn lessons(listed: &[&str]) -> Vec<String> {
-    let all: Vec<String> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name.to_owned()).collect();
+    let has_scenes = |name: &&str| !lab_lessons::lesson(name).is_ok_and(|it| lab_lessons::directed::is_directed(&it));
+    let names = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name);
+    let all: Vec<String> = names.filter(has_scenes).map(String::from).collect();
     match std::env::var("LESSON") {
-        Ok(names) if names != "all" => names.split(',').map(String::from).collect(),
+        Ok(names) if names != "all" => names.split(',').filter(has_scenes).map(String::from).collect(),
         Err(_) if !crate::is_full_run() => {
             for name in listed {
                 assert!(all.iter().any(|known| known == name), "there is no lesson {name} to walk");
@@ -67,7 +69,7 @@ const WATCH_FLIGHTS: &str = "window.flights = []; new MutationObserver(() => { \
 #[tokio::test]
 async fn a_record_travels_to_the_log_unless_motion_is_reduced() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=keys"), 1440, 900).await;
+    let page = Page::open(&server.url("/#lesson=no-key&step=quiet"), 1440, 900).await;
     let produce = async || {
         page.eval(WATCH_FLIGHTS).await;
         page.act("produce orders ana paid").await;
@@ -82,7 +84,7 @@ async fn a_record_travels_to_the_log_unless_motion_is_reduced() {
     page.goto(&server.url("/#course")).await;
     page.eval("localStorage.clear()").await;
     page.emulate_display(1440, 900, &[("prefers-reduced-motion", "reduce")]).await;
-    page.goto(&server.url("/#lesson=keys")).await;
+    page.goto(&server.url("/#lesson=no-key&step=quiet")).await;
     assert_eq!(produce().await, Vec::<[String; 3]>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
@@ -91,9 +93,8 @@ async fn a_record_travels_to_the_log_unless_motion_is_reduced() {
 #[tokio::test]
 async fn a_step_is_inspected_replayed_and_resumed() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=kill-the-leader"), 1440, 900).await;
-    let learner = Learner::begin(&page, "kill-the-leader", 1440).await;
-    learner.go_to(2).await;
+    let page = Page::open(&server.url("/#lesson=back-too-soon"), 1440, 900).await;
+    let learner = Learner::begin(&page, "back-too-soon", 1440).await;
 
     let scene = "document.querySelector('.sc-scene')";
     page.wait_until_idle().await;
@@ -114,31 +115,32 @@ async fn a_step_is_inspected_replayed_and_resumed() {
     assert_eq!(page.eval(&state).await, "down");
     page.press_button("Replay step").await;
     assert_eq!(page.eval(&state).await, "alive");
-    learner.complete(2).await;
-    learner.next(2).await;
+    learner.complete(0).await;
+    learner.next(0).await;
 
     let cluster = "JSON.stringify([lab.view().at, lab.view().nodes.map(n => n.process)])";
     let before = page.eval(cluster).await;
     page.reload().await;
-    learner.wait_for_step(3).await;
+    learner.wait_for_step(1).await;
     assert_eq!(page.eval(cluster).await, before);
-    learner.complete(3).await;
+    learner.complete(1).await;
     assert_eq!(violations, Vec::<String>::new(), "with the inspector open");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
 
 #[tokio::test]
-async fn a_live_cluster_elects_a_new_leader_in_the_scene() {
+async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=kill-the-leader"), 1440, 900).await;
     let learner = Learner::begin(&page, "kill-the-leader", 1440).await;
-    learner.go_to(2).await;
+    let kill = lab_lessons::entry("kill-the-leader").and_then(|lesson| lesson.step_index("kill")).expect("a step");
+    learner.go_to(kill).await;
     let old = page.eval(LEADER).await;
-    learner.complete(2).await;
-    learner.next(2).await;
-    learner.complete(3).await;
-    page.until("an election without loss", GOALS, |goals| goals == "true,true,false,false").await;
+    learner.complete(kill).await;
+    let is_met = |goals: &serde_json::Value| goals.as_str().is_some_and(|it| it.starts_with("true,true"));
+    page.until("an election without loss", GOALS, is_met).await;
+    assert!(page.text(".dr-picture").await.contains("New leader"));
     page.until("the new leader", LEADER, |leader| leader.as_i64() > Some(0) && *leader != old).await;
     let status = cluster.status();
     let node = status["nodes"].as_array().and_then(|nodes| nodes.iter().find(|node| node["id"] == old));

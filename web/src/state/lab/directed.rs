@@ -227,7 +227,9 @@ impl Course {
     }
 
     pub(super) fn directed_view(&self) -> Option<DirectedView> {
-        let director = self.director.as_ref().filter(|_| self.back_to.is_none())?;
+        // A step that highlights a part of the scene, such as the schema editor, shows that scene.
+        let has_scene = self.back_to.is_some() || !self.scene_step().highlight.is_empty();
+        let director = self.director.as_ref().filter(|_| !has_scene)?;
         let mut view = match &director.shown {
             Some(shown) => self.take_view(shown),
             None => self.live_view(director)?,

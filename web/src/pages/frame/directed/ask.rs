@@ -89,7 +89,7 @@ impl Primary {
 #[component]
 pub(in super::super) fn Ask(props: &AskProps) -> Html {
     let (lab, view, step) = (use_lab(), &props.view, props.step);
-    let hinted = use_state_eq(|| None::<usize>);
+    let hinted = use_state_eq(|| None::<(usize, usize)>);
     let is_first = use_mut_ref(|| true);
     use_effect_with(
         (step, view.phase, view.is_locked, view.control.is_some()),
@@ -114,10 +114,12 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
     };
     let is_unmet =
         direction.play.is_some() && view.tries.iter().all(|it| !it.outcome.is_target_met) && !view.is_borrowed;
-    let is_hinted = is_unmet && *hinted == Some(step);
+    // The hint gives way to the reply to the next try.
+    let place = (step, view.tries.len());
+    let is_hinted = is_unmet && *hinted == Some(place);
     let help = match () {
         () if is_unmet && view.tries.len() >= MISSES && !is_hinted => {
-            quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(step))))
+            quiet("bulb", "Hint", Box::new(move |_| hinted.set(Some(place))))
         }
         () if direction.play.is_some() && primary != Primary::Next => {
             quiet("right", "Skip this step", Box::new(move |lab| lab.go_to_step(step + 1)))

@@ -1,0 +1,94 @@
+//! Directed steps: their pictures follow the engine's events, and a mistake in one is named.
+
+use lab_core::goal::Value;
+use lab_lessons::{
+    FOLDERS, Lesson, LessonFiles, StepKind,
+    course::{self, CORE},
+    directed::{
+        self, Take,
+        picture::{Body, DeedKind, Picture},
+    },
+    lesson,
+};
+
+fn deeds(picture: &Picture, row: usize) -> Vec<(i64, DeedKind)> {
+    let Body::Lane(lane) = &picture.rows[row].body else { panic!("row {row} is not a lane") };
+    lane.deeds.iter().map(|deed| (deed.offset, deed.kind)).collect()
+}
+
+/// Returns the mistakes that are found in `commit-after` once `from` is replaced by `to`.
+fn mistakes(from: &str, to: &str) -> String {
+    let mut files: LessonFiles = *FOLDERS.iter().find(|files| files.name == "commit-after").expect("a lesson");
+    let text = [&mut files.lesson, &mut files.words].into_iter().find(|text| text.contains(from)).expect(from);
+    *text = text.replacen(from, to, 1).leak();
+    let mistakes = Lesson::read(&files).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
+    mistakes.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_picture_shows_what_each_consumer_did() {
+    use DeedKind::{Again, Busy, Crash, Done, Held, Unknown};
+    let lesson = lesson("commit-after").expect("a lesson");
+    let mut takes = Vec::new();
+    directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+    let take = &takes[0];
+    let before = take.plan.draw(&lesson, &take.premise.progress, false);
+    assert_eq!(deeds(&before, 1), [(5, Done), (6, Done), (7, Busy), (8, Held), (9, Held)]);
+    assert!(deeds(&before, 2).iter().all(|(_, kind)| *kind == Unknown));
+    assert!(!before.to_string().contains("paid twice"), "the result is hidden until it happens");
+
+    let after = take.plan.draw(&lesson, &take.ending.progress, true);
+    assert_eq!(deeds(&after, 1), [(5, Done), (6, Done), (7, Crash)]);
+    assert_eq!(deeds(&after, 2), [(5, Again), (6, Again), (7, Done), (8, Done), (9, Done)]);
+    assert!(after.to_string().contains("3. 2 customers paid twice"), "{after}");
+    assert_eq!(take.outcome.holding, ["charged"]);
+
+    let mut now = take.starts_at();
+    let mut frames = 0;
+    while now < take.ends_at() && frames < 2000 {
+        now = take.advance(now, 16.0);
+        frames += 1;
+    }
+    assert!(now == take.ends_at() && (200..900).contains(&frames), "{frames} frames");
+}
+
+#[test]
+fn a_try_follows_its_knobs_and_rejects_other_values() {
+    let lesson = lesson("commit-after").expect("a lesson");
+    let run = |early: &str, crash: i64| Take::of_try(&lesson, 2, &[early.into(), "off".into(), crash.into()]);
+    let figures = |early, crash| run(early, crash).expect("a try").outcome.figures;
+    assert_eq!(figures("off", 1), [0, 1].map(Value::Int));
+    assert_eq!(figures("off", 3), [0, 3].map(Value::Int));
+    assert_eq!(figures("on", 3), [2, 0].map(Value::Int));
+    assert_eq!(run("on, brokers=9", 1).err().as_deref(), Some("early cannot be on, brokers=9"));
+}
+
+#[test]
+fn mistakes_in_directed_steps_are_named() {
+    for (from, to, expected) in [
+        ("\"log:orders-0\"", "\"logs:orders-0\"", "write one of log, partitions"),
+        ("- callout: waits |", "- callout: wait |", "en.md has no text for this callout"),
+        ("at = 'ConsumerStop{}'", "at = 'calm'", "this is not an event"),
+        ("range = [1, 4]", "range = [4, 1]", "the knob's values are not valid"),
+        ("'again == 1'", "'again >= 1'", "exactly one option must hold"),
+        ("at = 'ConsumerStop{}'", "at = 'DiskFailed{}'", "the callout died has no event"),
+        ("'[base + 5, base + 9]'", "'[base, base + 9]'", "at most 8 fit"),
+        ("[Consumer C](consumer:C)", "[Consumer C](consumer:E)", "links to consumer:E, which is not drawn"),
+        ("so {standby} starts there", "so {first_id} starts there", "which is not drawn"),
+        ("solution = \"id\"", "solution = \"off\"", "the solution misses the target"),
+    ] {
+        let found = mistakes(from, to);
+        assert!(found.contains(expected), "{to}: {found}");
+    }
+}
+
+#[test]
+fn each_lesson_of_the_core_path_has_a_free_step_and_ends_with_two_questions() {
+    for name in course::path(CORE).expect("the path").lessons {
+        let lesson = lesson(name).expect("a lesson");
+        let is_free = |step| directed::of(step).is_some_and(|direction| direction.play.is_some());
+        assert!(lesson.steps.iter().any(is_free), "{name} has no free step");
+        let mut closing = lesson.steps.iter().rev().skip(1).take(2);
+        assert!(closing.all(|step| matches!(step.kind, StepKind::Predict(_))), "{name}");
+    }
+}

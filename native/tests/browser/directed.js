@@ -1,0 +1,50 @@
+// Lists the faults in the layout of a directed step: what is out of view, cut or overlapping.
+() => {
+  const found = [];
+  const all = (selector) => [...document.querySelectorAll(selector)];
+  const isShown = (element) => element.checkVisibility({ visibilityProperty: true }) && !element.closest(".hide");
+  const name = (element) => `"${element.innerText.trim().replace(/\s+/g, " ").slice(0, 30)}"`;
+  const overhang = (inner, outer) =>
+    Math.round(Math.max(outer.left - inner.left, inner.right - outer.right, outer.top - inner.top, inner.bottom - outer.bottom));
+  const within = (selector, box, what) => {
+    for (const element of all(selector).filter(isShown)) {
+      const over = overhang(element.getBoundingClientRect(), box);
+      if (over > 1) found.push(`${name(element)} is ${over} px outside ${what}`);
+    }
+  };
+
+  const screen = { left: 0, top: 0, right: innerWidth, bottom: innerHeight };
+  within(".ls-action > .is-primary, .dr-ask, .dr-row, .dr-note, .dr-knobs", screen, "the window");
+  const [stage, prose] = [".dr-stage", ".is-directed .ls-prose"].map((selector) => all(selector).find(isShown));
+  if (stage) within(".dr-row, .dr-note, .dr-knobs", stage.getBoundingClientRect(), "the stage");
+  if (prose) within(".ls-prose > :is(h2, p), .ls-prose > .dr-wide .is-current", prose.getBoundingClientRect(), "the text's pane");
+  const { scrollHeight } = document.documentElement;
+  if (prose && scrollHeight > innerHeight + 1) found.push(`the page is ${scrollHeight - innerHeight} px too tall`);
+  const ask = document.querySelector(".ls-action").getBoundingClientRect();
+  within(".is-closing form.question:not(.is-locked) :is(legend, .option)", { ...screen, bottom: ask.top }, "the question's pane");
+
+  const MARKS = ".dr-tile, .dr-deed, .dr-card, .dr-member, .dr-queue, .dr-band span, .dr-note, .dr-press, label, .ui-button, .dr-row";
+  const words = [];
+  for (const root of all(".dr-picture, .dr-ask")) {
+    const walk = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);
+    while (walk.nextNode()) {
+      const [node, element] = [walk.currentNode, walk.currentNode.parentElement];
+      if (!node.data.trim() || !isShown(element)) continue;
+      const range = document.createRange();
+      range.selectNodeContents(node);
+      for (const box of range.getClientRects()) {
+        words.push({ text: node.data.trim().slice(0, 30), box });
+        const mark = element.closest(MARKS)?.getBoundingClientRect();
+        if (mark && overhang(box, mark) > 2) found.push(`"${words.at(-1).text}" does not fit its box`);
+      }
+    }
+  }
+  words.forEach((a, index) => {
+    for (const b of words.slice(index + 1)) {
+      const across = Math.min(a.box.right, b.box.right) - Math.max(a.box.left, b.box.left);
+      const down = Math.min(a.box.bottom, b.box.bottom) - Math.max(a.box.top, b.box.top);
+      if (across > 1 && down > 4) found.push(`"${a.text}" overlaps "${b.text}"`);
+    }
+  });
+  return [...new Set(found)];
+}

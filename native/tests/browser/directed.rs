@@ -1,0 +1,108 @@
+//! Directed lessons: every step of each is walked by keyboard, and its layout is checked in three window sizes.
+//!
+//! `LESSON=NAME,NAME` walks only those lessons.
+
+use lab_lessons::{Lesson, directed, lessons};
+
+use crate::{
+    learner::{GOALS, Learner, PRIMARY},
+    page::Page,
+    server::Server,
+};
+
+const SIZES: [(u32, u32); 3] = [(1440, 900), (390, 844), (1280, 720)];
+const STILL: &[(&str, &str)] = &[("prefers-reduced-motion", "reduce")];
+
+/// Returns the layout's faults in each window size.
+async fn faults(page: &Page, place: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for (width, height) in SIZES {
+        page.emulate_display(width, height, STILL).await;
+        // The picture is laid out again in the frame after its size has changed.
+        page.eval("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))).then(steady.drawn)").await;
+        let check = format!("[...({})(), ...({})({width})]", include_str!("directed.js"), include_str!("legible.js"));
+        let faults: Vec<String> = serde_json::from_value(page.eval(&check).await).expect("a list of texts");
+        found.extend(faults.iter().map(|fault| format!("{place}, {width} px wide: {fault}")));
+    }
+    found
+}
+
+/// Walks every second directed lesson from the one with the index `first`, so that two tests share the work.
+async fn walk(first: usize) {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1280, 720).await;
+    page.emulate_display(1280, 720, STILL).await;
+    let chosen = std::env::var("LESSON").unwrap_or_else(|_| "all".into());
+    let is_chosen = |lesson: &Lesson| chosen == "all" || chosen.split(',').any(|name| name == lesson.name);
+    let mut found = Vec::new();
+    for lesson in lessons().into_iter().filter(directed::is_directed).filter(is_chosen).skip(first).step_by(2) {
+        page.goto(&server.url(&format!("/#lesson={}", lesson.name))).await;
+        let learner = Learner::begin(&page, &lesson.name, 1280).await;
+        for (index, step) in lesson.steps[..lesson.steps.len() - 1].iter().enumerate() {
+            let place = format!("{}, step {}", lesson.name, step.name);
+            found.extend(faults(&page, &place).await);
+            learner.complete(index).await;
+            if directed::of(step).is_some_and(|direction| direction.has_subject()) {
+                found.extend(faults(&page, &format!("{place}, at its end")).await);
+            }
+            learner.next(index).await;
+        }
+        page.find("heading", "Lesson complete").await;
+        assert_eq!(page.eval(GOALS).await, vec!["true"; lesson.goals.len()].join(","), "{}", lesson.name);
+    }
+    found.extend(page.console_errors().await);
+    assert!(found.is_empty(), "{}", found.join("\n"));
+    page.close().await;
+}
+
+#[tokio::test]
+async fn half_of_the_directed_lessons_fit_every_window() {
+    walk(0).await;
+}
+
+#[tokio::test]
+async fn the_other_directed_lessons_fit_every_window() {
+    walk(1).await;
+}
+
+#[tokio::test]
+async fn a_prediction_is_made_performed_and_judged_on_one_cluster() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=commit-after"), 1280, 720).await;
+    let learner = Learner::begin(&page, "commit-after", 1280).await;
+    let process = "lab.view().consumers.find(it => it.name === 'A').process";
+    assert!(page.try_find("button", "Kill consumer A").await.is_none(), "the prediction comes first");
+    page.choose("radio", "1").await;
+    page.press_button("Lock in").await;
+    page.until("the focus", "document.activeElement.innerText", |it| it == "Kill consumer A").await;
+    assert_eq!(page.eval(process).await, "alive");
+    page.press("Enter").await;
+    page.find("note", "Crashed before committing").await;
+    assert_eq!(page.text(".dr-status").await, "", "the verdict waits for the motion");
+    page.press_button("Skip to the result").await;
+    page.find("note", "2 customers paid twice").await;
+    assert_eq!(page.eval(process).await, "down");
+    let verdict = page.text(".dr-status").await;
+    assert!(verdict.starts_with("Not quite. Every charge"), "{verdict}");
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+
+    // A callout leads to its moment, and a reload keeps the verdict.
+    page.reload().await;
+    page.until("the verdict", "document.querySelector('.dr-status')?.innerText ?? ''", |it| *it == verdict).await;
+    page.eval("document.querySelector('[aria-label=\"Crashed before committing\"] button').click()").await;
+    page.until("the past", "document.querySelectorAll('.dr-deed.is-again').length", |count| count == 0).await;
+
+    // The learner's own action is drawn, and can be taken back.
+    learner.next(0).await;
+    page.act("kill 1").await;
+    page.press_button("Restore the step").await;
+    assert_eq!(page.eval("lab.view().nodes.find(it => it.id === 1).process").await, "alive");
+    learner.complete(1).await;
+    learner.next(1).await;
+    learner.complete(2).await;
+    assert_eq!(page.eval("document.querySelectorAll('[aria-label=Tries] tbody tr').length").await, 3);
+    assert_eq!(page.eval(&format!("{PRIMARY}.innerText.trim()")).await, "Next");
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
