@@ -41,13 +41,13 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
     ForbiddenWords {
         invariant: "the page must not use simulator types outside backend/",
         dir: "web/src",
-        words: &["lab_core::sim", "sim::World", "sim::timeline"],
+        words: &["lab_sim::sim", "sim::World", "sim::timeline"],
         allowed: |file| file.starts_with("web/src/state/backend"),
     },
     ForbiddenWords {
         invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",
         dir: "native/src/base/driver",
-        words: &["lab_core::wire", "ApiKey", "Produce", "Fetch", "record batch"],
+        words: &["lab_protocol", "ApiKey", "Produce", "Fetch", "record batch"],
         allowed: |_| false,
     },
     ForbiddenWords {
