@@ -126,8 +126,11 @@ impl ConsumeArgs {
 
     /// Whether records are printed decoded. A program gets the stored bytes unless the command line requests otherwise.
     fn decodes(&self) -> bool {
-        let is_requested = self.decode || self.schemas.is_some() || self.registry.is_given();
-        !self.no_decode && !self.raw && (is_requested || std::io::stdout().is_terminal())
+        !self.no_decode && !self.raw && (self.requests_decoding() || std::io::stdout().is_terminal())
+    }
+
+    fn requests_decoding(&self) -> bool {
+        self.decode || self.schemas.is_some() || self.registry.is_given()
     }
 
     /// Returns the decoder for the output and for the filter, which tests decoded fields whatever is printed.
@@ -223,7 +226,7 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     }
     require(&bootstrap, &args.topic, &args.partition)?;
     if args.scans() {
-        return scan::run(args, &bootstrap, filter, &decoder);
+        return scan::run(args, &bootstrap, &filter, &decoder);
     }
     let outcomes = if args.is_read_committed() {
         Outcomes::Committed
@@ -303,16 +306,18 @@ impl ConsumeCommand for Consume {
     }
 
     fn accepts(&self, Polled { record, .. }: &Polled) -> bool {
-        if !self.filter.uses_state() {
-            return self.filter.matches(&Record::consumed(record, State::Unstable, &self.decoder));
-        }
-        // A record that cannot be tested must not be committed as left out. `line` reports the error.
-        self.record(record).ok().is_none_or(|record| self.filter.matches(&record))
+        let passes = if self.filter.uses_state() {
+            // A record that cannot be tested must not be committed as left out. `line` reports the error.
+            self.record(record).ok().is_none_or(|record| record.passes(&self.filter))
+        } else {
+            Record::consumed(record, State::Unstable, &self.decoder).passes(&self.filter)
+        };
+        self.output.hint_at_untested(&self.decoder);
+        passes
     }
 
     fn line(&self, Polled { record, .. }: &Polled) -> Result<Vec<u8>, String> {
-        let record = self.record(record)?;
-        Ok(self.output.line(&record))
+        self.output.line(&self.record(record)?, &self.filter)
     }
 
     fn report(&self, event: ConsumeEvent, out: &mut Out) {

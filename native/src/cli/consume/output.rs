@@ -8,11 +8,14 @@ use std::{
     },
 };
 
-use lab_browse::records::{ExportFormat, State};
+use lab_browse::{
+    Filter,
+    records::{ExportFormat, State},
+};
 use lab_common::printable::printable;
 
 use super::{ConsumeArgs, print, schemas};
-use crate::client::records::{Decoded, Record, lines};
+use crate::client::records::{Decoded, Decoder, Record, lines};
 
 /// The number of records for which the reason why they are not decoded is reported.
 const MAX_WARNINGS: usize = 10;
@@ -24,13 +27,18 @@ pub(super) struct Output {
     labels_transactions: bool,
     to_terminal: bool,
     decodes: bool,
+    /// Whether the reader relies on decoded records, unlike a person at a terminal who gets them by default.
+    requires_decoding: bool,
+    /// Whether the filter is meant to see decoded fields, which `--no-decode` turns off.
+    filters_decoded: bool,
     /// Whether `SCHEMA_REGISTRY_URL` is set, so that the user may expect a pipe to be decoded.
     may_expect_decoding: bool,
     /// Whether the user has chosen how to treat the records of transactions.
     expects_transactions: bool,
     warnings: AtomicUsize,
-    /// The hints about schemas and about transactions, each of which is printed once.
+    /// The hints about schemas, the filter and transactions, each of which is printed once.
     schema_hint: Once,
+    filter_hint: Once,
     transaction_hint: Once,
 }
 
@@ -43,15 +51,45 @@ impl Output {
             labels_transactions: args.transactions,
             to_terminal: std::io::stdout().is_terminal(),
             decodes: args.decodes(),
+            requires_decoding: args.decodes() && args.requests_decoding(),
+            filters_decoded: !args.no_decode,
             may_expect_decoding: !args.no_decode && !args.raw && schemas::variable(schemas::SHARED_URL).is_some(),
             expects_transactions: args.transactions || args.isolation_level.is_some(),
             warnings: AtomicUsize::new(0),
             schema_hint: Once::new(),
+            filter_hint: Once::new(),
             transaction_hint: Once::new(),
         }
     }
 
-    pub(super) fn line(&self, record: &Record<'_>) -> Vec<u8> {
+    /// Returns the output for a record that has passed `filter`. Fails if the filter or the output needs a schema
+    /// while the registry cannot be used.
+    pub(super) fn line(&self, record: &Record<'_>, filter: &Filter) -> Result<Vec<u8>, String> {
+        // The record may have passed only because of an outage, which may be over.
+        let is_match = record.problem.is_some() || filter.matches(record);
+        if self.requires_decoding {
+            record.value.decoded();
+            if self.format.is_some() {
+                record.key.decoded();
+            }
+        }
+        match record.outage() {
+            Some(why) => Err(why.to_owned()),
+            None if is_match => Ok(self.format(record)),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    /// Says that the filter has left out a record whose fields it could not see, if it has.
+    pub(super) fn hint_at_untested(&self, decoder: &Decoder) {
+        let Some((partition, offset, why)) = decoder.untested.get().filter(|_| self.filters_decoded) else { return };
+        self.filter_hint.call_once(|| {
+            let place = format!("{}-{partition} offset {offset}", self.topic);
+            print::note(&format!("{place} is left out, but the filter saw only its stored bytes: {why}"));
+        });
+    }
+
+    fn format(&self, record: &Record<'_>) -> Vec<u8> {
         let record = if self.decodes { record } else { &record.as_stored() };
         self.hint_at_schemas(record);
         self.hint_at_transactions(record);

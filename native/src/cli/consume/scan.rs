@@ -8,7 +8,7 @@ use lab_runtime::command::OffsetReset;
 
 use super::{ConsumeArgs, Output, print, require};
 use crate::{
-    base::failure::{Outcome, While},
+    base::failure::{Failure, Outcome, While},
     cli::stdio,
     client::{
         admin::{Connections, Target},
@@ -19,7 +19,7 @@ use crate::{
 
 const WRITE_BYTES: usize = 64 << 10;
 
-pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: Filter, decoder: &Decoder) -> Outcome {
+pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder: &Decoder) -> Outcome {
     let named: Vec<i32> = args.from_offsets.iter().chain(&args.until_offsets).flatten().map(|it| it.0).collect();
     if !named.is_empty() {
         require(target, &args.topic, &named)?;
@@ -36,7 +36,7 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: Filter, decoder: 
         partitions: args.partition.clone(),
         from,
         until: args.until_offsets.clone(),
-        filter,
+        filter: filter.clone(),
         is_backward: args.last.is_some(),
         skips_markers: !args.transactions,
         is_read_committed: args.is_read_committed(),
@@ -52,13 +52,26 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: Filter, decoder: 
     let (mut pending, mut written) = (output.format.map(lines::heading).unwrap_or_default().to_vec(), Ok(()));
     let write = |pending: &mut Vec<u8>| stdio::write(Stream::Stdout, &std::mem::take(pending), &AtomicUsize::new(0));
     let mut cluster = Connections::new(target).reporting(print::note);
+    let mut unprintable = None;
     let result = stream(&mut cluster, query, decoder, args.last.or(args.count), !args.exit, &mut |record| {
-        pending.extend(record.map(|record| output.line(record)).unwrap_or_default());
+        output.hint_at_untested(decoder);
+        if let Some(record) = record {
+            match output.line(record, filter) {
+                Ok(line) => pending.extend(line),
+                Err(why) => {
+                    let place = format!("{}-{} offset {}", args.topic, record.partition, record.offset);
+                    unprintable = Some(Failure::new(format!("cannot read {place}: {why}")));
+                    return false;
+                }
+            }
+        }
         if record.is_none() || pending.len() >= WRITE_BYTES {
             written = write(&mut pending);
         }
         written.is_ok() && !reader_left.is_finished()
     });
+    output.hint_at_untested(decoder);
+    let result = unprintable.map_or(result, Err);
     match written.and_then(|()| write(&mut pending)) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => result,
         written => result.and(written.doing(|| "cannot write to standard output".into())),

@@ -1,6 +1,6 @@
 //! Converts between the bytes of a key or value and text: as it is, in hexadecimal, or as JSON through a schema.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use lab_browse::records::Schemas;
@@ -52,6 +52,8 @@ pub(crate) struct Decoder {
     topic: String,
     schemas: Schemas,
     lookups: Mutex<Lookups>,
+    /// The partition and offset of the first record that a filter left out without its value being decoded, and why.
+    pub(crate) untested: OnceLock<(i32, i64, String)>,
 }
 
 #[derive(Default)]
@@ -79,11 +81,19 @@ pub(crate) struct Decoded {
     pub(crate) message: Option<String>,
     /// The JSON, or the reason why there is none.
     pub(crate) json: Result<String, String>,
+    /// Whether the registry could not be used at all, so that a later attempt may decode the same bytes.
+    pub(crate) is_outage: bool,
+}
+
+impl Decoded {
+    fn failed(why: String) -> Self {
+        Self { schema: None, message: None, json: Err(why), is_outage: false }
+    }
 }
 
 impl Decoder {
     pub(crate) fn new(registry: Option<Arc<Client>>, topic: &str, schemas: Schemas) -> Self {
-        Self { registry, topic: topic.into(), schemas, lookups: Mutex::default() }
+        Self { registry, topic: topic.into(), schemas, ..Self::default() }
     }
 
     /// Call this after each fetch. Its records may use schemas that the registry lacked before.
@@ -97,14 +107,16 @@ impl Decoder {
     /// Reads `bytes`, which are the key or the value of a record with these `headers`.
     pub(super) fn read(&self, headers: &Headers<'_>, role: Role, bytes: &[u8]) -> Reading {
         let Some(registry) = &self.registry else { return Reading::Plain };
-        let failed = |why: String| Reading::Decoded(Decoded { schema: None, message: None, json: Err(why) });
         // The last header wins over a prefix, unless its value is null (`DualSchemaIdDeserializer`).
         let header = headers.iter().filter(|(name, _)| *name == role.header().as_bytes()).last();
         let (envelope, found) = match (header.and_then(|(_, value)| value), Envelope::prefixed(bytes)) {
             (Some(header), _) => match Envelope::with_header(header, bytes) {
                 // Unlike a prefix, this header cannot be a coincidence, so it shows that the topic uses the schema.
                 Some(envelope) => (envelope, self.look_up(registry, envelope.id).map(Some)),
-                None => return failed(format!("the header {} holds no schema ID or GUID", role.header())),
+                None => {
+                    let why = format!("the header {} holds no schema ID or GUID", role.header());
+                    return Reading::Decoded(Decoded::failed(why));
+                }
             },
             (None, Some(envelope)) => {
                 let subjects = Subjects::new(registry, &self.topic, headers, role, self.schemas);
@@ -118,10 +130,13 @@ impl Decoder {
                     Ok(decoded) => (decoded.message, Ok(decoded.json)),
                     Err(error) => (None, Err(format!("schema {id} does not fit: {error}"))),
                 };
-                Reading::Decoded(Decoded { schema: Some((id, schema.format())), message, json })
+                Reading::Decoded(Decoded { schema: Some((id, schema.format())), message, json, is_outage: false })
             }
             Ok(None) => Reading::Foreign,
-            Err(error) => failed(format!("cannot get schema {}: {error}", envelope.id)),
+            Err(error) => {
+                let why = format!("cannot get schema {}: {error}", envelope.id);
+                Reading::Decoded(Decoded { is_outage: error.is_general, ..Decoded::failed(why) })
+            }
         }
     }
 

@@ -169,7 +169,7 @@ impl Lane {
             self.pass(offset..offset + 1);
             (self.reached, self.examined) = (Some(timestamp), self.examined + 1);
             let mut found = entry(offset, timestamp, state, Body::Deferred);
-            if selection.query.filter.matches(&found.with(Some(parsed), selection.decoder)) {
+            if found.with(Some(parsed), selection.decoder).passes(&selection.query.filter) {
                 if parsed.len <= max_bytes {
                     found.body = Body::Encoded(bytes[..parsed.len].to_vec());
                 }

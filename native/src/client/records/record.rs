@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 
 use bytes::Bytes;
 use lab_browse::{
+    Filter,
     filter::{Fields, HeaderTest},
     records::State,
 };
@@ -90,7 +91,8 @@ impl Headers<'_> {
 }
 
 impl<'a> Record<'a> {
-    /// Returns a consumer's record. A consumer does not know its `state`, which [`States`](super::States) finds.
+    /// Returns a record that a consumer has fetched. A consumer does not know the outcome of the record's transaction,
+    /// so the caller passes that as `state`, for example from [`States`](super::States).
     pub(crate) fn consumed(record: &'a FetchedRecord, state: State, decoder: &'a Decoder) -> Self {
         let headers = Headers { encoded: None, consumed: &record.headers };
         Self {
@@ -110,6 +112,26 @@ impl<'a> Record<'a> {
     pub(crate) fn as_stored(&self) -> Self {
         let stored = |part: &Part<'a>| Part::new(part.role, part.bytes, self.headers, None);
         Self { key: stored(&self.key), value: stored(&self.value), ..*self }
+    }
+
+    /// Whether a reader with this `filter` gets the record. It also gets one that the filter cannot test because of an
+    /// [outage](Self::outage), since that may be a match.
+    pub(crate) fn passes(&self, filter: &Filter) -> bool {
+        if filter.matches(self) || self.outage().is_some() {
+            return true;
+        }
+        if let (Some(decoder), Some(why)) = (self.value.decoder, self.value.why_undecoded()) {
+            decoder.untested.get_or_init(|| (self.partition, self.offset, why.to_owned()));
+        }
+        false
+    }
+
+    /// Returns the registry's error, if the key or the value has been needed and the registry could not be used.
+    pub(crate) fn outage(&self) -> Option<&str> {
+        [&self.key, &self.value].into_iter().find_map(|part| match part.reading.get()? {
+            Reading::Decoded(Decoded { is_outage: true, json: Err(why), .. }) => Some(why.as_str()),
+            _ => None,
+        })
     }
 
     pub(crate) fn headers(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
@@ -143,7 +165,17 @@ impl<'a> Part<'a> {
         if let Reading::Decoded(decoded) = self.reading() { Some(decoded) } else { None }
     }
 
-    /// Whether the bytes start like a schema ID, but not that of a schema which the topic uses.
+    /// Returns why bytes that have been needed, and that seem to name a schema, were not decoded.
+    fn why_undecoded(&self) -> Option<&str> {
+        match self.reading.get()? {
+            Reading::Plain => self.bytes.and_then(lab_formats::schema_id).map(|_| "no Schema Registry is selected"),
+            Reading::Foreign => Some("the topic uses no schema with its ID"),
+            Reading::Decoded(decoded) => decoded.json.as_ref().err().map(String::as_str),
+        }
+    }
+
+    /// Whether the bytes begin with a schema ID that is not among the topic's schemas. They may also be binary data
+    /// that happens to begin with a zero byte.
     pub(crate) fn is_foreign(&self) -> bool {
         matches!(self.reading(), Reading::Foreign)
     }

@@ -62,7 +62,7 @@ pub(super) fn show(
 
 fn content(part: &Part<'_>, expected: Option<&SchemaRef>, detail: Detail) -> Option<Content> {
     let bytes = part.bytes?;
-    let Some(Decoded { schema, message, json }) = part.decoded() else {
+    let Some(Decoded { schema, message, json, .. }) = part.decoded() else {
         let content = plain(bytes, detail);
         let kind = match content.format {
             Format::Text => "plain text",

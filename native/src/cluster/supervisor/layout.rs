@@ -425,6 +425,9 @@ impl Layout {
     pub fn format_nodes(&self) -> Outcome {
         let users = self.initial_users()?;
         let mut working = self.file.nodes.iter().filter(|entry| !disks::has_failed(entry));
+        if self.existed {
+            working.clone().try_for_each(disks::warn_of_unformatted)?;
+        }
         working.try_for_each(|entry| self.format_with(entry, &users))
     }
 

@@ -110,3 +110,25 @@ fn an_address_from_a_file_or_a_variable_is_printed() {
     }
     assert_eq!(run(&format!("tool kafka-topics --list --bootstrap-server {servers}"), own, true), (0, String::new()));
 }
+
+#[test]
+fn a_record_that_needs_an_unreachable_registry_is_neither_left_out_nor_committed() {
+    let dir = tempfile::tempdir().unwrap();
+    let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    std::fs::write(dir.path().join("n.avsc"), "\"int\"").unwrap();
+    let script = format!(
+        r#""$0" produce t --value-schema n.avsc --value 7 >&2
+        for options in '--filter value==7' '--filter value==7 --group g' '--decode' '--group g' '--last 1'; do
+            "$0" consume t --exit $options --schema-registry-url http://{closed} || echo failed
+        done
+        "$0" consume t --exit --filter value==7 --bootstrap "$KAFKA_BOOTSTRAP_SERVERS"
+        "$0" consume t --exit --decode --group g"#
+    );
+    let mut command = lab(&["dev", "--port", "0", "--topic", "t", "--schema-registry", "--", "sh", "-c", &script]);
+    let program = std::path::absolute(command.get_program()).unwrap();
+    let output = command.arg(program).current_dir(dir.path()).output().unwrap();
+    let expected = "failed\n".repeat(5) + "7\n";
+    assert!(output.status.success() && output.stdout.ends_with(expected.as_bytes()), "{output:?}");
+    assert_eq!(stderr(&output).matches("cannot use the Schema Registry").count(), 5, "{output:?}");
+    assert!(stderr(&output).contains("only its stored bytes: no Schema Registry is selected"), "{output:?}");
+}
