@@ -157,7 +157,7 @@ impl<'a> Context<'a> {
 
 fn failure_text(failure: &Fact, attempts: usize) -> String {
     match failure.field("then").to_string().as_str() {
-        "dead_letter" | "retry_topic" => "Moved".into(),
+        "dead_letter" | "retry_topic" => "Set aside".into(),
         "skip" => "Skipped".into(),
         _ if attempts > 1 => format!("Failed {attempts}×"),
         _ => "Failed".into(),

@@ -176,8 +176,12 @@ fn tile(now: &ReplicaView, before: Option<&ReplicaView>, offset: i64) -> Option<
     Some(Tile { offset, key, value: shortened(value), kind })
 }
 
-/// Returns `value` without the padding that gives a generated record its size, and cut to fit a tile.
+/// Returns `value` without the padding that gives a generated record its size, and cut to fit a tile. A value
+/// in Confluent's wire format, which is binary, is shown as its schema ID.
 pub(super) fn shortened(value: &str) -> String {
+    if let [0, 0, 0, 0, id @ 1..128, ..] = value.as_bytes() {
+        return format!("ID {id}");
+    }
     let value = value.split("xxxx").next().unwrap_or_default().trim_end_matches(['.', ' ']);
     match value.char_indices().nth(MAX_LETTERS) {
         Some(_) => value.chars().take(MAX_LETTERS - 1).chain(['…']).collect(),
