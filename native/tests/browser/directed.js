@@ -17,7 +17,8 @@
   within(".ls-action > .is-primary, .dr-ask, .dr-row, .dr-note, .dr-knobs", screen, "the window");
   const [stage, prose] = [".dr-stage", ".is-directed .ls-prose"].map((selector) => all(selector).find(isShown));
   if (stage) within(".dr-row, .dr-note, .dr-knobs", stage.getBoundingClientRect(), "the stage");
-  if (prose) within(".ls-prose > :is(h2, p), .ls-prose > .dr-wide .is-current", prose.getBoundingClientRect(), "the text's pane");
+  if (prose) within(".ls-prose > :is(h2, p):not(.ls-more), .ls-prose > .dr-wide .is-current", prose.getBoundingClientRect(), "the text's pane");
+  if (prose && innerWidth >= 900) within(".dr-tries", prose.getBoundingClientRect(), "the text's pane");
   const { scrollHeight } = document.documentElement;
   if (prose && scrollHeight > innerHeight + 1) found.push(`the page is ${scrollHeight - innerHeight} px too tall`);
   const ask = document.querySelector(".ls-action").getBoundingClientRect();

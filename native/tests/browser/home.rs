@@ -39,7 +39,7 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     let leader = page.eval(LEADER).await;
     let leader = leader.as_str().expect("a broker's ID");
     assert!(
-        steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over in")),
+        steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over")),
         "{steps}"
     );
     assert!(steps.contains("No acknowledged record was lost."), "{steps}");

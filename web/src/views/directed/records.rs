@@ -106,7 +106,8 @@ impl Cx<'_> {
         let geometry = self.geometry;
         let mut flags: Vec<Flag<'r>> = Vec::new();
         let Body::Log(log) = &row.body else { return flags };
-        let inner = geometry.width - 2.0 * geometry.padding;
+        // A hidden picture has no width.
+        let inner = (geometry.width - 2.0 * geometry.padding).max(0.0);
         for pin in log.pins.iter().filter(|_| log.has_flags) {
             let x = (geometry.x(geometry.column(row, pin.offset) as f64) - geometry.padding).clamp(0.0, inner);
             let width = text_width(&pin.text, if geometry.is_narrow { 13.0 } else { 14.0 }) + 18.0;

@@ -16,8 +16,9 @@ use crate::{
     },
 };
 
-/// The least distance between two numbers on the slider, in percent of its length.
-const MARK_GAP: f64 = 5.0;
+/// The least distance between two numbers on the slider, in percent of its length, on a desktop and on a phone.
+const WIDE_GAP: f64 = 5.0;
+const NARROW_GAP: f64 = 13.0;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct ScrubberProps {
@@ -40,12 +41,11 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
     let mut marks: Vec<(usize, f64)> =
         notes.filter_map(|note| Some((note.number?, percent(note.at.clamp(start, end))))).collect();
     marks.sort_unstable_by_key(|(number, _)| *number);
-    let mut least = 0.0;
-    let count = marks.len();
-    for (index, (_, place)) in marks.iter_mut().enumerate() {
-        *place = place.max(least).min(100.0 - MARK_GAP * (count - 1 - index) as f64);
-        least = *place + MARK_GAP;
-    }
+    let places = spread(&marks, WIDE_GAP).into_iter().zip(spread(&marks, NARROW_GAP));
+    let moments = marks.iter().zip(places).map(|((number, _), (wide, narrow))| {
+        let style = format!("--wide:{wide:.1}%;--narrow:{narrow:.1}%");
+        html! { <b class="dr-moment" {style} aria-hidden="true">{ number }</b> }
+    });
     let oninput = Callback::from({
         let lab = lab.clone();
         move |event: InputEvent| {
@@ -63,7 +63,7 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
         <section class="ls-playback" aria-label="Timeline">
             <button class="ui-icon ls-play" aria-label={label} title={label} disabled={is_still} onclick={toggle}><Glyph name={glyph} /></button>
             <div class="ls-slider" style={format!("--at:{:.1}%", percent(now))}>
-                { for marks.iter().map(|(number, place)| html! { <b class="dr-moment" style={format!("left:{place:.1}%")} aria-hidden="true">{ number }</b> }) }
+                { for moments }
                 <input type="range" aria-label="Time" aria-valuetext={pace::seconds(now)} min="0" max="100" value={format!("{:.0}", percent(now))} disabled={is_still} {oninput} />
             </div>
             <span class="ls-clock" title="Simulated time since the step began. It slows down where much happens.">{ pace::tenths(now.ms_since(start)) }</span>
@@ -71,4 +71,15 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
             <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
         </section>
     }
+}
+
+/// Returns the places of the numbered `marks` on the slider, moved so that they are at least `gap` apart.
+fn spread(marks: &[(usize, f64)], gap: f64) -> Vec<f64> {
+    let mut places: Vec<f64> = Vec::new();
+    for (index, (_, wanted)) in marks.iter().enumerate() {
+        let least = places.last().map_or(0.0, |previous| previous + gap);
+        let most = 100.0 - gap * (marks.len() - 1 - index) as f64;
+        places.push(wanted.max(least).min(most));
+    }
+    places
 }
