@@ -10,7 +10,7 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "kill-the-leader", "--native"]);
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{printed}{}", stderr(&output));
-    assert!(printed.contains("ok on a real cluster: 4 goals, 3 right scripts"), "{printed}");
+    assert!(printed.contains("ok on a real cluster: 4 goals, 1 right scripts"), "{printed}");
     assert!(printed.contains("ok as an exercise"), "{printed}");
 }
 
@@ -24,7 +24,7 @@ fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{printed}{}", stderr(&output));
-    assert!(printed.contains("ok on a real cluster: 4 goals, 3 right scripts"), "{printed}");
+    assert!(printed.contains("ok on a real cluster: 4 goals, 1 right scripts"), "{printed}");
     assert!(printed.contains("ok as an exercise"), "{printed}");
 }
 

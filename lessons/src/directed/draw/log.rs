@@ -140,7 +140,7 @@ fn field(record: &RecordView, kind: &str) -> Option<String> {
         ("producer", _) => Some(format!("ID {}", record.producer_id)),
         ("epoch", _) => Some(format!("Epoch {}", record.epoch)),
         ("transaction", InTransaction::Open) => Some("Open".into()),
-        ("transaction", InTransaction::Committed) => Some("Done".into()),
+        ("transaction", InTransaction::Committed) => Some("Committed".into()),
         ("transaction", InTransaction::Aborted) => Some("Aborted".into()),
         _ => {
             let header = kind.strip_prefix("header:")?;

@@ -71,7 +71,9 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let is_directed = course.directed.is_some() && snapshot.watching.is_none();
     let layout = match lab.lesson().and_then(|lesson| directed::own(&lesson, course)) {
         Some(_) => Some("is-directed"),
-        None => is_directed.then_some("is-closing"),
+        None if is_directed => Some("is-closing"),
+        // A directed lesson's step that shows a scene, such as the schema editor, tells the learner what to do there.
+        None => lab.lesson().filter(|it| lab_lessons::directed::of(&it.steps[0]).is_some()).map(|_| "is-text-first"),
     };
     html! {
         <div class={classes!("ui-site", "ls-frame", layout)} {onpointerover} {onfocusin}>

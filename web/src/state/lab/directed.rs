@@ -234,6 +234,10 @@ impl Course {
             Some(shown) => self.take_view(shown),
             None => self.live_view(director)?,
         };
+        // The text of a step that borrows a picture must agree with that picture's ending.
+        if let Some(outcome) = view.outcome.as_ref().filter(|_| view.is_borrowed) {
+            view.variables = outcome.variables.clone();
+        }
         view.is_locked = self.locked_choice().is_some();
         view.choice = self.locked_choice().or(director.choice.as_ref()).cloned();
         if let Some((knobs, tries)) = director.free.get(&self.progress.step) {

@@ -63,7 +63,7 @@ impl Cx<'_> {
                     </svg>
                 </div>
                 <div class="dr-tags">{ for stack }<i style={format!("flex:{}", tags.last().map_or(0, |(value, _)| *value))} /></div>
-                { times(length_ms, plot.below.map(|below| format!("Target: below {below}"))) }
+                { times((plot.points.len() > 1 || previous.is_some()).then_some(length_ms), plot.below.map(|below| format!("Target: below {below}"))) }
             </div>
         }
     }
@@ -81,17 +81,19 @@ impl Cx<'_> {
             html! { <span {class} {style}>{ text }</span> }
         };
         let band = |band: &Band| html! { <div class="dr-track"><b>{ &band.name }</b><div class="dr-band">{ for band.periods.iter().map(|it| period(band, it)) }</div></div> };
+        let started = bands.iter().find(|band| band.periods.iter().any(|period| period.to_ms > 0));
         html! {
             <div class="dr-chart" style={self.time_style()} aria-hidden="true">
                 { for bands.iter().map(band) }
-                { times(bands.first().map_or(0, |band| band.length_ms), None) }
+                { times(started.map(|band| band.length_ms), None) }
             </div>
         }
     }
 }
 
-fn times(length_ms: u64, remark: Option<String>) -> Html {
-    html! { <div class="dr-times"><span>{ "0 s" }</span><b>{ remark }</b><span>{ duration(length_ms) }</span></div> }
+/// Renders the time axis. It has no length before the step starts, because that would give a prediction away.
+fn times(length_ms: Option<u64>, remark: Option<String>) -> Html {
+    html! { <div class="dr-times"><span>{ "0 s" }</span><b>{ remark }</b><span>{ length_ms.map(duration) }</span></div> }
 }
 
 /// Returns the next number from `value` on that has one significant digit, and is at least 5.

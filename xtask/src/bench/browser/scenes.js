@@ -29,7 +29,7 @@
 
   // Milliseconds from following a link on the course page until the lesson or question is painted.
   async function open(address) {
-    location.hash = "course";
+    location.hash = "course=all";
     await painted("nav[aria-label=Lessons] a[href='#lesson=acks']");
     while (find("#cluster")) await frame();
     await sleep(100);

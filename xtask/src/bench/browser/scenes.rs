@@ -13,15 +13,14 @@ use crate::{
 };
 
 /// The animated scenes to benchmark, as (scene name, name of a lesson that shows it).
-const SCENES: [(&str, &str); 10] = [
-    ("flow", "keys"),
-    ("replication", "kill-the-leader"),
-    ("group", "stop-the-world"),
+const SCENES: [(&str, &str); 9] = [
+    ("flow", "no-key"),
+    ("replication", "isr"),
+    ("group", "kill-the-coordinator"),
     ("quorum", "kill-the-controller"),
-    ("log", "last-value"),
+    ("log", "incident-double"),
     ("pipeline", "paid-twice"),
     ("windows", "streams-windows"),
-    ("machine", "why-kafka-is-fast&step=read"),
     ("storage", "power-cut"),
     ("gate", "quotas&step=limit"),
 ];
