@@ -193,8 +193,9 @@ fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
 fn compile(sh: &Shell, target: &Path, profile: &str) -> Result<()> {
     print_status("compiling the page");
     let cargo = cmd!(sh, "cargo build --package {PROGRAM} --bin {PROGRAM} --profile {profile} --target-dir {target}");
-    let is_edited = profile == "wasm-quick" && target.join("wasm-bindgen").exists();
-    let settings = if is_edited { incremental_settings() } else { Vec::new() };
+    let is_rebuild = profile == "wasm-quick" && target.join("wasm-bindgen").exists();
+    let allows_incremental = std::env::var_os("CARGO_INCREMENTAL").is_none_or(|value| value != "0");
+    let settings = if is_rebuild && allows_incremental { incremental_settings() } else { Vec::new() };
     cargo.args(["--target", tools::WASM]).args(settings).quiet().run()?;
     print_status("generating its JavaScript bindings");
     let mut bindgen = Bindgen::new();
