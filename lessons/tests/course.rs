@@ -16,7 +16,8 @@ fn minutes<'a>(lessons: impl IntoIterator<Item = &'a Entry>) -> u32 {
 
 #[test]
 fn the_paths_take_the_times_that_their_titles_promise() {
-    for (name, range) in [("hour", 45..=65), (INTERVIEW, 200..=250)] {
+    // "About an hour" is at most 65 minutes, and the interview path has four of them.
+    for (name, range) in [("hour", 45..=65), (INTERVIEW, 200..=260)] {
         let minutes = minutes(path(name).entries());
         assert!(range.contains(&minutes), "\"{}\" takes {minutes} minutes", path(name).title);
     }

@@ -14,8 +14,7 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     assert!(printed.contains("ok as an exercise"), "{printed}");
 }
 
-/// Tests the lesson `groups-share-partitions` on a real cluster. In it, consumers join and leave a group, and a killed
-/// member is removed only when its session expires.
+/// In the lesson `groups-share-partitions`, consumers join a group and share its partitions.
 #[test]
 fn groups_share_partitions_is_passed_on_a_real_cluster() {
     if skip::unless_full_run() {
