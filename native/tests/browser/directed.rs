@@ -19,7 +19,8 @@ async fn faults(page: &Page, place: &str) -> Vec<String> {
     for (width, height) in SIZES {
         page.emulate_display(width, height, STILL).await;
         // The picture is laid out again in the frame after its size has changed.
-        page.eval("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))).then(steady.drawn)").await;
+        page.eval("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))).then(steady.drawn)")
+            .await;
         let check = format!("[...({})(), ...({})({width})]", include_str!("directed.js"), include_str!("legible.js"));
         let faults: Vec<String> = serde_json::from_value(page.eval(&check).await).expect("a list of texts");
         found.extend(faults.iter().map(|fault| format!("{place}, {width} px wide: {fault}")));

@@ -38,10 +38,7 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     let steps = wait_for_the_result(&page).await;
     let leader = page.eval(LEADER).await;
     let leader = leader.as_str().expect("a broker's ID");
-    assert!(
-        steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over")),
-        "{steps}"
-    );
+    assert!(steps.contains("You killed broker 1") && steps.contains(&format!("Broker {leader} took over")), "{steps}");
     assert!(steps.contains("No acknowledged record was lost."), "{steps}");
     let result = page.text(".hm-result").await;
     assert!(result.contains("acknowledged, 0 lost") && result.contains("orders waited in the producer"), "{result}");

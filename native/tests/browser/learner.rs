@@ -54,7 +54,9 @@ impl<'a> Learner<'a> {
         let (page, step) = (self.page, &self.lesson.steps[index]);
         let direction = directed::of(step);
         match step.kind {
-            StepKind::Observe if direction.is_some() => self.perform(direction.is_some_and(|it| it.is_prediction())).await,
+            StepKind::Observe if direction.is_some() => {
+                self.perform(direction.is_some_and(|it| it.is_prediction())).await
+            }
             StepKind::Explain if direction.is_some_and(|it| it.play.is_some()) => self.meet_target().await,
             StepKind::Predict(_) => {
                 page.find("form", "Question").await;
