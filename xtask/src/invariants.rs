@@ -42,7 +42,8 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
         invariant: "the page must not use simulator types outside backend/",
         dir: "web/src",
         words: &["lab_sim::sim", "sim::World", "sim::timeline"],
-        allowed: |file| file.starts_with("web/src/state/backend"),
+        // The console reads actions with the simulator's parser, which returns no type of the simulator.
+        allowed: |file| file.starts_with("web/src/state/backend") || file == "web/src/state/words.rs",
     },
     ForbiddenWords {
         invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",

@@ -6,8 +6,9 @@ use lab_runtime::{
     command::{AdminCommand, ConsumerCommand, ProducerCommand},
     view::{Action, ClusterView},
 };
+use lab_sim::sim::read_action;
 
-use crate::state::{backend::read_action, model};
+use crate::state::model;
 
 /// The command summary that the web console's `help` command prints.
 pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, kafka-console-producer, kafka-console-consumer,

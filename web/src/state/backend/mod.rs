@@ -29,7 +29,7 @@ use lab_lessons::{
 pub use lab_sim::sim::{
     Choice, Draft, Line, MEASURES, Measure, Session,
     compare::{Comparison, Side},
-    read_action, settings, starts,
+    settings, starts,
 };
 
 pub use live::{Live, LiveState};
