@@ -1,8 +1,8 @@
 //! The home page: a running cluster whose leader the visitor kills, and links to the site's three sections.
 
 mod failover;
+mod narration;
 mod stage;
-mod story;
 
 use std::rc::Rc;
 
@@ -10,7 +10,7 @@ use gloo::timers::callback::Timeout;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
-use self::story::Story;
+use self::narration::Narration;
 use crate::{
     base::{icon::Glyph, route::Section},
     pages::site::{SiteHeader, path_place},
@@ -39,7 +39,7 @@ pub(crate) fn Home(props: &HomeProps) -> Html {
             <SiteHeader section={Section::Home} />
             <main class="hm-hero" id="cluster" tabindex="-1" aria-label="Cluster">
                 <h1>{ "Learn Apache Kafka by " }<em>{ "breaking a cluster" }</em>{ " in your browser." }</h1>
-                <Story snapshot={props.snapshot.clone()} />
+                <Narration snapshot={props.snapshot.clone()} />
             </main>
             <Ways />
         </div>

@@ -153,7 +153,8 @@ impl Course {
         let Some(shown) = self.shown().filter(|shown| shown.phase != StepPhase::Ready || self.may_start()) else {
             return false;
         };
-        let (take, phase) = (shown.take.clone(), shown.phase);
+        let take = shown.take.clone();
+        let phase = shown.phase;
         self.show(backend, take.clone(), StepPhase::Started);
         if let Some(shown) =
             self.director.as_mut().and_then(|it| it.shown.as_mut()).filter(|_| phase == StepPhase::Done)
@@ -212,7 +213,8 @@ impl Course {
 
     fn follow_live_step(&mut self) {
         let step = self.progress.step;
-        let (lesson, progress) = (&self.lesson, &self.progress);
+        let lesson = &self.lesson;
+        let progress = &self.progress;
         let is_done = !self.is_step_open();
         let direction = directed::of(&lesson.steps[step]).filter(|it| it.has_subject() && it.play.is_none());
         let (Some(director), Some(direction)) = (&mut self.director, direction) else { return };
@@ -248,7 +250,8 @@ impl Course {
     }
 
     fn take_view(&self, shown: &Shown) -> DirectedView {
-        let (lesson, take) = (&self.lesson, &shown.take);
+        let lesson = &self.lesson;
+        let take = &shown.take;
         let mut picture = if shown.is_altered {
             let opening = Opening::at(lesson, &take.premise.progress);
             Plan::new(lesson, opening, &self.progress).draw(lesson, &self.progress, true)

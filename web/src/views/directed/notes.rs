@@ -91,7 +91,8 @@ impl Cx<'_> {
 
     fn note(&self, note: &Note) -> Html {
         let class = classes!("dr-note", tone_class(note.tone));
-        let (onseek, at) = (self.props.onseek.clone(), note.at);
+        let onseek = self.props.onseek.clone();
+        let at = note.at;
         let content = match note.number {
             Some(number) => html! {
                 <button onclick={move |_| onseek.emit(at)} title="Go to this moment"><b>{ number }</b><span>{ filled(&note.text) }</span></button>

@@ -88,7 +88,9 @@ impl Primary {
 
 #[component]
 pub(in super::super) fn Ask(props: &AskProps) -> Html {
-    let (lab, view, step) = (use_lab(), &props.view, props.step);
+    let lab = use_lab();
+    let view = &props.view;
+    let step = props.step;
     let hinted = use_state_eq(|| None::<(usize, usize)>);
     let is_first = use_mut_ref(|| true);
     use_effect_with(
@@ -147,7 +149,9 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         classes!("ui-button", "is-primary", matches!(primary, Primary::Point(_) | Primary::Skip).then_some("is-plain"));
     let disabled = matches!(primary, Primary::Choose | Primary::Wait).then_some("true");
     let onclick = Callback::from({
-        let (lab, primary, view) = (lab.clone(), primary.clone(), view.clone());
+        let lab = lab.clone();
+        let primary = primary.clone();
+        let view = view.clone();
         move |_: MouseEvent| primary.press(&lab, step, &view)
     });
     html! {
@@ -174,7 +178,8 @@ fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &Di
             _ if is_open => ("", ""),
             _ => ("is-other", ""),
         };
-        let (lab, choice) = (lab.clone(), name.clone());
+        let lab = lab.clone();
+        let choice = name.clone();
         html! {
             <label key={name.clone()} {class}>
                 <input type="radio" name="prediction" checked={is_chosen} disabled={!is_open} onchange={move |_| lab.choose(&choice)} />

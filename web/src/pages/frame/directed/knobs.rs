@@ -21,7 +21,8 @@ const MAX_TRIES: usize = 3;
 pub(super) fn panel(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &DirectedView) -> Html {
     let knobs = direction.play.iter().flat_map(|play| &play.knobs).zip(&view.knobs).enumerate();
     let control = |(index, (knob, value)): (usize, (&Knob, &Value))| {
-        let (lab, values) = (lab.clone(), view.knobs.clone());
+        let lab = lab.clone();
+        let values = view.knobs.clone();
         let onset = Callback::from(move |value: Value| {
             let mut values = values.clone();
             values[index] = value;
@@ -59,7 +60,10 @@ fn Control(props: &ControlProps) -> Html {
         domain.contains(&value).then_some(value)
     };
     let onchange = Callback::from({
-        let (onset, domain, dragged, before) = (onset.clone(), domain.clone(), dragged.setter(), value.to_string());
+        let onset = onset.clone();
+        let domain = domain.clone();
+        let dragged = dragged.setter();
+        let before = value.to_string();
         move |event: Event| {
             dragged.set(None);
             match read(&event, &domain) {
@@ -71,7 +75,8 @@ fn Control(props: &ControlProps) -> Html {
     let input = match *domain {
         Domain::Range { from, to, by } if (to - from) / by < MAX_STEPPED => {
             let button = |sign: &'static str, word: &str, next: i64| {
-                let (onset, is_allowed) = (onset.clone(), (from..=to).contains(&next));
+                let onset = onset.clone();
+                let is_allowed = (from..=to).contains(&next);
                 let onclick = move |_| {
                     if is_allowed {
                         onset.emit(Value::Int(next));
@@ -89,13 +94,15 @@ fn Control(props: &ControlProps) -> Html {
             }
         }
         Domain::Range { from, to, by } => {
-            let (dragged, domain) = (dragged.setter(), domain.clone());
+            let dragged = dragged.setter();
+            let domain = domain.clone();
             let oninput = move |event: InputEvent| dragged.set(read(&event, &domain));
             html! { <input type="range" aria-label={label} aria-valuetext={text.clone()} min={from.to_string()} max={to.to_string()} step={by.to_string()} value={shown.to_string()} {oninput} {onchange} /> }
         }
         Domain::Choices(_) => {
             let choice = |(choice, text): &(Value, String)| {
-                let (onset, chosen) = (onset.clone(), choice.clone());
+                let onset = onset.clone();
+                let chosen = choice.clone();
                 html! { <label><input type="radio" name={label.clone()} checked={choice == value} onchange={move |_| onset.emit(chosen.clone())} /><span>{ filled(text) }</span></label> }
             };
             html! { <div class="dr-choices" role="radiogroup" aria-label={label.clone()}>{ for labels.iter().map(choice) }</div> }

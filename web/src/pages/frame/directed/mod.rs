@@ -43,7 +43,8 @@ pub(super) struct StageProps {
 
 #[component]
 pub(super) fn Stage(props: &StageProps) -> Html {
-    let (lab, snapshot) = (use_lab(), &props.snapshot);
+    let lab = use_lab();
+    let snapshot = &props.snapshot;
     let onseek = use_callback(lab.clone(), |to, lab| lab.seek_in_step(to));
     let Some((course, lesson)) = snapshot.course.as_ref().zip(lab.lesson()) else { return Html::default() };
     let (Some(view), Some(direction)) = (&course.directed, directed::of(&lesson.steps[course.step])) else {

@@ -29,7 +29,8 @@ pub(super) struct ScrubberProps {
 
 #[component]
 pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
-    let (lab, inspect) = (use_lab(), use_click(|| UiAction::Inspect(true)));
+    let lab = use_lab();
+    let inspect = use_click(|| UiAction::Inspect(true));
     let ScrubberProps { snapshot, view, is_covered } = props;
     let Some((start, end)) = view.span.filter(|_| !view.is_altered && !is_covered) else {
         return html! { <Playback snapshot={snapshot.clone()} is_covered={*is_covered} /> };

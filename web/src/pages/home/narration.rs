@@ -51,12 +51,12 @@ impl Phase {
 }
 
 #[derive(Properties, PartialEq)]
-pub(super) struct StoryProps {
+pub(super) struct NarrationProps {
     pub snapshot: Rc<Snapshot>,
 }
 
 #[component]
-pub(super) fn Story(props: &StoryProps) -> Html {
+pub(super) fn Narration(props: &NarrationProps) -> Html {
     let lab = use_lab();
     let memory = use_memory();
     let main_ref = use_node_ref();
@@ -105,7 +105,7 @@ pub(super) fn Story(props: &StoryProps) -> Html {
     let failover = followed.borrow();
     let stage = Stage { view, partition: &partition, failover: failover.as_ref() };
     html! {
-        <div class="ui-page hm-story">
+        <div class="ui-page hm-narration">
             <div class="hide">
                 <HealthLine snapshot={snapshot.clone()} focus={name} />
                 { mirror::brokers(view, &headlines, &[]) }
