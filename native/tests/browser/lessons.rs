@@ -97,11 +97,16 @@ async fn lost_and_repeated_records_are_marked() {
     let page = Page::open(&server.url("/#lesson=worker-pool&step=pool"), 1440, 900).await;
     page.find("list", "Java code").await;
     assert_eq!(page.text(".sc-record > em").await, "");
-    for (address, tag) in [("rebalance-listener&step=listener", "twice"), ("worker-pool&step=lowest", "lost")] {
-        page.goto(&server.url(&format!("/#lesson={address}"))).await;
-        let tags = "[...document.querySelectorAll('.sc-record > em')].map(e => e.textContent).at(-1)";
-        page.until(&format!("a record that is marked as {tag}"), tags, |last| last == tag).await;
-    }
+    let tags = "[...document.querySelectorAll('.sc-record > em')].map(e => e.textContent).at(-1)";
+    page.goto(&server.url("/#lesson=worker-pool&step=lowest")).await;
+    page.until("a record that is marked as lost", tags, |last| last == "lost").await;
+
+    page.goto(&server.url("/#lesson=rebalance-listener")).await;
+    let learner = Learner::begin(&page, "rebalance-listener", 1440).await;
+    let plain = lab_lessons::entry("rebalance-listener").and_then(|lesson| lesson.step_index("plain")).expect("a step");
+    learner.go_to(plain).await;
+    learner.complete(plain).await;
+    page.until("a record that is marked as processed twice", tags, |last| last == "twice").await;
     page.close().await;
 }
 

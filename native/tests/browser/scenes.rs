@@ -140,7 +140,9 @@ async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     learner.complete(kill).await;
     let is_met = |goals: &serde_json::Value| goals.as_str().is_some_and(|it| it.starts_with("true,true"));
     page.until("an election without loss", GOALS, is_met).await;
-    assert!(page.text(".dr-picture").await.contains("New leader"));
+    let picture = "document.querySelector('.dr-picture').innerText";
+    page.until("the picture's new leader", picture, |text| text.as_str().is_some_and(|it| it.contains("New leader")))
+        .await;
     page.until("the new leader", LEADER, |leader| leader.as_i64() > Some(0) && *leader != old).await;
     let status = cluster.status();
     let node = status["nodes"].as_array().and_then(|nodes| nodes.iter().find(|node| node["id"] == old));

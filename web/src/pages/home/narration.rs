@@ -211,6 +211,6 @@ fn ending(outcome: Outcome) -> Html {
         0 => ("is-good", "No acknowledged record was lost.".to_owned()),
         lost => ("is-bad", format!("The cluster lost {}.", count(lost as usize, "acknowledged record"))),
     };
-    let takeover = format!("Broker {} took over {} after the crash. ", outcome.leader, pace::tenths(outcome.took_ms));
+    let takeover = format!("Broker {} took over in {}. ", outcome.leader, pace::tenths(outcome.took_ms));
     html! { <li {class}><b aria-hidden="true">{ "3" }</b><strong><span>{ takeover }</span><span>{ loss }</span></strong></li> }
 }

@@ -141,8 +141,11 @@ impl Stage<'_> {
         if self.is_running(broker) {
             return None;
         }
-        let until_fenced = self.failover.filter(|it| it.victim == broker).and_then(|it| it.silent_ms);
-        let silent_ms = model::countdown(self.view, broker).map(|(_, silent_ms, _)| silent_ms).or(until_fenced);
+        // The silence began before the crash, so its final length would seem to contradict the failover's.
+        if self.failover.is_some_and(|it| it.victim == broker && it.silent_ms.is_some()) {
+            return Some("Timed out".to_owned());
+        }
+        let silent_ms = model::countdown(self.view, broker).map(|(_, silent_ms, _)| silent_ms);
         Some(silent_ms.map_or("Silent".to_owned(), |ms| format!("Silent for {}", pace::tenths(ms))))
     }
 

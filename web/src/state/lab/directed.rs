@@ -37,7 +37,14 @@ pub(super) struct Director {
     live: SortedMap<usize, (Opening, Option<LiveEnding>)>,
 }
 
-type LiveEnding = (Rc<Picture>, Outcome);
+/// A live cluster's view trails its events, so a step's picture follows the cluster for this long after the step ends.
+const SETTLING_MS: u64 = 2000;
+
+struct LiveEnding {
+    at: Time,
+    picture: Rc<Picture>,
+    outcome: Outcome,
+}
 
 /// The take on screen.
 struct Shown {
@@ -190,7 +197,7 @@ impl Course {
     pub(super) fn follow_direction(&mut self, backend: &Backend) {
         let step = self.progress.step;
         if backend.world().is_none() {
-            return self.follow_live_step();
+            return self.follow_live_step(backend.now());
         }
         let Some(director) = self.director.as_mut().filter(|_| self.back_to.is_none()) else { return };
         let Some(shown) = &mut director.shown else { return };
@@ -211,7 +218,7 @@ impl Course {
         }
     }
 
-    fn follow_live_step(&mut self) {
+    fn follow_live_step(&mut self, now: Time) {
         let step = self.progress.step;
         let lesson = &self.lesson;
         let progress = &self.progress;
@@ -222,9 +229,10 @@ impl Course {
         if ending.is_none() && self.stepper.has_started {
             opening.sample(lesson, progress);
         }
-        if ending.is_none() && is_done {
-            let picture = Plan::new(lesson, opening.clone(), progress).draw(lesson, progress, true);
-            *ending = Some((Rc::new(picture), Outcome::of(lesson, direction, progress)));
+        let at = ending.as_ref().map_or(now, |ending| ending.at);
+        if is_done && now.ms_since(at) <= SETTLING_MS {
+            let picture = Rc::new(Plan::new(lesson, opening.clone(), progress).draw(lesson, progress, true));
+            *ending = Some(LiveEnding { at, picture, outcome: Outcome::of(lesson, direction, progress) });
         }
     }
 
@@ -275,7 +283,7 @@ impl Course {
         let (step, (opening, ending)) = director.live.iter().rfind(|(step, _)| **step <= self.progress.step)?;
         let plan = Plan::new(lesson, opening.clone(), &self.progress);
         let view = match ending {
-            Some((picture, outcome)) => DirectedView {
+            Some(LiveEnding { picture, outcome, .. }) => DirectedView {
                 outcome: Some(outcome.clone()),
                 ..DirectedView::of((**picture).clone(), StepPhase::Done, &plan, self)
             },

@@ -88,7 +88,10 @@ pub(super) fn text(lesson: &Lesson, course: &CourseView, view: &DirectedView, po
         .filter(|it| lesson.words.has(&after) && !view.is_borrowed && (!is_free || it.is_target_met));
     let (key, variables) = outcome.map_or((&captions.key, &view.variables), |outcome| (&after, &outcome.variables));
     let mut prose = Prose::new(variables, pointed);
-    let aside = captions.line("aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    // An aside could give a prediction away, so it waits for the result.
+    let is_undecided = view.outcome.is_none() && directed::of(step).is_some_and(|it| it.is_prediction());
+    let aside = captions.line("aside").filter(|_| !is_undecided);
+    let aside = aside.map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
     let code = step.scene.as_ref().and_then(|scene| scene.code.as_ref());
     html! {
         <>
