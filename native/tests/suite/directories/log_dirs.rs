@@ -176,7 +176,7 @@ fn a_disk_of_a_cluster_fails_and_is_repaired_or_replaced() {
     drop(cluster);
     rejected(up_command(root.path(), port, &["--disks", "1"]), "has more than 1 log directories");
     fs::rename(root.path().join("node-1/data-2"), root.path().join("away")).unwrap();
-    super::Process::started(up_command(root.path(), port, &[]), "data-2 has no meta.properties, so node 1 starts");
+    Process::started(up_command(root.path(), port, &[]), "data-2 has no meta.properties, so node 1 starts");
 }
 
 #[test]
