@@ -121,7 +121,8 @@ fn a_record_that_needs_an_unreachable_registry_is_neither_left_out_nor_committed
         for options in '--filter value==7' '--filter value==7 --group g' '--decode' '--group g' '--last 1'; do
             "$0" consume t --exit $options --schema-registry-url http://{closed} || echo failed
         done
-        "$0" consume t --exit --filter value==7 --bootstrap "$KAFKA_BOOTSTRAP_SERVERS"
+        echo '{{"value_hex":"000000006310"}}' | "$0" produce u --input json >&2
+        "$0" consume u --exit --filter value==8
         "$0" consume t --exit --decode --group g"#
     );
     let mut command = lab(&["dev", "--port", "0", "--topic", "t", "--schema-registry", "--", "sh", "-c", &script]);
@@ -130,5 +131,5 @@ fn a_record_that_needs_an_unreachable_registry_is_neither_left_out_nor_committed
     let expected = "failed\n".repeat(5) + "7\n";
     assert!(output.status.success() && output.stdout.ends_with(expected.as_bytes()), "{output:?}");
     assert_eq!(stderr(&output).matches("cannot use the Schema Registry").count(), 5, "{output:?}");
-    assert!(stderr(&output).contains("only its stored bytes: no Schema Registry is selected"), "{output:?}");
+    assert!(stderr(&output).contains("only its stored bytes: the topic uses no schema"), "{output:?}");
 }
