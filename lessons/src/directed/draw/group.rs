@@ -41,7 +41,7 @@ impl Context<'_> {
         (party, Body::Group(Group { topic: topic.into(), queues, others }))
     }
 
-    /// Returns the consumer that reads `partition`. During a rebalance that is nobody, whatever the coordinator has
+    /// Returns the consumer that reads `partition`. During a rebalance there is none, whatever the coordinator has
     /// stored. A crashed consumer keeps its partitions until the coordinator removes it.
     fn reader(&self, group: &str, members: &[&ConsumerView], partition: &TopicPartition) -> Party {
         let is_reading = |it: &&&ConsumerView| {
