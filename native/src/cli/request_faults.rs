@@ -1,14 +1,14 @@
 //! `fault`: request faults on a running cluster of `up` or `dev`.
 
 use clap::{ArgGroup, Args, Subcommand};
-use lab_grader::fault::RequestFault;
+use lab_grader::fault::FaultRule;
 
 use super::{Dir, print};
 use crate::{
     base::failure::{Failure, Outcome},
     cluster::supervisor::{
-        control::{self, Request},
-        faults::{ActiveFault, FaultChange},
+        control,
+        faults::{FaultChange, ListedFault},
     },
 };
 
@@ -18,6 +18,13 @@ pub(super) enum FaultCommand {
     Add(AddArgs),
     /// List the request faults, and how often each has fired
     List(On),
+    /// Remove one request fault
+    Delete {
+        /// ID of the fault, as `fault list` shows it
+        id: usize,
+        #[command(flatten)]
+        on: On,
+    },
     /// Remove all request faults
     Clear(On),
 }
@@ -43,10 +50,20 @@ pub(super) struct AddArgs {
     /// Match only requests that name this topic
     #[arg(long)]
     topic: Option<String>,
+    /// Match only requests that name this partition of the topic
+    #[arg(long, value_name = "N", requires = "topic")]
+    partition: Option<i32>,
+    /// Let this many matching requests pass first
+    #[arg(long, value_name = "N")]
+    skip: Option<u64>,
+    /// Fire on this fraction of the matching requests, evenly spaced: 0.25 is the first, the fifth, and so on
+    /// [default: 1]
+    #[arg(long, value_name = "FRACTION")]
+    rate: Option<f64>,
     /// Fire only this many times in the whole cluster [default: until cleared]
     #[arg(long, value_name = "N")]
     count: Option<u64>,
-    /// Respond with this error, such as NOT_ENOUGH_REPLICAS, without performing the request
+    /// Respond with this error, such as NOT_ENOUGH_REPLICAS or 19, as a broker would
     #[arg(long, value_name = "CODE", group = "effect", allow_negative_numbers = true)]
     error: Option<String>,
     /// Perform the request after this many milliseconds
@@ -61,31 +78,50 @@ pub(super) struct AddArgs {
 
 pub(super) fn run(command: FaultCommand) -> Outcome {
     let (dir, change, json) = match command {
-        FaultCommand::Add(AddArgs { api, client_id, topic, count, error, delay, drop_response, on }) => {
-            let fault = RequestFault { api, client_id, topic, count, error, delay_ms: delay, drop_response };
+        FaultCommand::Add(args) => {
+            let AddArgs { api, client_id, topic, partition, skip, rate, count, error, delay, drop_response, on } = args;
+            let fault = FaultRule {
+                api,
+                client_id,
+                topic,
+                partition,
+                skip,
+                rate,
+                count,
+                error,
+                delay_ms: delay,
+                drop_response,
+            };
             let fault = fault.checked().map_err(Failure::usage)?;
+            if let Some(warning) = fault.warning() {
+                eprintln!("warning: {warning}");
+            }
             (on.dir.path_to_change()?, FaultChange::Add(fault), on.json)
         }
         FaultCommand::List(on) => (on.dir.path(), FaultChange::List, on.json),
+        FaultCommand::Delete { id, on } => (on.dir.path_to_change()?, FaultChange::Delete(id), on.json),
         FaultCommand::Clear(on) => (on.dir.path_to_change()?, FaultChange::Clear, on.json),
     };
-    let reply = control::request(&dir, &Request::Faults { change })?;
-    match reply.error {
-        Some(error) => return Err(Failure::new(error)),
-        None if json => print::json(&reply.faults),
-        None if reply.faults.is_empty() => println!("no request faults"),
-        None => {
-            let rows: Vec<_> = reply.faults.into_iter().map(row).collect();
-            print::table(&["ID", "API", "CLIENT", "TOPIC", "EFFECT", "FIRED"], &rows);
-        }
+    let faults = control::change_faults(&dir, change)?;
+    if json {
+        print::json(&faults);
+    } else if faults.is_empty() {
+        println!("no request faults");
+    } else {
+        let rows: Vec<_> = faults.into_iter().map(row).collect();
+        print::table(&["ID", "API", "CLIENT", "TOPIC", "EFFECT", "FIRED"], &rows);
     }
     Ok(())
 }
 
-fn row(ActiveFault { id, fault, fired }: ActiveFault) -> Vec<String> {
+fn row(ListedFault { id, fault, fired, .. }: ListedFault) -> Vec<String> {
     let any = |name: Option<String>| name.unwrap_or_else(|| "any".into());
+    let partition = fault.partition.map(|index| format!(", partition {index}")).unwrap_or_default();
+    let skip = fault.skip.map(|skip| format!(", skip {skip}")).unwrap_or_default();
+    let rate = fault.rate.map(|rate| format!(", rate {rate}")).unwrap_or_default();
     let effect = fault.error.or(fault.delay_ms.map(|ms| format!("delay {ms} ms")));
-    let fired = fault.count.map_or_else(|| fired.to_string(), |count| format!("{fired} of {count}"));
     let effect = effect.unwrap_or_else(|| "drop the response".into());
-    vec![id.to_string(), fault.api, any(fault.client_id), any(fault.topic), effect, fired]
+    let fired = fault.count.map_or_else(|| fired.to_string(), |count| format!("{fired} of {count}"));
+    let topic = any(fault.topic) + &partition;
+    vec![id.to_string(), fault.api, any(fault.client_id), topic, format!("{effect}{skip}{rate}"), fired]
 }

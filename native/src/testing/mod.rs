@@ -36,7 +36,7 @@ use crate::{
     client::admin::{Security, Target},
     cluster::supervisor::{
         Handle, Message, credentials,
-        faults::FaultChange,
+        faults::{FaultChange, ListedFault},
         layout,
         status::{self, Status},
         temporary::{Background, PlannedNode},
@@ -269,7 +269,7 @@ impl TestCluster {
     /// # Errors
     /// Fails if the fault names an unknown API or error, or does not have exactly one effect.
     pub fn add_fault(&self, fault: RequestFault) -> Outcome {
-        self.change_faults(FaultChange::Add(fault)).map(drop)
+        self.change_faults(FaultChange::Add(fault.into())).map(drop)
     }
 
     /// Returns the request faults, with how often each has fired.
@@ -292,7 +292,8 @@ impl TestCluster {
         let faults = self.supervisor.request(|reply| Message::Faults(change, reply))?;
         // A node obeys its orders in turn, so its report shows that it has the change.
         self.status()?;
-        faults.map_err(|cause| Failure::usage(cause).escaped())
+        let faults = faults.map_err(|cause| Failure::usage(cause).escaped())?;
+        Ok(faults.into_iter().map(ListedFault::into_active).collect())
     }
 
     pub(crate) fn is_secured(&self) -> bool {

@@ -1,5 +1,7 @@
 //! Request faults, through the Rust test cluster, the commands and the HTTP routes.
 
+mod responses;
+
 use std::{
     io::{Read, Write},
     net::TcpStream,
@@ -14,6 +16,7 @@ use lab_core::wire::{
     batch::BatchBuilder,
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic},
+    list_groups::ListGroupsRequest,
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
 };
 use serde_json::{Value, json};
@@ -118,8 +121,7 @@ fn a_count_is_shared_by_the_processes_of_up_and_the_routes_need_the_token() {
     assert!(status == 400 && misspelled["error"].as_str().unwrap().contains("`delay_ms`"), "{misspelled}");
     assert_eq!(http(port, "POST /api/faults", &token, fault).1[0]["fired"], 0);
 
-    let list =
-        |broker| Client::connect(broker).unwrap().call(&lab_core::wire::list_groups::ListGroupsRequest::default());
+    let list = |broker| Client::connect(broker).unwrap().call(&ListGroupsRequest::default());
     let errors: Vec<i16> = cluster.bootstrap().split(',').map(|broker| list(broker).unwrap().error_code).collect();
     assert_eq!(errors, [14, 14, 0]);
     assert!(cluster.control(&["fault", "list"]).contains("2 of 2"));
@@ -129,6 +131,54 @@ fn a_count_is_shared_by_the_processes_of_up_and_the_routes_need_the_token() {
     assert_eq!(http(port, "GET /api/faults", &token, "").1, json!([]));
     let (status, nodes) = http(port, "POST /api/actions", &token, r#"{"action": "kill", "node": 3}"#);
     assert_eq!((status, &nodes["nodes"][2]["state"]), (200, &json!("down")));
+}
+
+#[test]
+fn a_rule_skips_requests_fires_at_a_rate_and_is_deleted_alone() {
+    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
+    let run = |line: &str| cluster.try_control(&line.split_whitespace().collect::<Vec<_>>());
+    let port = cluster.http_port();
+    let token =
+        format!("Authorization: Bearer {}\r\n", http(port, "GET /api/session", "", "").1["token"].as_str().unwrap());
+    let bootstrap = cluster.bootstrap();
+    let brokers: Vec<_> = bootstrap.split(',').collect();
+    let list = |number: usize| {
+        let mut client = Client::connect(brokers[number % 2]).unwrap();
+        client.call(&ListGroupsRequest::default()).unwrap().error_code
+    };
+    let fault = r#"{"api": "ListGroups", "skip": 2, "rate": 0.4, "count": 3, "error": 14}"#;
+    assert_eq!(http(port, "POST /api/faults", &token, fault).1[0]["error"], "COORDINATOR_LOAD_IN_PROGRESS");
+    // The second rule gets the requests on which the first does not fire.
+    let second = run("fault add --api ListGroups --skip 1 --rate 0.5 --error COORDINATOR_NOT_AVAILABLE");
+    assert!(second.status.success() && second.stderr.is_empty(), "{}", stderr(&second));
+    assert_eq!((0..11).map(list).collect::<Vec<_>>(), [0, 15, 14, 0, 14, 15, 0, 14, 15, 0, 15]);
+    let table = cluster.control(&["fault", "list"]);
+    assert!(table.contains("skip 2, rate 0.4") && table.contains("3 of 3"), "{table}");
+
+    let impossible = run("fault add --api Produce --error NOT_COORDINATOR");
+    let warning = "never responds to Produce with NOT_COORDINATOR";
+    assert!(impossible.status.success() && stderr(&impossible).contains(warning), "{}", stderr(&impossible));
+    assert!(http(port, "GET /api/faults", &token, "").1[2]["warning"].as_str().unwrap().contains(warning));
+
+    let ids = |rules: Value| rules.as_array().unwrap().iter().map(|it| it["id"].as_u64().unwrap()).collect::<Vec<_>>();
+    assert_eq!(ids(http(port, "DELETE /api/faults/3", &token, "").1), [1, 2]);
+    assert_eq!(http(port, "DELETE /api/faults/3", &token, "").0, 404);
+    assert_eq!(http(port, "DELETE /api/faults/all", &token, "").0, 400);
+    assert_eq!(http(port, "DELETE /api/faults/2", "", "").0, 401);
+    cluster.control(&["fault", "delete", "2"]);
+    assert!(stderr(&run("fault delete 2")).contains("no request fault has the ID 2"));
+
+    // A rule without the newer options has the JSON that scripts already read.
+    let delay = http(port, "POST /api/faults", &token, r#"{"api": "ListGroups", "delay_ms": 600000}"#).1;
+    let expected = json!({"id": 4, "api": "ListGroups", "client_id": null, "topic": null, "count": null, "error": null,
+        "delay_ms": 600_000, "drop_response": false, "fired": 0});
+    assert_eq!(delay[1], expected);
+    std::thread::scope(|scope| {
+        let delayed = scope.spawn(|| list(0));
+        lab::until("the delay", || (http(port, "GET /api/faults", &token, "").1[1]["fired"] == 1).then_some(()));
+        assert_eq!(ids(http(port, "DELETE /api/faults/4", &token, "").1), [1]);
+        assert_eq!(delayed.join().unwrap(), 0);
+    });
 }
 
 /// A request that each of the lab's own clients sends, as (API, client ID). `ID` stands for a broker's ID.

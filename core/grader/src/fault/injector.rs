@@ -11,15 +11,18 @@ use lab_protocol::wire::{
     api::ApiKey,
     error::ErrorCode,
     fetch::{FetchRequest, FetchResponse},
-    frame::{RequestHead, decode_body, parse_request, parse_response, peek_correlation_id},
-    produce::{ProduceRequest, TopicProduceResponse},
-    records::Records,
+    frame::{RequestHead, decode_body, parse_request, peek_correlation_id},
+    produce::ProduceRequest,
+    share_fetch::{ShareFetchRequest, ShareFetchResponse},
 };
 use lab_runtime::seam::{Ctx, Input, Machine, Output, Part, Time};
 
 use super::{
-    Effect, RequestFault,
-    reject::{self, TopicRef},
+    errors,
+    plan::{Edit, Plan, plan},
+    reject,
+    rule::{Effect, FaultRule},
+    scope::Scope,
 };
 
 /// A broker into which faults can be injected.
@@ -27,127 +30,156 @@ pub trait Target: Machine {
     fn topic_id(&self, name: &str) -> Option<Uuid>;
 }
 
-/// Counts one firing of a rule for the whole cluster, and returns whether its `count` allowed it.
-type Claim = Box<dyn FnMut() -> bool>;
+/// A rule that all brokers of a cluster apply.
+pub struct SharedRule {
+    pub id: usize,
+    pub fault: FaultRule,
+    /// Counts a matching request, and returns the number of them in the whole cluster, or `None` if the rule is gone.
+    pub count_match: Box<dyn FnMut() -> Option<u64>>,
+}
 
 struct Rule {
-    fault: RequestFault,
+    shared: SharedRule,
     api: ApiKey,
     effect: Effect,
-    claim: Claim,
+    /// Whether the rule is known to have used up its count.
+    is_spent: bool,
+}
+
+/// What a rule does to the request on which it fires.
+enum Firing {
+    Fail(Plan),
+    Delay { rule_id: usize, ms: u64 },
+    DropResponse,
 }
 
 /// What to do to the response of a request.
-enum Edit {
+enum Pending {
     Drop,
-    /// Adds the failed topics, which were taken out of a Produce request.
-    Add(RequestHead, Vec<TopicProduceResponse>),
+    Edit(Edit),
+}
+
+struct Delay {
+    rule_id: usize,
+    until: Time,
+    /// The delayed request, and any that followed it on its connection.
+    queue: VecDeque<Input>,
 }
 
 /// A state machine that passes its inputs to `machine`, unless a request fault matches them.
 pub struct Injector<M> {
     pub machine: M,
     rules: Vec<Rule>,
-    /// The end of each delay, with the delayed request and any that followed it on its connection.
-    delayed: SortedMap<ConnId, (Time, VecDeque<Input>)>,
-    /// The edits by connection and correlation ID.
-    edits: SortedMap<(ConnId, i32), Edit>,
+    delayed: SortedMap<ConnId, Delay>,
+    /// The responses to drop or edit, by connection and correlation ID.
+    pending: SortedMap<(ConnId, i32), Pending>,
 }
 
 impl<M: Target> Injector<M> {
     pub fn new(machine: M) -> Self {
-        Self { machine, rules: Vec::new(), delayed: SortedMap::new(), edits: SortedMap::new() }
+        Self { machine, rules: Vec::new(), delayed: SortedMap::new(), pending: SortedMap::new() }
     }
 
-    /// Replaces the rules, of which the first that matches applies. Without any rule, delayed requests are released.
-    pub fn set_rules(&mut self, rules: impl Iterator<Item = (RequestFault, Claim)>) {
-        let resolve = |(fault, claim): (RequestFault, Claim)| {
-            fault.resolve().ok().map(|(api, effect)| Rule { fault, api, effect, claim })
+    /// Replaces the rules, of which the first that fires applies. The requests that a removed rule delays are released.
+    pub fn set_rules(&mut self, rules: impl Iterator<Item = SharedRule>) {
+        let resolve = |shared: SharedRule| {
+            let (api, effect) = shared.fault.resolve().ok()?;
+            Some(Rule { shared, api, effect, is_spent: false })
         };
         self.rules = rules.filter_map(resolve).collect();
-        if self.rules.is_empty() {
-            self.delayed.values_mut().for_each(|(until, _)| *until = Time::ZERO);
+        for delay in self.delayed.values_mut() {
+            if self.rules.iter().all(|rule| rule.shared.id != delay.rule_id) {
+                delay.until = Time::ZERO;
+            }
         }
     }
 
     fn receive(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         let Input::Frame { conn, bytes, cause } = input else { return self.pass(ctx, input) };
         let frame = |bytes| Input::Frame { conn, bytes, cause };
-        if let Some((_, queue)) = self.delayed.get_mut(&conn) {
-            return queue.push_back(frame(bytes));
+        if let Some(delay) = self.delayed.get_mut(&conn) {
+            return delay.queue.push_back(frame(bytes));
         }
         let request = parse_request(&bytes).ok().filter(|_| !conn.is_outbound());
         let Some((head, body)) = request else { return self.pass(ctx, frame(bytes)) };
-        let Some(bytes) = self.without_fetch_session(ctx, conn, &head, &body, bytes) else { return };
-        match self.fire(&head, &body) {
-            None => self.pass(ctx, frame(bytes)),
-            Some((Effect::Delay(ms), _)) => {
+        if let Some(response) = self.end_session(&head, &body) {
+            return ctx.out.send(conn, vec![Part::Bytes(response)]);
+        }
+        let bytes = self.without_new_session(&head, &body).unwrap_or(bytes);
+        let (performed, pending) = match self.fire(&head, &body) {
+            None => return self.pass(ctx, frame(bytes)),
+            Some(Firing::Delay { rule_id, ms }) => {
                 ctx.out.push(Output::Mute { conn });
-                let earlier = self.delayed.insert(conn, (ctx.now.mono.plus_ms(ms), [frame(bytes)].into()));
+                let delay = Delay { rule_id, until: ctx.now.mono.plus_ms(ms), queue: [frame(bytes)].into() };
+                let earlier = self.delayed.insert(conn, delay);
                 assert!(earlier.is_none(), "a request behind a delayed one waits in its queue");
+                return;
             }
             // As in Kafka, a producer with acks=0 learns of a failure only from the closed connection.
-            Some((effect, _)) if produce(&head, &body).is_some_and(|request| request.acks == 0) => {
-                if effect == Effect::DropResponse {
-                    self.pass(ctx, frame(bytes));
-                }
-                self.close(ctx, conn);
-            }
-            Some((Effect::DropResponse, _)) => {
-                self.edits.insert((conn, head.correlation_id), Edit::Drop);
-                self.pass(ctx, frame(bytes));
-            }
-            Some((Effect::Error(error), topic)) => {
-                if let Some((rest, failed)) = topic.and_then(|topic| split_produce(&head, &body, &topic, error)) {
-                    self.edits.insert((conn, head.correlation_id), Edit::Add(head, failed));
-                    return self.pass(ctx, frame(rest));
-                }
-                match reject::reject(&head, &body, error) {
-                    Some(response) => ctx.out.send(conn, vec![Part::Bytes(response)]),
-                    None => self.pass(ctx, frame(bytes)),
-                }
-            }
+            Some(Firing::Fail(Plan::Respond(_))) if has_no_response(&head, &body) => return self.close(ctx, conn),
+            Some(Firing::Fail(Plan::Respond(response))) => return ctx.out.send(conn, vec![Part::Bytes(response)]),
+            Some(Firing::Fail(Plan::Perform { instead, edit })) => (instead.unwrap_or(bytes), Pending::Edit(edit)),
+            Some(Firing::DropResponse) => (bytes, Pending::Drop),
+        };
+        self.pending.insert((conn, head.correlation_id), pending);
+        self.pass(ctx, frame(performed));
+        if has_no_response(&head, &body) {
+            self.close(ctx, conn);
         }
     }
 
-    /// Returns the effect and the topic of the first rule that matches a request and has not used up its count.
-    fn fire(&mut self, head: &RequestHead, body: &Bytes) -> Option<(Effect, Option<TopicRef>)> {
+    /// Counts a request for each rule that matches it, until one of them fires.
+    fn fire(&mut self, head: &RequestHead, body: &Bytes) -> Option<Firing> {
         for rule in self.rules.iter_mut().filter(|rule| rule.selects(head)) {
-            let topic =
-                rule.fault.topic.as_ref().map(|name| (name.clone(), self.machine.topic_id(name).unwrap_or(Uuid::ZERO)));
-            let is_named = |topic| reject::topics(head, body).into_iter().flatten().any(|it| is_same(&it, topic));
-            if topic.as_ref().is_none_or(is_named) {
-                if (rule.claim)() {
-                    return Some((rule.effect, topic));
-                }
-                rule.fault.count = Some(0);
+            let fault = &rule.shared.fault;
+            let topic = fault.topic.as_ref().map(|it| (it.clone(), self.machine.topic_id(it).unwrap_or(Uuid::ZERO)));
+            let scope = Scope { topic, partition: fault.partition };
+            if scope.topic.is_some() && !scope.is_named_in(head, body) {
+                continue;
+            }
+            let firing = match rule.effect {
+                Effect::Error(error) => plan(head, body, &scope, error).map(Firing::Fail),
+                Effect::Delay(ms) => Some(Firing::Delay { rule_id: rule.shared.id, ms }),
+                Effect::DropResponse => Some(Firing::DropResponse),
+            };
+            let Some(firing) = firing else { continue };
+            let is_due = rule.count_match();
+            if is_due {
+                return Some(firing);
             }
         }
         None
     }
 
-    /// An incremental fetch does not name its partitions (KIP-227), so a rule that needs them ends the client's fetch
-    /// session. Returns the frame to go on with, or `None` if the client was told to send a full fetch.
-    fn without_fetch_session(
-        &self,
-        ctx: &mut Ctx<'_>,
-        conn: ConnId,
-        head: &RequestHead,
-        body: &Bytes,
-        frame: Bytes,
-    ) -> Option<Bytes> {
-        let needs_partitions = |rule: &Rule| rule.fault.topic.is_some() || rule.fault.error.is_some();
-        if head.api_key != ApiKey::Fetch || !self.rules.iter().any(|rule| rule.selects(head) && needs_partitions(rule))
-        {
-            return Some(frame);
+    fn needs_partitions(&self, head: &RequestHead) -> bool {
+        self.rules.iter().any(|rule| rule.selects(head) && rule.needs_partitions())
+    }
+
+    /// An incremental fetch does not name its partitions (KIP-227, KIP-932), so a rule that needs them ends the
+    /// client's session. Returns the response that makes the client send a full fetch.
+    fn end_session(&self, head: &RequestHead, body: &Bytes) -> Option<Bytes> {
+        if !self.needs_partitions(head) {
+            return None;
         }
-        let Ok(request) = decode_body::<FetchRequest>(head.api_version, body) else { return Some(frame) };
-        if request.session_epoch <= 0 {
-            return Some(reject::request(head, &FetchRequest { session_epoch: -1, ..request }).unwrap_or(frame));
+        if head.api_key == ApiKey::Fetch {
+            let request: FetchRequest = decode_body(head.api_version, body).ok()?;
+            let response = FetchResponse { error_code: ErrorCode::FetchSessionIdNotFound.code(), ..Default::default() };
+            return (request.session_epoch > 0).then(|| reject::response::<FetchRequest>(head, &response));
         }
-        let response = FetchResponse { error_code: ErrorCode::FetchSessionIdNotFound.code(), ..Default::default() };
-        ctx.out.send(conn, vec![Part::Bytes(reject::response::<FetchRequest>(head, &response))]);
-        None
+        // A share fetch that names partitions may carry acknowledgements, which would be lost with its session.
+        let request: ShareFetchRequest = decode_body(head.api_version, body).ok()?;
+        let response = ShareFetchResponse { error_code: ErrorCode::ShareSessionNotFound.code(), ..Default::default() };
+        let is_unnamed = request.share_session_epoch > 0 && request.topics.is_empty();
+        is_unnamed.then(|| reject::response::<ShareFetchRequest>(head, &response))
+    }
+
+    /// Returns a full fetch that opens no session, if a rule needs the partitions of the fetches that follow it.
+    fn without_new_session(&self, head: &RequestHead, body: &Bytes) -> Option<Bytes> {
+        if head.api_key != ApiKey::Fetch || !self.needs_partitions(head) {
+            return None;
+        }
+        let request: FetchRequest = decode_body(head.api_version, body).ok()?;
+        reject::request(head, &FetchRequest { session_epoch: -1, ..request })
     }
 
     /// Passes an input to the broker, and edits its responses.
@@ -156,14 +188,17 @@ impl<M: Target> Injector<M> {
         let mut outputs: Vec<Output> = ctx.out.drain().collect();
         self.machine.handle(ctx, input);
         let mut dropped = Vec::new();
-        for mut output in ctx.out.drain() {
+        for mut output in ctx.out.drain().collect::<Vec<_>>() {
             if let Output::Send { conn, parts, .. } = &mut output
                 && let Some(Part::Bytes(first)) = parts.first()
                 && let Some(id) = peek_correlation_id(first)
             {
-                match self.edits.remove(&(*conn, id)) {
-                    Some(Edit::Drop) => dropped.push(*conn),
-                    Some(Edit::Add(head, failed)) => add_topics(parts, &head, failed),
+                match self.pending.remove(&(*conn, id)) {
+                    Some(Pending::Drop) => dropped.push(*conn),
+                    Some(Pending::Edit(edit)) => match read(ctx, parts) {
+                        Some(frame) => *parts = vec![Part::Bytes(edit(frame))],
+                        None => dropped.push(*conn),
+                    },
                     None => {}
                 }
                 if dropped.contains(conn) {
@@ -182,8 +217,8 @@ impl<M: Target> Injector<M> {
     }
 
     fn release_due(&mut self, ctx: &mut Ctx<'_>) {
-        let due: Vec<_> = self.delayed.take_if(|_, (until, _)| *until <= ctx.now.mono);
-        for (conn, (_, mut queue)) in due {
+        let due: Vec<_> = self.delayed.take_if(|_, delay| delay.until <= ctx.now.mono);
+        for (conn, Delay { mut queue, .. }) in due {
             ctx.out.push(Output::Unmute { conn });
             self.pass(ctx, queue.pop_front().expect("a queue begins with the delayed request"));
             queue.into_iter().for_each(|input| self.receive(ctx, input));
@@ -193,13 +228,13 @@ impl<M: Target> Injector<M> {
 
 impl<M: Target> Machine for Injector<M> {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
-        if self.rules.is_empty() && self.delayed.is_empty() && self.edits.is_empty() {
+        if self.rules.is_empty() && self.delayed.is_empty() && self.pending.is_empty() {
             return self.machine.handle(ctx, input);
         }
         match input {
             Input::Closed { conn } => {
                 self.delayed.remove(&conn);
-                self.edits.retain(|(of, _), _| *of != conn);
+                self.pending.retain(|(of, _), _| *of != conn);
             }
             Input::Wake => self.release_due(ctx),
             _ => {}
@@ -208,41 +243,56 @@ impl<M: Target> Machine for Injector<M> {
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.delayed.values().map(|(until, _)| *until).chain(self.machine.deadline()).min()
+        self.delayed.values().map(|delay| delay.until).chain(self.machine.deadline()).min()
     }
 }
 
 impl Rule {
     fn selects(&self, head: &RequestHead) -> bool {
-        self.api == head.api_key && self.fault.applies_to(head.client_id.as_deref()) && self.fault.count != Some(0)
+        self.api == head.api_key && self.shared.fault.applies_to(head.client_id.as_deref()) && !self.is_spent
+    }
+
+    /// Whether this is a rule for a fetch that applies to its partitions.
+    fn needs_partitions(&self) -> bool {
+        match (self.api, self.effect) {
+            // This error belongs to acknowledgements, which always name their partitions.
+            (ApiKey::ShareFetch, Effect::Error(ErrorCode::InvalidRecordState)) => false,
+            (ApiKey::Fetch | ApiKey::ShareFetch, Effect::Error(error)) => !errors::is_request_wide(self.api, error),
+            (ApiKey::Fetch, _) => self.shared.fault.topic.is_some(),
+            _ => false,
+        }
+    }
+
+    /// Counts a matching request, and returns whether the rule fires on it.
+    fn count_match(&mut self) -> bool {
+        let Some(matches) = (self.shared.count_match)() else {
+            self.is_spent = true;
+            return false;
+        };
+        let fault = &self.shared.fault;
+        let fired = fault.fired(matches);
+        self.is_spent = fault.count == Some(fired);
+        fired > fault.fired(matches.saturating_sub(1))
     }
 }
 
-fn is_same(a: &TopicRef, b: &TopicRef) -> bool {
-    a.0 == b.0 || (a.1 == b.1 && a.1 != Uuid::ZERO)
+fn has_no_response(head: &RequestHead, body: &Bytes) -> bool {
+    head.api_key == ApiKey::Produce
+        && decode_body::<ProduceRequest>(head.api_version, body).is_ok_and(|request| request.acks == 0)
 }
 
-fn produce(head: &RequestHead, body: &Bytes) -> Option<ProduceRequest> {
-    (head.api_key == ApiKey::Produce).then(|| decode_body(head.api_version, body).ok())?
-}
-
-/// Takes `topic` out of a Produce request that also has other topics. Returns the rest, and the response for `topic`.
-fn split_produce(
-    head: &RequestHead,
-    body: &Bytes,
-    topic: &TopicRef,
-    error: ErrorCode,
-) -> Option<(Bytes, Vec<TopicProduceResponse>)> {
-    let mut request = produce(head, body)?;
-    let failed = request.topic_data.extract_if(.., |it| is_same(&(it.name.clone(), it.topic_id), topic)).collect();
-    let rest = reject::request(head, &request).filter(|_| !request.topic_data.is_empty())?;
-    Some((rest, reject::produce_topics(failed, error.code())))
-}
-
-fn add_topics(parts: &mut Vec<Part>, head: &RequestHead, failed: Vec<TopicProduceResponse>) {
-    let frame = Records::Parts(parts.clone()).bytes();
-    if let Ok((_, mut response)) = parse_response::<ProduceRequest>(head.api_version, &frame) {
-        response.responses.extend(failed);
-        *parts = vec![Part::Bytes(reject::response::<ProduceRequest>(head, &response))];
+/// Returns a frame with the records that it refers to, or `None` if their file is unreadable or was truncated since.
+fn read(ctx: &Ctx<'_>, parts: &[Part]) -> Option<Bytes> {
+    let mut frame = Vec::new();
+    for part in parts {
+        match part {
+            Part::Bytes(bytes) => frame.extend_from_slice(bytes),
+            Part::File(slice) if ctx.disk.generation(slice.file) != slice.generation => return None,
+            Part::File(slice) => {
+                let records = ctx.disk.read_at(slice.file, slice.position, part.len()).ok()?;
+                frame.extend_from_slice(records.get(..part.len())?);
+            }
+        }
     }
+    Some(frame.into())
 }

@@ -1,14 +1,14 @@
 //! Recognizes the lab's own clients by their `client.id`. A rule applies to one of them only if it names it, because
 //! they would otherwise use up a fault that was meant for the application under test.
 
-use super::RequestFault;
+use super::FaultRule;
 
 /// The `client.id` of the page's server: the cluster browser, the page's actions, and the polls of `attach`.
 pub const PAGE_CLIENT_ID: &str = "kafka-lab-page";
 /// The `client.id` of the Schema Registry.
 pub const REGISTRY_CLIENT_ID: &str = "kafka-lab-schema-registry";
 
-impl RequestFault {
+impl FaultRule {
     /// Whether the rule applies to the client with this ID.
     pub(super) fn applies_to(&self, client_id: Option<&str>) -> bool {
         if let Some(named) = &self.client_id {
@@ -39,7 +39,7 @@ mod tests {
     #[test]
     fn an_application_with_a_similar_id_is_still_a_client() {
         for id in [None, Some("kafka-lab"), Some("kafka-lab-test"), Some("broker-service-1"), Some("broker-1")] {
-            assert!(RequestFault::default().applies_to(id), "{id:?}");
+            assert!(FaultRule::default().applies_to(id), "{id:?}");
         }
     }
 }

@@ -3,11 +3,11 @@
 use axum::{
     Json, Router,
     body::Bytes,
-    extract::{DefaultBodyLimit, FromRequestParts},
+    extract::{DefaultBodyLimit, FromRequestParts, Path},
     http::{StatusCode, request::Parts},
     middleware,
     response::{IntoResponse, Response},
-    routing::{get, post},
+    routing::{delete, get, post},
 };
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -21,6 +21,7 @@ pub(super) fn routes(server: &Server) -> Router<Server> {
         |change: FaultChange| async move |Cluster(cluster)| respond(cluster.change_faults(change.clone()).await);
     Router::new()
         .route("/api/faults", get(change(FaultChange::List)).post(add).delete(change(FaultChange::Clear)))
+        .route("/api/faults/{id}", delete(delete_one))
         .route("/api/actions", post(act))
         .route("/api/status", get(async |Cluster(cluster)| respond(cluster.status().await.ok_or(STOPPING.into()))))
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
@@ -42,6 +43,16 @@ impl FromRequestParts<Server> for Cluster {
 
 async fn add(Cluster(cluster): Cluster, body: Bytes) -> Response {
     respond(async { cluster.change_faults(FaultChange::Add(parse(&body)?)).await }.await)
+}
+
+async fn delete_one(Cluster(cluster): Cluster, Path(id): Path<String>) -> Response {
+    let Ok(id) = id.parse() else {
+        return error(StatusCode::BAD_REQUEST, &format!("the ID of a request fault is a number, not {id:?}"));
+    };
+    match cluster.change_faults(FaultChange::Delete(id)).await {
+        Ok(faults) => Json(faults).into_response(),
+        Err(cause) => error(StatusCode::NOT_FOUND, &cause),
+    }
 }
 
 async fn act(Cluster(cluster): Cluster, body: Bytes) -> Response {

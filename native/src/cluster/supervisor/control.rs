@@ -14,13 +14,13 @@ use std::{
 
 use lab_common::id::NodeId;
 use lab_runtime::view::{Action, ActiveView};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::net::UnixListener;
 
 pub use super::brokers::BrokerChange;
 use super::{
     Handle,
-    faults::{ActiveFault, FaultChange},
+    faults::{ActiveFault, FaultChange, ListedFault},
     status::Status,
 };
 use crate::{
@@ -58,6 +58,15 @@ pub struct Reply {
     /// The request faults after a successful [`Request::Faults`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<ActiveFault>,
+}
+
+/// A [`Reply`] as it is sent, with the fields of request faults that [`ActiveFault`] lacks.
+#[derive(Debug, Serialize)]
+struct FullReply {
+    #[serde(flatten)]
+    reply: Reply,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    faults: Vec<ListedFault>,
 }
 
 /// A request to a cluster's supervisor process, tagged with the cluster directory that it is meant for. A copied
@@ -123,7 +132,10 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
                     }
                     let reply = match request {
                         Ok(addressed) => respond(&handle, addressed.request).await,
-                        Err(error) => Reply { error: Some(error.to_string()), ..Reply::default() },
+                        Err(error) => FullReply {
+                            reply: Reply { error: Some(error.to_string()), ..Reply::default() },
+                            faults: Vec::new(),
+                        },
                     };
                     if writer.send(&reply).await.is_err() {
                         break;
@@ -135,14 +147,15 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     Ok(())
 }
 
-async fn respond(handle: &Handle, request: Request) -> Reply {
+async fn respond(handle: &Handle, request: Request) -> FullReply {
     let mut reply = Reply::default();
+    let mut faults = Vec::new();
     match request {
         Request::Status => reply.status = handle.status().await,
         Request::Act { act } => reply.error = handle.act(act).await.err(),
         Request::Assignment => reply.assignment = handle.assignment().await,
         Request::Faults { change } => match handle.change_faults(change).await {
-            Ok(faults) => reply.faults = faults,
+            Ok(listed) => faults = listed,
             Err(error) => reply.error = Some(error),
         },
         Request::Brokers { change } => match handle.change_brokers(change).await {
@@ -150,11 +163,27 @@ async fn respond(handle: &Handle, request: Request) -> Reply {
             Err(error) => reply.error = Some(error),
         },
     }
-    reply
+    FullReply { reply, faults }
 }
 
 /// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
 pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
+    exchange(dir, request)
+}
+
+/// Changes or lists the request faults of the cluster in `dir`, and returns those that are then set.
+pub(crate) fn change_faults(dir: &Path, change: FaultChange) -> Outcome<Vec<ListedFault>> {
+    #[derive(Deserialize)]
+    struct FaultsReply {
+        error: Option<String>,
+        #[serde(default)]
+        faults: Vec<ListedFault>,
+    }
+    let reply: FaultsReply = exchange(dir, &Request::Faults { change })?;
+    reply.error.map_or(Ok(reply.faults), |error| Err(Failure::new(error)))
+}
+
+fn exchange<R: DeserializeOwned>(dir: &Path, request: &Request) -> Outcome<R> {
     let none = || {
         Failure::new(format!("no cluster is running in {}", dir.display()))
             .next("Start one with `kafka-lab up`, or specify its directory with --dir.")

@@ -1,8 +1,9 @@
-//! The request faults of a cluster. They last until they are cleared or the cluster stops, also across a broker's restart.
+//! The request faults of a cluster. They last until they are removed or the cluster stops, also across a broker's
+//! restart.
 
 use std::{fs, path::PathBuf};
 
-use lab_grader::fault::RequestFault;
+use lab_grader::fault::{FaultRule, RequestFault};
 use serde::{Deserialize, Serialize};
 
 use super::Supervisor;
@@ -14,14 +15,16 @@ const MAX_FAULTS: usize = 100;
 #[serde(rename_all = "snake_case")]
 pub enum FaultChange {
     List,
-    Add(RequestFault),
+    Add(FaultRule),
+    /// Removes the rule with this ID.
+    Delete(usize),
     Clear,
 }
 
 /// A request fault that is set on a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActiveFault {
-    /// Its place in the list, from 1. The first rule that matches a request applies.
+    /// Its number, from 1, in the order in which the rules were added. The first rule that fires on a request applies.
     pub id: usize,
     #[serde(flatten)]
     pub fault: RequestFault,
@@ -29,9 +32,26 @@ pub struct ActiveFault {
     pub fired: u64,
 }
 
+/// A rule as the commands and the HTTP routes list it. Its JSON extends that of [`ActiveFault`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct ListedFault {
+    pub id: usize,
+    #[serde(flatten)]
+    pub fault: FaultRule,
+    pub fired: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+}
+
+impl ListedFault {
+    pub(crate) fn into_active(self) -> ActiveFault {
+        ActiveFault { id: self.id, fault: self.fault.into_basic(), fired: self.fired }
+    }
+}
+
 impl Supervisor {
     /// Applies `change`, and returns the faults that are then set.
-    pub(super) fn change_faults(&mut self, change: FaultChange) -> Result<Vec<ActiveFault>, String> {
+    pub(super) fn change_faults(&mut self, change: FaultChange) -> Result<Vec<ListedFault>, String> {
         match change {
             FaultChange::List => {}
             FaultChange::Add(_) if self.faults.len() == MAX_FAULTS => {
@@ -42,7 +62,15 @@ impl Supervisor {
                 let counter = self.counters().join(self.clock.time().0.to_string());
                 let created = fs::create_dir_all(self.counters()).and_then(|()| fs::write(&counter, ""));
                 created.map_err(|error| format!("cannot create {}: {error}", counter.display()))?;
-                self.faults.push(CountedFault { fault, counter });
+                self.last_fault_id += 1;
+                self.faults.push(CountedFault { id: self.last_fault_id, fault, counter });
+                self.send_faults();
+            }
+            FaultChange::Delete(id) => {
+                let index = self.faults.iter().position(|fault| fault.id == id);
+                let deleted = self.faults.remove(index.ok_or_else(|| format!("no request fault has the ID {id}"))?);
+                // A file that stays behind is removed with its directory.
+                let _ = fs::remove_file(deleted.counter);
                 self.send_faults();
             }
             FaultChange::Clear => {
@@ -50,9 +78,13 @@ impl Supervisor {
                 self.send_faults();
             }
         }
-        let describe =
-            |(id, it): (usize, &CountedFault)| ActiveFault { id, fault: it.fault.clone(), fired: it.fired() };
-        Ok((1..).zip(&self.faults).map(describe).collect())
+        let describe = |it: &CountedFault| ListedFault {
+            id: it.id,
+            fault: it.fault.clone(),
+            fired: it.fired(),
+            warning: it.fault.warning(),
+        };
+        Ok(self.faults.iter().map(describe).collect())
     }
 
     fn send_faults(&self) {
@@ -61,6 +93,7 @@ impl Supervisor {
 
     pub(super) fn clear_faults(&mut self) {
         self.faults.clear();
+        self.last_fault_id = 0;
         // There is none unless a fault was added.
         let _ = fs::remove_dir_all(self.counters());
     }

@@ -22,7 +22,7 @@ use tokio::{
 use super::{
     PUBLISH,
     brokers::BrokerChange,
-    faults::{ActiveFault, FaultChange},
+    faults::{FaultChange, ListedFault},
     layout::Layout,
     status::Status,
 };
@@ -52,7 +52,7 @@ pub(crate) enum Message {
     /// Requests the active controller's brokers and partitions. The reply is `None` unless it sends a new report.
     Assignment(oneshot::Sender<Option<ActiveView>>),
     Brokers(BrokerChange, oneshot::Sender<Result<NodeId, String>>),
-    Faults(FaultChange, oneshot::Sender<Result<Vec<ActiveFault>, String>>),
+    Faults(FaultChange, oneshot::Sender<Result<Vec<ListedFault>, String>>),
     /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
@@ -144,7 +144,7 @@ impl Handle {
     }
 
     /// Changes or lists the request faults. A change is in effect on every running broker when this returns.
-    pub(crate) async fn change_faults(&self, change: FaultChange) -> Result<Vec<ActiveFault>, String> {
+    pub(crate) async fn change_faults(&self, change: FaultChange) -> Result<Vec<ListedFault>, String> {
         let (reply, response) = oneshot::channel();
         let _ = self.messages.send(Message::Faults(change, reply));
         let faults =

@@ -82,6 +82,8 @@ pub struct Supervisor {
     /// The injected fault of the object store, or `None` if the cluster has no tiered storage.
     remote_storage: Option<lab_runtime::view::RemoteStorageFault>,
     faults: Vec<CountedFault>,
+    /// The ID of the newest request fault. The ID of a deleted one is not used again until all are cleared.
+    last_fault_id: usize,
     messages: mpsc::UnboundedSender<Message>,
     inbox: mpsc::UnboundedReceiver<Message>,
     publish_view: watch::Sender<Arc<ClusterView>>,
@@ -155,6 +157,7 @@ impl Supervisor {
             links: Vec::new(),
             remote_storage,
             faults: Vec::new(),
+            last_fault_id: 0,
             messages,
             inbox,
             publish_view,

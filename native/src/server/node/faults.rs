@@ -7,33 +7,41 @@ use std::{
 };
 
 use lab_common::id::Uuid;
-use lab_grader::fault::{Injector, RequestFault, Target};
+use lab_grader::fault::{FaultRule, Injector, SharedRule, Target};
 use serde::{Deserialize, Serialize};
 
 use super::{machine::Viewed, tape::Taped};
 
-/// A request fault, with the file that counts its firings. A node appends one byte for each, which is atomic.
+/// A request fault, with the file that counts the requests that match it. A node appends one byte for each, which is
+/// atomic.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CountedFault {
-    pub(crate) fault: RequestFault,
+    /// Absent in the orders of a supervisor of release 0.4.0.
+    #[serde(default)]
+    pub(crate) id: usize,
+    pub(crate) fault: FaultRule,
     pub(crate) counter: PathBuf,
 }
 
 impl CountedFault {
     pub(crate) fn fired(&self) -> u64 {
-        fs::metadata(&self.counter).map_or(0, |file| file.len()).min(self.fault.count.unwrap_or(u64::MAX))
+        self.fault.fired(fs::metadata(&self.counter).map_or(0, |file| file.len()))
     }
 
-    /// Counts a firing, and returns whether it is within the rule's count. A cleared rule has no file.
-    fn claim(&self) -> bool {
-        let file = OpenOptions::new().append(true).open(&self.counter);
-        let number = file.and_then(|mut file| file.write_all(b".").and_then(|()| file.stream_position()));
-        number.is_ok_and(|number| self.fault.count.is_none_or(|count| number <= count))
+    /// Counts a matching request, and returns its number. A deleted rule has no file.
+    fn count_match(&self) -> Option<u64> {
+        let mut file = OpenOptions::new().append(true).open(&self.counter).ok()?;
+        file.write_all(b".").ok()?;
+        file.stream_position().ok()
     }
 }
 
 pub(super) fn set<M: Viewed>(injector: &mut Injector<Taped<M>>, faults: Vec<CountedFault>) {
-    injector.set_rules(faults.into_iter().map(|it| (it.fault.clone(), Box::new(move || it.claim()) as _)));
+    injector.set_rules(faults.into_iter().map(|it| SharedRule {
+        id: it.id,
+        fault: it.fault.clone(),
+        count_match: Box::new(move || it.count_match()),
+    }));
 }
 
 impl<M: Viewed> Target for Taped<M> {
