@@ -47,7 +47,6 @@ const STAGES: &[Stage] = &[
     stage("browser", Extended, Foreground, stages::browser),
     // First in its phase, because it also installs and compiles the client libraries that `challenges` needs.
     stage("lint", Extended, Background, stages::lint),
-    // One seed of the lessons uses one core, so the fuzzer comes after it, when both may be free.
     stage("lessons", Quick, Background, stages::lessons),
     stage("fuzz", Quick, Background, stages::fuzz),
     stage("clippy", Extended, Background, stages::clippy),

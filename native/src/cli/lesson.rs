@@ -1,6 +1,12 @@
 //! `kafka-lab lesson`: lists and validates lessons.
 
-use std::{io::ErrorKind, path::Path, time::Instant};
+use std::{
+    io::ErrorKind,
+    path::Path,
+    sync::{Mutex, mpsc},
+    thread,
+    time::Instant,
+};
 
 use clap::{Args, Subcommand};
 use lab_lessons::{
@@ -321,6 +327,28 @@ fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
     )))
 }
 
+/// Checks `folders` on every core, and passes their reports to `take` in the same order.
+fn check_each(folders: &[LessonFiles], effort: check::Effort, mut take: impl FnMut(&LessonFiles, check::Report)) {
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let (senders, receivers): (Vec<_>, Vec<_>) = folders.iter().map(|_| mpsc::channel()).unzip();
+    let queue = Mutex::new(folders.iter().zip(senders));
+    let next = || queue.lock().ok()?.next();
+    thread::scope(|scope| {
+        // The seeds of one lesson already run in parallel.
+        for _ in 0..cores.div_ceil(effort.seeds.max(1) as usize) {
+            let work = || {
+                while let Some((folder, sender)) = next() {
+                    let _ = sender.send(check::check(folder, effort));
+                }
+            };
+            scope.spawn(work);
+        }
+        for (folder, receiver) in folders.iter().zip(receivers) {
+            take(folder, receiver.recv().expect("a check does not panic"));
+        }
+    });
+}
+
 fn run_check(args: &CheckArgs) -> Outcome {
     let chosen = chosen(args.name.as_deref())?;
     if args.native {
@@ -335,8 +363,7 @@ fn run_check(args: &CheckArgs) -> Outcome {
     }
     let mut broken = 0;
     let mut reports = Vec::new();
-    for folder in &chosen {
-        let mut report = check::check(folder, check::Effort { seeds: args.seeds, moments: args.moments });
+    check_each(&chosen, check::Effort { seeds: args.seeds, moments: args.moments }, |folder, mut report| {
         if let Ok(lesson) = Lesson::read(folder) {
             report.troubles.extend(read_exercise(args.name.as_deref(), &lesson).err().unwrap_or_default());
             report.troubles.extend(check_merged(args.name.as_deref(), &lesson));
@@ -351,7 +378,7 @@ fn run_check(args: &CheckArgs) -> Outcome {
             report.troubles.iter().for_each(|problem| println!("  {problem}"));
         }
         reports.push(report);
-    }
+    });
     if args.json {
         println!("{}", serde_json::to_string(&reports).expect("plain data"));
     }
