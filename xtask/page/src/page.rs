@@ -47,7 +47,7 @@ const PROGRAM: &str = "lab-web";
 pub const QUICK_COMPRESSION: i32 = 2;
 
 /// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
-const MAX_DIST_BYTES: u64 = 3_900_000;
+const MAX_DIST_BYTES: u64 = 3_800_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
 const MAX_QUICK_BYTES: u64 = 23_000_000;
 
