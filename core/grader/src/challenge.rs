@@ -121,7 +121,7 @@ pub struct Round {
     pub name: String,
     pub title: String,
     pub(crate) fault: Option<Fault>,
-    /// How long the fault holds a request or a POST.
+    /// How long the fault holds a request, or holds or fails a POST.
     pub(crate) hold_ms: u64,
     /// Replaces the challenge's number of input records.
     pub(crate) records: Option<usize>,
@@ -141,13 +141,19 @@ pub(crate) enum Fault {
     TooLarge,
     NotAuthorized,
     Terminate,
+    TerminateInEffect,
+    NewPartitions,
+    EndpointFails,
     CrashInEffect,
+    CrashAfterEffect,
     CrashBeforeCommit,
     DuplicateInput,
     Poison,
     CrashInDeadLetter,
+    DeadLetterFails,
     CrashInTransaction,
     CrashAfterPublish,
+    TransactionFails,
     Zombie,
     SlowEndpoint,
     SlowRecord,
@@ -155,11 +161,20 @@ pub(crate) enum Fault {
     ScaleOut,
     ScaleIn,
     Tombstones,
+    Compacted,
     SlowFetch,
+    LiveUpdates,
     RebuildAgain,
     NewSchemas,
     MixedSchemas,
     SchemaBacklog,
+}
+
+impl Fault {
+    /// Whether the round's input has malformed records.
+    pub(crate) fn has_poison(self) -> bool {
+        matches!(self, Self::Poison | Self::CrashInDeadLetter | Self::DeadLetterFails)
+    }
 }
 
 impl Challenge {

@@ -55,6 +55,8 @@ pub enum Input {
     Acted(Result<(), String>),
     /// The schema ID for an [`Output::Register`], or the registry's error.
     Registered(Result<i32, String>),
+    /// What the command of an [`Output::Check`] printed, or why it failed.
+    Checked(Result<Bytes, String>),
     /// The registry is responding to a request of the program. `path` has no query.
     Lookup {
         run: usize,
@@ -103,6 +105,7 @@ pub enum Output {
     Close {
         conn: u32,
     },
+    /// Respond to a POST. With the status [`NO_RESPONSE`], close its connection instead.
     Reply {
         id: u64,
         status: u16,
@@ -113,7 +116,13 @@ pub enum Output {
         subject: String,
         schema: String,
     },
+    /// Run the shell command that lists what the application's sink holds.
+    Check {
+        command: String,
+    },
 }
+
+pub const NO_RESPONSE: u16 = 0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signal {

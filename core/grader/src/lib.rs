@@ -16,7 +16,7 @@ pub mod simulated;
 
 pub use self::{
     challenge::{Challenge, Round},
-    io::{Exit, Input, Output, Signal},
+    io::{Exit, Input, NO_RESPONSE, Output, Signal},
     report::Report,
-    round::{Chaos, Cluster, Grader, Identity, skipped},
+    round::{Chaos, ChaosFault, Cluster, Grader, Identity, Schedule, skipped},
 };

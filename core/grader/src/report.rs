@@ -10,7 +10,7 @@ pub const FORMAT: u32 = 1;
 pub enum Verdict {
     Passed,
     Failed,
-    /// No violation was found, but the fault never fired or the round did not run.
+    /// No violation was found, but the round lacks the evidence for a pass, for example because its fault never fired.
     #[default]
     Inconclusive,
 }
@@ -51,6 +51,20 @@ pub struct RoundReport {
     pub events: Vec<Event>,
     /// The last lines that the program printed.
     pub output: String,
+    /// The lines that the program printed around the first violation, each after its time.
+    pub output_at_violation: String,
+    /// The faults that `chaos` injected, in order.
+    pub faults: Vec<FiredFault>,
+    /// The fewest faults with which `chaos` saw the same violation again, if it looked for them.
+    pub shrunk: Option<Vec<String>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FiredFault {
+    /// The name that `--fault` takes.
+    pub name: String,
+    pub at_ms: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -66,6 +80,8 @@ pub struct Violation {
     pub summary: String,
     /// The few events that explain the violation, in order of time.
     pub steps: Vec<Step>,
+    /// Whether only a time limit was missed, which an overloaded machine can cause too.
+    pub is_time_limit: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -170,6 +186,22 @@ pub enum EventKind {
     #[default]
     #[serde(other)]
     Note,
+}
+
+impl RoundReport {
+    /// Whether the round failed for nothing but time limits.
+    pub fn only_missed_time_limits(&self) -> bool {
+        self.verdict == Verdict::Failed && self.violations.iter().all(|violation| violation.is_time_limit)
+    }
+
+    /// Withdraws a failure that an overloaded machine may have caused.
+    pub fn excuse_overload(&mut self) {
+        if self.only_missed_time_limits() {
+            self.verdict = Verdict::Inconclusive;
+            self.summary = format!("The machine was too busy to judge a time limit. {}", self.summary);
+            self.violations.clear();
+        }
+    }
 }
 
 impl Report {

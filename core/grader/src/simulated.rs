@@ -237,6 +237,7 @@ impl Simulation {
                 let result = self.world.act(&action);
                 self.inputs.push_back(Input::Acted(result));
             }
+            Output::Check { .. } => self.inputs.push_back(Input::Checked(Err("the browser has no shell".into()))),
             Output::Register { .. } => {
                 self.inputs.push_back(Input::Registered(Err("the browser has no Schema Registry".into())));
             }

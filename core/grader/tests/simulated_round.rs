@@ -75,3 +75,13 @@ fn a_producer_that_does_not_flush_loses_every_record() {
     assert_eq!((violation.kind.as_str(), violation.affected.len()), ("lost", 30));
     assert!(violation.steps.iter().any(|step| step.note.contains("exited meanwhile")), "{violation:?}");
 }
+
+#[test]
+fn overload_excuses_only_a_missed_time_limit() {
+    let (mut report, _) = grade(false);
+    report.excuse_overload();
+    assert_eq!(report.verdict, Verdict::Failed);
+    report.violations[0].is_time_limit = true;
+    report.excuse_overload();
+    assert_eq!((report.verdict, report.violations.len()), (Verdict::Inconclusive, 0));
+}

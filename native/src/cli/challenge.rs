@@ -7,7 +7,11 @@ use std::{
 };
 
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
-use lab_grader::{Challenge, Grader, Report, skipped};
+use lab_grader::{
+    Challenge, Grader, Report,
+    report::{RoundReport, Verdict},
+    skipped,
+};
 use serde_json::json;
 
 use super::{
@@ -166,18 +170,20 @@ fn grade(challenge: &Challenge, args: &RunArgs) -> Outcome {
     let (seed, mut rounds) = (grading.seed, Vec::new());
     for (index, round) in challenge.rounds.iter().enumerate().filter(|(_, it)| only.is_none_or(|only| it.name == only))
     {
-        let report = match rounds.iter().any(lab_grader::report::RoundReport::stops_run) {
+        let report = match rounds.iter().any(RoundReport::stops_run) {
             true => skipped(round),
             false => grading.run_fairly(
                 &round.name,
                 || Grader::new(challenge, index, seed, wall_ms()),
                 challenge.has_endpoint(),
+                // Under overload, a correct client may have timed out, and then failed in any way.
+                |report| report.verdict != Verdict::Passed,
             )?,
         };
         grading.show(&report);
         rounds.push(report);
     }
     let report = Report::new(name, seed, only.is_none(), verdict::shell_text(&args.command), rounds);
-    let repeat = |round: &str| format!("kafka-lab challenge run {name} --seed {seed} --round {round}");
+    let repeat = |round: &RoundReport| format!("kafka-lab challenge run {name} --seed {seed} --round {}", round.name);
     grading.end(report, repeat, Some(format!("kafka-lab challenge show {name} --hint 1")))
 }

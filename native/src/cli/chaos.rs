@@ -1,9 +1,17 @@
 //! `chaos`: runs any Kafka application under seeded faults.
 
+mod shrink;
+
 use std::ffi::OsString;
 
-use clap::Args;
-use lab_grader::{Chaos, Grader, Identity, Report};
+use clap::{
+    Args,
+    builder::{PossibleValuesParser, TypedValueParser},
+};
+use lab_grader::{
+    Chaos, ChaosFault, Grader, Identity, Report, Schedule,
+    report::{RoundReport, Verdict},
+};
 use lab_server::metadata::topic_name;
 
 use super::{
@@ -17,33 +25,54 @@ use crate::{
 
 const MAX_DURATION_MS: u64 = 3_600_000;
 const MAX_PARTITIONS: i32 = 100;
+const DEFAULT_VALUE: &str = "{id}";
 
 #[derive(Debug, Args)]
 pub(super) struct ChaosArgs {
-    /// How long to inject faults, not counting the time that the program takes to start
+    /// How long to inject faults, not counting the program's start. Each fault gets its turn, even if that takes longer
     #[arg(long = "for", default_value = "60s", value_name = "DURATION", value_parser = duration_ms)]
     duration: u64,
     /// Create a topic, with three partitions unless given. May be repeated
     #[arg(long, value_name = "NAME[:PARTITIONS]", value_parser = dev::topic)]
     topic: Vec<(String, Option<i32>)>,
     /// Feed records to this topic, and expect each once in the output. The program is then also killed and restarted
-    #[arg(long, value_name = "TOPIC", requires = "output")]
+    #[arg(long, value_name = "TOPIC")]
     input: Option<String>,
     /// A topic that the program writes its results to, including a dead-letter topic. May be repeated
     #[arg(long, value_name = "TOPIC", requires = "input")]
     output: Vec<String>,
-    /// The part that an output record has in common with its input
-    #[arg(long = "match", default_value = "key", value_name = "key|header:NAME", value_parser = identity)]
+    /// A shell command that runs at the end, and prints the ID of each record in the program's sink, once for each copy
+    #[arg(long, value_name = "COMMAND", requires = "input", conflicts_with = "observe")]
+    check: Option<String>,
+    /// The part that an output record has in common with its input. With `value`, the ID may occur anywhere in it
+    #[arg(long = "match", default_value = "key", value_name = "key|value|header:NAME", value_parser = identity)]
     identity: Identity,
-    /// Value of the input records, in which {id} stands for the record's unique key
-    #[arg(long, default_value = "{id}", value_name = "TEMPLATE", conflicts_with = "observe")]
+    /// Value of the input records, in which {id} stands for the record's unique key, {n} and {uuid} for the same ID as a
+    /// number and a UUID, and {ms} for the Unix time
+    #[arg(long, default_value = DEFAULT_VALUE, value_name = "TEMPLATE", conflicts_with = "observe")]
     value: String,
     /// Do not feed the input topic, but match the records that the program itself writes to it
-    #[arg(long, requires = "input")]
+    #[arg(long, requires_all = ["input", "output"])]
     observe: bool,
     /// Accept duplicates, as an at-least-once application makes them
     #[arg(long)]
     allow_duplicates: bool,
+    /// The number of copies of the program, each with its own KAFKA_LAB_INSTANCE
+    #[arg(long, default_value_t = 1, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10))]
+    instances: u32,
+    /// Run this many seeds in a row
+    #[arg(long, default_value_t = 1, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1000))]
+    runs: u64,
+    /// Inject only this fault. May be repeated
+    #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = fault())]
+    fault: Vec<ChaosFault>,
+    /// Inject exactly these faults, in this order. Without a value, inject none
+    #[arg(long, value_name = "KIND,...", value_delimiter = ',', value_parser = fault(), num_args = 0..=1)]
+    #[arg(conflicts_with_all = ["fault", "duration"], hide_possible_values = true)]
+    sequence: Option<Vec<ChaosFault>>,
+    /// After a failure, do not run the program again to find the fewest faults that cause it
+    #[arg(long)]
+    no_shrink: bool,
     #[command(flatten)]
     report: ReportArgs,
     /// The command that starts the application, with KAFKA_BOOTSTRAP_SERVERS set
@@ -55,8 +84,14 @@ fn identity(text: &str) -> Result<Identity, String> {
     match text.strip_prefix("header:") {
         Some(name) if !name.is_empty() => Ok(Identity::Header(name.into())),
         None if text == "key" => Ok(Identity::Key),
-        _ => Err("expected key or header:NAME".into()),
+        None if text == "value" => Ok(Identity::Value),
+        _ => Err("expected key, value or header:NAME".into()),
     }
+}
+
+fn fault() -> impl TypedValueParser<Value = ChaosFault> {
+    let names = ChaosFault::ALL.iter().map(|fault| fault.name());
+    PossibleValuesParser::new(names).map(|name| name.parse().expect("it is one of the names"))
 }
 
 impl ChaosArgs {
@@ -72,9 +107,43 @@ impl ChaosArgs {
         {
             return Err(format!("topic {name} must have 1 to {MAX_PARTITIONS} partitions"));
         }
+        if self.observe && self.identity == Identity::Value {
+            return Err("--match value needs the lab's own IDs, so it cannot be used with --observe".into());
+        }
+        if self.check.as_ref().is_some_and(|command| command.trim().is_empty()) {
+            return Err("--check needs a command".into());
+        }
+        if self.report.seed.is_some_and(|seed| seed.checked_add(self.runs - 1).is_none()) {
+            return Err("--seed is too large for this number of runs".into());
+        }
+        let chaos = self.chaos();
+        for fault in self.fault.iter().chain(self.sequence.iter().flatten()) {
+            fault.lacks(&chaos).map_or(Ok(()), |option| Err(format!("the fault {} needs {option}", fault.name())))?;
+        }
         match self.input.as_ref().filter(|input| self.output.contains(input)) {
             Some(topic) => Err(format!("{topic} cannot be both --input and --output")),
             None => Ok(()),
+        }
+    }
+
+    fn chaos(&self) -> Chaos {
+        let schedule = match &self.sequence {
+            Some(faults) => Schedule::Sequence(faults.clone()),
+            None if self.fault.is_empty() => Schedule::All,
+            None => Schedule::Only(self.fault.clone()),
+        };
+        Chaos {
+            duration_ms: self.duration,
+            topics: self.topic.clone(),
+            input: self.input.clone(),
+            outputs: self.output.clone(),
+            check: self.check.clone(),
+            identity: self.identity.clone(),
+            value: self.value.clone(),
+            observes: self.observe,
+            allows_duplicates: self.allow_duplicates,
+            instances: self.instances,
+            schedule,
         }
     }
 }
@@ -82,24 +151,89 @@ impl ChaosArgs {
 pub(super) fn run(args: ChaosArgs) -> Outcome {
     args.check().map_err(Failure::usage)?;
     let mut grading = Grading::begin("chaos", &args.report, &args.command)?;
-    let chaos = Chaos {
-        duration_ms: args.duration,
-        topics: args.topic,
-        input: args.input,
-        outputs: args.output,
-        identity: args.identity,
-        value: args.value,
-        observes: args.observe,
-        allows_duplicates: args.allow_duplicates,
-    };
-    let seed = grading.seed;
-    let (round, _) = grading.run("chaos", Grader::chaos(&chaos, seed, wall_ms()), false)?;
-    grading.show(&round);
-    let report = Report::new("chaos", seed, true, verdict::shell_text(&args.command), vec![round]);
-    let mut options: Vec<OsString> = std::env::args_os().skip(2).take_while(|word| word != "--").collect();
-    if args.report.seed.is_none() {
-        options.extend(["--seed".into(), seed.to_string().into()]);
+    let chaos = args.chaos();
+    let first_seed = grading.seed;
+    let mut rounds: Vec<RoundReport> = Vec::new();
+    for seed in first_seed..=first_seed + (args.runs - 1) {
+        let name = if args.runs == 1 { "chaos".into() } else { format!("seed-{seed}") };
+        // A lost record is a fact, however busy the machine was, and a repetition might hide it.
+        let grader = || Grader::chaos(&chaos, seed, wall_ms());
+        let mut round = grading.run_fairly(&name, grader, chaos.feeds(), RoundReport::only_missed_time_limits)?;
+        round.name = name;
+        grading.show(&round);
+        let is_first_failure =
+            round.verdict == Verdict::Failed && rounds.iter().all(|it| it.verdict != Verdict::Failed);
+        if is_first_failure && !args.no_shrink && args.sequence.is_none() && !round.faults.is_empty() {
+            find_fewest_faults(&mut grading, &chaos, seed, &mut round)?;
+        }
+        let does_not_start = round.violations.iter().any(|violation| violation.kind == "crashed");
+        rounds.push(round);
+        if does_not_start {
+            break;
+        }
     }
-    let options = verdict::shell_text(&options);
-    grading.end(Report { options: options.clone(), ..report }, |_| format!("kafka-lab chaos {options}"), None)
+    let report = Report::new("chaos", first_seed, true, verdict::shell_text(&args.command), rounds);
+    let mut options = typed_options();
+    if args.report.seed.is_none() {
+        options.extend(["--seed".into(), first_seed.to_string().into()]);
+    }
+    let repeat = |round: &RoundReport| {
+        let seed = round.name.strip_prefix("seed-").and_then(|seed| seed.parse().ok()).unwrap_or(first_seed);
+        let options = repeating(typed_options(), seed, round.shrunk.as_deref());
+        format!("kafka-lab chaos {}", verdict::shell_text(&options))
+    };
+    grading.end(Report { options: verdict::shell_text(&options), ..report }, repeat, None)
+}
+
+/// Runs the program again with fewer faults, and notes in `round` the fewest that cause the same kind of violation.
+fn find_fewest_faults(grading: &mut Grading, chaos: &Chaos, seed: u64, round: &mut RoundReport) -> Outcome {
+    let fired: Vec<ChaosFault> = round.faults.iter().filter_map(|fault| fault.name.parse().ok()).collect();
+    let kind = round.violations[0].kind.clone();
+    let names = |faults: &[ChaosFault]| faults.iter().map(|fault| fault.name().to_owned()).collect::<Vec<_>>();
+    let describe = |faults: &[ChaosFault]| if faults.is_empty() { "no fault".into() } else { names(faults).join(", ") };
+    let fails = |faults: &[ChaosFault]| {
+        let fewer = Chaos { schedule: Schedule::Sequence(faults.to_vec()), ..chaos.clone() };
+        let (report, _) = grading.run("shrinking", Grader::chaos(&fewer, seed, wall_ms()), chaos.feeds())?;
+        let fails = report.violations.iter().any(|violation| violation.kind == kind);
+        grading.say(&format!(
+            "    {} with {}",
+            if fails { "Fails again" } else { "Does not fail so" },
+            describe(faults)
+        ));
+        Ok(fails)
+    };
+    let fewest = shrink::shrink(&fired, shrink::suspect(round), fails)?;
+    round.notes.push(match fewest.len() {
+        0 => "It also fails without any fault.".into(),
+        all if all == fired.len() => "It was not seen to fail with fewer faults.".into(),
+        _ => format!("It also fails with only: {}.", describe(&fewest)),
+    });
+    round.shrunk = Some(names(&fewest));
+    Ok(())
+}
+
+fn typed_options() -> Vec<OsString> {
+    std::env::args_os().skip(2).take_while(|word| word != "--").collect()
+}
+
+/// Returns the `options` for one run of `seed`, with exactly the faults in `sequence` if there is one.
+fn repeating(options: Vec<OsString>, seed: u64, sequence: Option<&[String]>) -> Vec<OsString> {
+    let replaced: &[&str] =
+        if sequence.is_some() { &["--seed", "--runs", "--for", "--fault"] } else { &["--seed", "--runs"] };
+    let mut kept = Vec::new();
+    let mut words = options.into_iter();
+    while let Some(word) = words.next() {
+        let text = word.to_string_lossy();
+        match text.split_once('=') {
+            Some((name, _)) if replaced.contains(&name) => {}
+            None if replaced.contains(&&*text) => _ = words.next(),
+            _ => kept.push(word),
+        }
+    }
+    kept.extend(["--seed".into(), seed.to_string().into()]);
+    if let Some(faults) = sequence {
+        kept.push("--sequence".into());
+        kept.extend((!faults.is_empty()).then(|| faults.join(",").into()));
+    }
+    kept
 }

@@ -1,5 +1,7 @@
 //! What `challenge run` and `chaos` share: progress, the verdict in the terminal, the report file and the exit status.
 
+mod junit;
+
 use std::{
     ffi::OsString,
     io::Write,
@@ -46,6 +48,9 @@ pub(super) struct ReportArgs {
     /// Write a report to this file, which the page opens under Challenges
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+    /// Write the verdict to this file as JUnit XML, with one test case for each round or run
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
 }
 
 /// A run of one or more rounds.
@@ -60,7 +65,12 @@ pub(super) struct Grading<'a> {
 impl<'a> Grading<'a> {
     pub(super) fn begin(name: &str, args: &'a ReportArgs, command: &'a [OsString]) -> Outcome<Self> {
         // An unusable path must not be found only after the run.
-        args.report.as_deref().map(temporary_beside).transpose()?;
+        for path in args.report.iter().chain(&args.junit) {
+            temporary_beside(path)?;
+        }
+        if args.report.is_some() && args.report == args.junit {
+            return Err(Failure::usage("--report and --junit name the same file"));
+        }
         node::raise_file_limit();
         let runtime =
             Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
@@ -72,18 +82,23 @@ impl<'a> Grading<'a> {
         Ok(Self { seed, args, command, signals, runtime })
     }
 
-    /// Runs a round of a challenge. Repeats it once if it did not pass while the machine was overloaded, because a
-    /// correct client may then have timed out.
+    /// Runs a round, and repeats it once if its report `is_doubtful` and the machine was overloaded. If the repetition
+    /// is overloaded too, a missed time limit is inconclusive.
     pub(super) fn run_fairly(
         &mut self,
         round: &str,
         grader: impl Fn() -> Grader,
         has_endpoint: bool,
+        is_doubtful: impl Fn(&RoundReport) -> bool,
     ) -> Outcome<RoundReport> {
         match self.run(round, grader(), has_endpoint)? {
-            (report, true) if report.verdict != Verdict::Passed => {
+            (report, true) if is_doubtful(&report) => {
                 print::note(&format!("  Repeating {round}, because the machine was overloaded."));
-                Ok(self.run(round, grader(), has_endpoint)?.0)
+                let (mut report, was_overloaded) = self.run(round, grader(), has_endpoint)?;
+                if was_overloaded {
+                    report.excuse_overload();
+                }
+                Ok(report)
             }
             (report, _) => Ok(report),
         }
@@ -107,6 +122,13 @@ impl<'a> Grading<'a> {
         Ok((report, pause >= OVERLOAD))
     }
 
+    /// Prints a line about work in progress, unless the output is JSON.
+    pub(super) fn say(&self, text: &str) {
+        if !self.args.json {
+            print::line(text);
+        }
+    }
+
     /// Prints one line for a round that has ended.
     pub(super) fn show(&self, round: &RoundReport) {
         if !self.args.json {
@@ -117,18 +139,26 @@ impl<'a> Grading<'a> {
 
     /// Prints the verdict, writes the report, and fails unless the program passed. `repeat` returns the command that
     /// repeats a round, without the program.
-    pub(super) fn end(self, mut report: Report, repeat: impl Fn(&str) -> String, hint: Option<String>) -> Outcome {
-        let written = self.args.report.as_deref().map(|path| write(path, &report)).transpose();
+    pub(super) fn end(self, report: Report, repeat: impl Fn(&RoundReport) -> String, hint: Option<String>) -> Outcome {
+        let json = || serde_json::to_string(&report).expect("plain data");
+        let written = self.args.report.as_deref().map(|path| write(path, &json())).transpose();
+        let repeat = |round: &RoundReport| format!("{} -- {}", repeat(round), report.command);
+        let junit = self.args.junit.as_deref().map(|path| write(path, &junit::document(&report, repeat))).transpose();
         if self.args.json {
-            report.rounds.iter_mut().for_each(|round| round.events.clear());
-            print::json(&report);
+            let mut brief = report.clone();
+            brief.rounds.iter_mut().for_each(|round| round.events.clear());
+            print::json(&brief);
         } else {
             for round in &report.rounds {
-                explain(round, report.challenge == "chaos", &format!("{} -- {}", repeat(&round.name), report.command));
+                let shows_notes = report.challenge == "chaos" && report.rounds.len() == 1;
+                explanation(round, shows_notes, &repeat(round)).iter().for_each(|line| print::line(line));
             }
             let passed = report.rounds.iter().filter(|round| round.verdict == Verdict::Passed).count();
             match report.rounds.len() {
                 1 => println!("\n{}", word(report.verdict)),
+                all if report.challenge == "chaos" => {
+                    println!("\n{}: {passed} of {all} runs passed.", word(report.verdict))
+                }
                 all => println!("\n{}: {passed} of {all} rounds passed.", word(report.verdict)),
             }
             hint.filter(|_| report.verdict == Verdict::Failed).inspect(|hint| println!("For a hint: {hint}"));
@@ -137,6 +167,7 @@ impl<'a> Grading<'a> {
             }
         }
         written?;
+        junit?;
         match report.verdict {
             Verdict::Passed => Ok(()),
             Verdict::Failed => Err(Failure::exit(1)),
@@ -145,33 +176,44 @@ impl<'a> Grading<'a> {
     }
 }
 
-fn explain(round: &RoundReport, shows_notes: bool, repeat: &str) {
+/// Returns the lines that explain a round's verdict.
+fn explanation(round: &RoundReport, shows_notes: bool, repeat: &str) -> Vec<String> {
+    let mut lines = Vec::new();
     for violation in &round.violations {
-        println!();
-        print::line(&format!("{} [{}] {}", round.name, violation.kind, violation.summary));
+        lines.push(String::new());
+        lines.push(format!("{} [{}] {}", round.name, violation.kind, violation.summary));
         for step in &violation.steps {
             let at = seconds(round.events.get(step.event).map_or(0, |event| event.at_ms));
-            print::line(format!("  {at:>7}  {} {}", step.text, step.note).trim_end());
+            lines.push(format!("  {at:>7}  {} {}", step.text, step.note).trim_end().into());
         }
     }
     if (shows_notes || round.verdict != Verdict::Passed) && !round.notes.is_empty() {
-        println!();
-        round.notes.iter().for_each(|note| print::line(note));
+        lines.push(String::new());
+        lines.extend(round.notes.iter().cloned());
     }
     // A round without events was not run.
-    if round.verdict == Verdict::Passed || round.events.is_empty() {
-        return;
+    if round.verdict != Verdict::Passed && !round.events.is_empty() {
+        lines.extend(program_output(round));
+        lines.push(format!("  To repeat it: {repeat}"));
     }
-    let lines: Vec<&str> = round.output.lines().collect();
-    if !lines.is_empty() {
-        println!("  The program's last output:");
+    lines
+}
+
+/// Returns a heading and a few lines of the program's output: from the time of the violation, or else the last.
+fn program_output(round: &RoundReport) -> Vec<String> {
+    let last: Vec<&str> = round.output.lines().collect();
+    let (heading, lines) = if !round.output_at_violation.is_empty() {
+        ("  The program's output at that time:", round.output_at_violation.lines().take(OUTPUT_LINES).collect())
+    } else if !last.is_empty() {
+        ("  The program's last output:", last[last.len().saturating_sub(OUTPUT_LINES)..].to_vec())
     } else if round.violations.iter().all(|violation| violation.record.is_none()) {
-        println!("  The program printed nothing.");
-    }
-    for line in &lines[lines.len().saturating_sub(OUTPUT_LINES)..] {
-        print::line(&format!("  | {}", line.replace('\t', "    ").chars().take(OUTPUT_COLUMNS).collect::<String>()));
-    }
-    print::line(&format!("  To repeat it: {repeat}"));
+        ("  The program printed nothing.", Vec::new())
+    } else {
+        return Vec::new();
+    };
+    let quote =
+        |line: &str| format!("  | {}", line.replace('\t', "    ").chars().take(OUTPUT_COLUMNS).collect::<String>());
+    [heading.to_owned()].into_iter().chain(lines.into_iter().map(quote)).collect()
 }
 
 fn word(verdict: Verdict) -> &'static str {
@@ -206,8 +248,8 @@ fn temporary_beside(path: &Path) -> Outcome<NamedTempFile> {
 }
 
 /// Writes the report so that an earlier one survives a failure.
-fn write(path: &Path, report: &Report) -> Outcome {
+fn write(path: &Path, text: &str) -> Outcome {
     let (mut file, what) = (temporary_beside(path)?, || format!("cannot write the report {}", path.display()));
-    writeln!(file, "{}", serde_json::to_string(report).expect("plain data")).doing(what)?;
+    writeln!(file, "{text}").doing(what)?;
     file.persist(path).doing(what).map(drop)
 }

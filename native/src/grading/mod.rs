@@ -1,5 +1,6 @@
 //! The grader's native driver: it runs a round with a real cluster, the learner's processes and sockets between them.
 
+mod check;
 mod endpoint;
 pub(crate) mod library;
 mod program;
@@ -139,6 +140,12 @@ impl Driver<'_> {
             Output::Register { subject, schema } => {
                 let registry = self.registry.as_ref().expect("a round that registers schemas has a registry");
                 registry.register(subject, schema, self.inbox.clone(), &mut self.tasks);
+            }
+            Output::Check { command } => {
+                let inbox = self.inbox.clone();
+                self.tasks.spawn(async move {
+                    let _ = inbox.send(Message::Input(Input::Checked(check::run(&command).await))).await;
+                });
             }
             Output::Act(action) => {
                 let (cluster, inbox) = (self.cluster.handle().clone(), self.inbox.clone());

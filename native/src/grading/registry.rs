@@ -1,7 +1,10 @@
 //! The Schema Registry behind `SCHEMA_REGISTRY_URL`. Each run of the program reaches it on a port of its own, so a request
 //! names its sender.
 
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering::Relaxed},
+};
 
 use axum::{
     Router,
@@ -21,23 +24,37 @@ use crate::{
     testing::TestCluster,
 };
 
+/// The registry's IDs continue after this one, so that a program has to read all four bytes of an ID.
+const FIRST_ID: i32 = 0x0101_0100;
+
 pub(super) struct Registry {
     api: Router,
     /// The grader's own client.
     client: Arc<Client>,
+    /// Whether the schema with [`FIRST_ID`] has been imported.
+    has_ids: Arc<AtomicBool>,
 }
 
 impl Registry {
     pub(super) async fn start(cluster: &TestCluster, tasks: &mut JoinSet<()>) -> Outcome<Self> {
         let handle = cluster.handle().clone();
         let api = registry::router(move || handle.target(), Vec::new())?;
-        Ok(Self { client: Arc::new(Client::new(&listen(api.clone(), tasks).await?, None)?), api })
+        let client = Arc::new(Client::new(&listen(api.clone(), tasks).await?, None)?);
+        Ok(Self { client, api, has_ids: Arc::default() })
     }
 
     pub(super) fn register(&self, subject: String, schema: String, inbox: Inbox, tasks: &mut JoinSet<()>) {
         let client = self.client.clone();
+        let has_ids = self.has_ids.clone();
         tasks.spawn_blocking(move || {
-            let id = client.register(&subject, Format::Avro, &schema).map_err(|error| error.to_string());
+            let register = || {
+                if !has_ids.load(Relaxed) {
+                    client.import("legacy-value", r#""string""#, FIRST_ID)?;
+                    has_ids.store(true, Relaxed);
+                }
+                client.register(&subject, Format::Avro, &schema)
+            };
+            let id = register().map_err(|error| error.to_string());
             let _ = inbox.blocking_send(Message::Input(Input::Registered(id)));
         });
     }

@@ -249,6 +249,14 @@ impl Client {
         self.request(Method::POST, &path, Some(body)).map(|Registered { id }| id)
     }
 
+    /// Registers an Avro schema with the given ID, as the first version of a new subject.
+    pub(crate) fn import(&self, subject: &str, text: &str, id: i32) -> Result<(), ClientError> {
+        let subject = escape(subject);
+        self.request::<Value>(Method::PUT, &format!("/mode/{subject}?force=true"), Some(json!({ "mode": "IMPORT" })))?;
+        let body = json!({ "schema": text, "id": id, "version": 1 });
+        self.request::<Value>(Method::POST, &format!("/subjects/{subject}/versions"), Some(body)).map(drop)
+    }
+
     /// Returns the JSON at `path`, such as `/schemas/types`.
     pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ClientError> {
         self.request(Method::GET, path, None)

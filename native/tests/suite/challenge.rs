@@ -50,11 +50,15 @@ fn a_producer_needs_acks_all_and_idempotence() {
 fn chaos_finds_only_what_the_frames_prove() {
     let producer =
         |acks| format!(r#"for i in $(seq 40); do echo "$i"; sleep 0.2; done | "$LAB" produce clicks --acks {acks}"#);
-    let args = ["chaos", "--for", "20s", "--topic", "clicks:1"];
+    let args = ["chaos", "--for", "20s", "--topic", "clicks:1", "--no-shrink"];
     std::thread::scope(|scope| {
         scope.spawn(|| assert_eq!(verdict(&args, &producer("all")), (0, vec!["chaos passed".into()])));
-        let (status, rounds) = verdict(&args, &producer("1"));
-        assert!(status == 1 && rounds[0].starts_with("chaos failed lost"), "{rounds:?}");
+        for acks in ["0", "1"] {
+            scope.spawn(move || {
+                let (status, rounds) = verdict(&args, &producer(acks));
+                assert!(status == 1 && rounds[0].starts_with("chaos failed lost"), "acks={acks}: {rounds:?}");
+            });
+        }
     });
     assert_eq!(verdict(&args, r#""$LAB" topics list"#), (3, vec!["chaos inconclusive".into()]));
 }
@@ -68,9 +72,62 @@ fn chaos_finds_a_skipping_commit_and_a_consumer_that_keeps_leaving() {
     let options = "--from-beginning --max-messages 1 --command-property enable.auto.commit=false";
     let leaves =
         format!(r#"{produce} && for i in 1 2 3; do "$LAB" tool kafka-console-consumer {group} {options}; done"#);
-    let args = ["chaos", "--for", "60s", "--topic", "t:1"];
+    let args = ["chaos", "--for", "60s", "--topic", "t:1", "--no-shrink"];
     assert_eq!(verdict(&args, &skips).1, ["chaos failed skipped"]);
     assert_eq!(verdict(&args, &leaves).1, ["chaos failed rebalance-loop"]);
+}
+
+/// Runs `chaos` with `options` in a directory of its own, and returns its exit status, its output and its JUnit report.
+fn chaos(options: &str, script: &str) -> (i32, String, String) {
+    let tmp = tempfile::tempdir().unwrap();
+    let options = shlex::split(&format!("chaos --junit junit.xml --input in {options}")).unwrap();
+    let output = grade(tmp.path(), &options.iter().map(String::as_str).collect::<Vec<_>>(), script).output().unwrap();
+    let printed = format!("{}{}", String::from_utf8_lossy(&output.stdout), stderr(&output));
+    (output.status.code().unwrap(), printed, fs::read_to_string(tmp.path().join("junit.xml")).unwrap_or_default())
+}
+
+#[test]
+fn a_chaos_run_without_evidence_is_inconclusive() {
+    let copy = |limit| format!(r#""$LAB" consume in --from earliest --group g {limit} | "$LAB" produce out"#);
+    let cases = [
+        ("--output out", r#"echo x | "$LAB" produce other"#.into(), "never read its input"),
+        ("--output out", copy(""), "Add --match value"),
+        ("--output out --match value", copy("--count 4"), "exited with status 0, and left"),
+        ("--output elsewhere --check 'echo no such table >&2; false'", copy("--count 4"), "no such table"),
+        ("--check 'echo chaos-1'", copy("--count 4"), "printed 1 line, and none had the ID of an input"),
+    ];
+    std::thread::scope(|scope| {
+        for (options, script, reason) in cases {
+            scope.spawn(move || {
+                let (status, printed, junit) = chaos(&format!("--sequence delay {options}"), &script);
+                assert!(status == 3 && printed.contains(reason), "{options}: {printed}");
+                assert!(junit.contains(r#"errors="1""#) && junit.contains("<error "), "{junit}");
+            });
+        }
+    });
+    let (status, printed, _) = chaos("--fault pause", "true");
+    assert!(status == 2 && printed.contains("pause needs --instances"), "{printed}");
+}
+
+#[test]
+fn a_chaos_failure_in_a_sink_shrinks_to_its_fault() {
+    // Without a unique key in the sink, a record that is read again is stored again.
+    let script = r#""$LAB" consume in --from earliest --group g | while read -r id; do echo "$id" >> sink; printf '<%s>\033\n' "$id"; done"#;
+    let options = "--for 1s --fault retriable-error,crash-before-commit --check 'cat sink'";
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            let (status, printed, _) = chaos(&format!("{options} --allow-duplicates"), script);
+            assert!(status == 0 && printed.contains("crash-before-commit, retriable-error."), "{printed}");
+        });
+        let (status, printed, junit) = chaos(options, script);
+        assert!(
+            status == 1 && printed.contains("[duplicated]") && printed.contains("output at that time"),
+            "{printed}"
+        );
+        assert!(printed.contains("--seed 5 --sequence crash-before-commit -- sh"), "{printed}");
+        assert!(junit.contains(r#"<failure type="duplicated""#) && junit.contains("&lt;chaos-"), "{junit}");
+        assert!(!junit.contains('\x1b'), "{junit}");
+    });
 }
 
 #[test]
@@ -86,7 +143,7 @@ fn a_program_that_does_not_work_fails_the_baseline_and_ends_the_run() {
             scope.spawn(move || {
                 let (status, rounds) = verdict(&["challenge", "run", "at-least-once"], script);
                 assert_eq!((status, &rounds[0]), (1, &format!("baseline failed {kind}")), "{script}");
-                assert_eq!(rounds[1..], ["crash-in-effect inconclusive", "crash-before-commit inconclusive"]);
+                assert!(rounds.len() > 1 && rounds[1..].iter().all(|it| it.ends_with(" inconclusive")), "{rounds:?}");
             });
         }
     });

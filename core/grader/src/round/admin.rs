@@ -6,6 +6,7 @@ use lab_common::{id::NodeId, random, sorted::SortedMap};
 use lab_protocol::wire::{
     api::Request,
     consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, LEAVE_EPOCH},
+    create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
     create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
     error::ErrorCode,
     find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
@@ -13,6 +14,7 @@ use lab_protocol::wire::{
     init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
     leave_group::{LeaveGroupRequest, MemberIdentity},
     metadata::{MetadataRequest, MetadataResponse},
+    offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
     records::Records,
 };
 use lab_runtime::view::Action;
@@ -147,16 +149,53 @@ impl Lab {
             if error_code != ErrorCode::TopicAlreadyExists.code() {
                 check(error_code)?;
             }
-            for broker in cluster.broker_ids() {
-                let topics =
-                    self.call(broker, 12, &MetadataRequest { topics: None, ..Default::default() }).await?.topics;
-                let found =
-                    topics.iter().find(|topic| topic.name.as_deref() == Some(name)).ok_or("it is not known yet")?;
-                found.partitions.iter().try_for_each(|partition| check(partition.error_code))?;
-            }
-            Ok(())
+            self.check_known(name, 1).await
         };
         self.retry(&format!("create topic {name}"), create).await
+    }
+
+    /// Fails unless every broker knows at least `partitions` partitions of a topic, and their leaders.
+    async fn check_known(&self, name: &str, partitions: i32) -> Result<(), String> {
+        let brokers = self.state().cluster.broker_ids();
+        for broker in brokers {
+            let topics = self.call(broker, 12, &MetadataRequest { topics: None, ..Default::default() }).await?.topics;
+            let found = topics.iter().find(|topic| topic.name.as_deref() == Some(name));
+            let found = found.filter(|it| it.partitions.len() >= partitions as usize).ok_or("it is not known yet")?;
+            found.partitions.iter().try_for_each(|partition| check(partition.error_code))?;
+        }
+        Ok(())
+    }
+
+    /// Adds `more` partitions to a topic, and returns their new number.
+    pub async fn add_partitions(&self, name: &str, more: i32) -> Result<i32, String> {
+        let what = format!("add partitions to {name}");
+        let before = self.retry(&what, async || self.leaders(&[name.into()]).await).await?.len();
+        let count = before as i32 + more;
+        let topics = vec![CreatePartitionsTopic { name: name.into(), count, assignments: None }];
+        let request = CreatePartitionsRequest { topics, timeout_ms: 4000, validate_only: false };
+        let add = async || {
+            let error_code = self.call_any(3, &request).await?.results.first().map_or(-1, |it| it.error_code);
+            // An earlier attempt has then succeeded.
+            if error_code != ErrorCode::InvalidPartitions.code() {
+                check(error_code)?;
+            }
+            self.check_known(name, count).await
+        };
+        self.retry(&what, add).await.map(|()| count)
+    }
+
+    /// Commits offset 0 of each partition of the input, as if `group` had been reading the topic since its creation.
+    pub async fn commit_beginning(&self, group: &str) -> Result<(), String> {
+        let input = self.state().challenge.input.clone();
+        let start = |partition_index| OffsetCommitRequestPartition { partition_index, ..Default::default() };
+        let partitions = (0..input.partitions).map(start).collect();
+        let topics = vec![OffsetCommitRequestTopic { name: input.topic, partitions, ..Default::default() }];
+        let request = OffsetCommitRequest { group_id: group.into(), topics, ..Default::default() };
+        let commit = async || {
+            let response = self.call(self.coordinator(GROUP, group).await?, 8, &request).await?;
+            response.topics.iter().flat_map(|it| &it.partitions).try_for_each(|it| check(it.error_code))
+        };
+        self.retry("commit the group's offsets", commit).await
     }
 
     pub async fn coordinator(&self, key_type: i8, key: &str) -> Result<NodeId, String> {
@@ -204,7 +243,7 @@ impl Lab {
 
     /// Removes a member from its group, and returns whether it was still there.
     async fn remove(&self, member: &Member) -> Result<bool, String> {
-        let Member { group: group_id, id: member_id, instance_id, is_classic } = member.clone();
+        let Member { group: group_id, id: member_id, instance_id, is_classic, .. } = member.clone();
         let coordinator = self.coordinator(GROUP, &group_id).await?;
         let error_code = if is_classic {
             let members = vec![MemberIdentity { member_id, group_instance_id: instance_id, reason: None }];

@@ -106,6 +106,8 @@ pub(super) struct Member {
     /// `group.instance.id`.
     pub instance_id: Option<String>,
     pub is_classic: bool,
+    /// The rebalance timeout, which most clients take from `max.poll.interval.ms`.
+    pub max_poll_ms: i32,
 }
 
 impl Request {
@@ -161,8 +163,14 @@ pub(super) fn decode(head: &RequestHead, body: &Bytes, names: &TopicNames) -> Op
             Call::EndTransaction { transactional_id: request.transactional_id, commit: request.committed }
         }
         ApiKey::JoinGroup => {
-            let JoinGroupRequest { group_id, member_id, group_instance_id, .. } = decode_body(version, body).ok()?;
-            Call::Join(Member { group: group_id, id: member_id, instance_id: group_instance_id, is_classic: true })
+            let request: JoinGroupRequest = decode_body(version, body).ok()?;
+            Call::Join(Member {
+                group: request.group_id,
+                id: request.member_id,
+                instance_id: request.group_instance_id,
+                is_classic: true,
+                max_poll_ms: request.rebalance_timeout_ms,
+            })
         }
         ApiKey::SyncGroup => {
             let SyncGroupRequest { group_id, member_id, .. } = decode_body(version, body).ok()?;
@@ -175,11 +183,13 @@ pub(super) fn decode(head: &RequestHead, body: &Bytes, names: &TopicNames) -> Op
             Call::Leave { group: request.group_id, members: members.collect(), reason }
         }
         ApiKey::ConsumerGroupHeartbeat => {
+            let request: ConsumerGroupHeartbeatRequest = decode_body(version, body).ok()?;
+            let max_poll_ms = request.rebalance_timeout_ms;
             let ConsumerGroupHeartbeatRequest { group_id: group, member_id: id, member_epoch, instance_id, .. } =
-                decode_body(version, body).ok()?;
+                request;
             match member_epoch {
                 -1 => Call::Leave { group, members: vec![id], reason: None },
-                _ => Call::Join(Member { group, id, instance_id, is_classic: false }),
+                _ => Call::Join(Member { group, id, instance_id, is_classic: false, max_poll_ms }),
             }
         }
         _ => return None,

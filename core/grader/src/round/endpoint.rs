@@ -7,7 +7,7 @@ use lab_common::sorted::SortedSet;
 
 use super::state::{Arrival, Role, State, excerpt};
 use crate::{
-    Output,
+    NO_RESPONSE, Output,
     challenge::Endpoint,
     report::{Event, EventKind, Lane},
 };
@@ -36,7 +36,7 @@ pub(super) struct EndpointState {
 
 #[derive(Clone, Debug)]
 pub(super) struct Post {
-    id: u64,
+    pub id: u64,
     pub run: usize,
     pub body: Bytes,
     idempotency_key: Option<String>,
@@ -55,7 +55,10 @@ impl State {
         if self.programs.runs[run].is_killed || !self.challenge.has_endpoint() {
             return self.outputs.push(Output::Reply { id, status: 404 });
         }
-        let records = self.items(&body).into_iter().filter_map(|item| self.record_named(item)).collect();
+        let records = match &self.traffic {
+            Some(traffic) => traffic.inputs_named_in(&[&body]),
+            None => self.items(&body).into_iter().filter_map(|item| self.record_named(item)).collect(),
+        };
         let due = self.now + self.endpoint.delay_ms;
         self.endpoint.busy_ms += due.saturating_sub(self.endpoint.busy_until.max(self.now));
         self.endpoint.busy_until = due;
@@ -65,6 +68,7 @@ impl State {
 
     fn items<'a>(&self, body: &'a [u8]) -> Vec<&'a [u8]> {
         match self.challenge.output.endpoint {
+            _ if self.traffic.is_some() => Vec::new(),
             Some(Endpoint::Bulk) => lines(body).collect(),
             Some(Endpoint::Table) => Vec::new(),
             _ => vec![body.trim_ascii()],
@@ -96,6 +100,31 @@ impl State {
 
     pub fn is_held(&self, post: &Post) -> bool {
         self.endpoint.hold.as_ref().is_some_and(|hold| hold(post))
+    }
+
+    pub fn held_post(&self) -> Option<Post> {
+        self.endpoint.pending.iter().find(|post| self.is_held(post)).cloned()
+    }
+
+    /// Responds to a held POST with `status`, without recording it.
+    pub fn fail_post(&mut self, post: &Post, status: u16) {
+        self.endpoint.pending.retain(|it| it.id != post.id);
+        self.outputs.push(Output::Reply { id: post.id, status });
+        // A program that tries again has not stalled.
+        self.progress_at = self.now;
+        let (label, outcome) = match status {
+            NO_RESPONSE => ("POST: closed".into(), "the connection closed without a response".into()),
+            _ => (format!("POST: {status}"), format!("got the status {status}")),
+        };
+        let text = format!("{} posted {}, and {outcome}.", self.instance(post.run), self.names(&post.records));
+        let event = self.fault(Lane::Endpoint, &label, text, post.records.clone());
+        self.note(event, "The endpoint did not process it, so it has to be sent again.");
+    }
+
+    /// Records a held POST, and never responds to it.
+    pub fn perform_without_response(&mut self, post: &Post) {
+        self.endpoint.pending.retain(|it| it.id != post.id);
+        self.perform(post.clone());
     }
 
     pub fn complete_posts(&mut self) -> bool {
@@ -154,7 +183,9 @@ impl State {
             _ => format!("{instance} posted {what}."),
         };
         let event = self.log(event(EventKind::Effect, "POST", text));
-        if kind == Some(Endpoint::Idempotent) {
+        if self.traffic.is_some() {
+            self.match_sink(&records, event, None);
+        } else if kind == Some(Endpoint::Idempotent) {
             self.note(
                 event,
                 quoted

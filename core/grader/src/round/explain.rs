@@ -6,7 +6,7 @@ use super::{observe::Append, state::State, violation::ViolationKind};
 use crate::report::{
     Event,
     EventKind::{self, *},
-    Place, Step, Violation,
+    Lane, Place, Step, Violation,
 };
 use crate::{Exit, challenge::Endpoint};
 
@@ -32,7 +32,8 @@ impl State {
         events.sort_unstable();
         let steps = events.into_iter().map(|event| self.step(kind, event, affected.first().copied()));
         let record = affected.first().map(|record| self.records[*record].name.clone());
-        Violation { kind: kind.name().into(), record, steps: steps.collect(), affected, summary }
+        let is_time_limit = kind.is_time_limit();
+        Violation { kind: kind.name().into(), record, steps: steps.collect(), affected, summary, is_time_limit }
     }
 
     /// Describes an event as a step towards a violation of `kind` that affects `record`.
@@ -47,6 +48,14 @@ impl State {
         let mut note = self.event_notes.get(&index).cloned().unwrap_or_default();
         let place = record.and_then(|record| self.records[record].places.last());
         match (kind, event.kind, self.observed.appends.get(&index)) {
+            (ViolationKind::Duplicated, Effect, _)
+                if event.records.iter().filter(|it| Some(**it) == record).count() > 1 =>
+            {
+                note = "This one POST held the record twice.".into();
+            }
+            (ViolationKind::Lost, Aborted, _) if event.lane != Lane::Kafka => {
+                note = "An abort does not rewind the consumer, so its next poll continues after these records.".into();
+            }
             (ViolationKind::Duplicated, _, Some(append)) if self.has_transactions() && !append.is_transactional => {
                 note = "It was not part of a transaction.".into();
             }
@@ -62,7 +71,7 @@ impl State {
             (ViolationKind::Stalled, _, Some(Append { is_transactional: true, .. })) => {
                 note = "The transaction was never committed, so read_committed consumers do not see it.".into();
             }
-            (ViolationKind::Lost, Rejected, _) if self.challenge.stdin => {
+            (ViolationKind::Lost, Rejected, _) if event.lane == Lane::Kafka || self.challenge.stdin => {
                 note = "A failed send shows only in the record's callback or future.".into();
             }
             (ViolationKind::Duplicated, Position, _) => {
@@ -179,6 +188,8 @@ impl State {
             (ViolationKind::Duplicated, [first, second, ..]) => {
                 self.repeated(record, *first.min(second), *first.max(second))
             }
+            // The grader does not see when a sink of the application's own receives a record.
+            (ViolationKind::Duplicated, _) => self.fetched_again(record),
             (ViolationKind::Reordered, _) => {
                 let is_same_key = |other: usize| self.records[other].key == self.records[record].key;
                 let other = self
@@ -239,12 +250,49 @@ impl State {
         let commit = self.first(0..end, &[Committed], |it| is_past(it, at));
         let resumed = self.first(commit.unwrap_or_default()..end, &[Position], |it| is_past(it, at));
         if fetched.is_none() {
-            return vec![with_it(&[Input]), resumed, commit];
+            return vec![with_it(&[Input]), resumed, commit, with_it(&[Fault])];
+        }
+        if let Some(events) = commit.and_then(|commit| self.failed_before(record, commit)) {
+            return events;
         }
         let interruption = self.last(fetched.unwrap_or_default()..resumed.unwrap_or(end), ENDS, |_| true);
         let moved = self.last(fetched.unwrap_or_default()..resumed.unwrap_or(0), &[Assigned], |_| true);
         let fault = self.last(0..end, &[Fault, Rejected], |it| it.records.contains(&record));
         vec![commit, fault, interruption.or(moved), resumed, with_it(&[Aborted]), fetched]
+    }
+
+    /// Returns the events behind a record whose output failed, if the same process went on to the `commit` past it. What
+    /// happened to the program after that plays no part.
+    fn failed_before(&self, record: usize, commit: usize) -> Option<Vec<Option<usize>>> {
+        let has_it = |event: &Event| event.records.contains(&record);
+        let lane = self.events[commit].lane;
+        let fetched = self.last(0..commit, &[Fetched], |it| has_it(it) && it.to == Some(lane))?;
+        if self.first(fetched..commit, ENDS, |it| it.lane == lane).is_some() {
+            return None;
+        }
+        let fault = self.last(fetched..commit, &[Fault], has_it);
+        let is_its_kill = |event: &Event| event.kind == Killed && fault.is_some() && event.cause == fault;
+        if self.events[commit..].iter().any(is_its_kill) {
+            return None;
+        }
+        let written = self.last(fetched..commit, &[Produced], has_it);
+        if written.is_some_and(|it| self.observed.appends.get(&it).is_some_and(|append| append.acks != -1)) {
+            let leader_crash = self.first(fetched..self.events.len(), &[Fault], has_it);
+            return Some(vec![written, leader_crash, Some(commit), Some(fetched)]);
+        }
+        let rejected = self.last(fetched..commit, &[Rejected], has_it);
+        let abort = self.last(fetched..commit, &[Aborted], has_it);
+        fault.or(rejected).or(abort).map(|_| vec![Some(commit), rejected, abort, fault, Some(fetched)])
+    }
+
+    /// Returns the events behind a record that the program fetched twice.
+    fn fetched_again(&self, record: usize) -> Vec<Option<usize>> {
+        let end = self.events.len();
+        let has_it = |event: &Event| event.records.contains(&record);
+        let first = self.first(0..end, &[Fetched], has_it);
+        let second = self.first(first.map_or(end, |it| it + 1)..end, &[Fetched], has_it);
+        let between = first.unwrap_or_default()..second.unwrap_or(end);
+        vec![first, second, self.last(between.clone(), ENDS, |_| true), self.last(between, &[Fault], |_| true)]
     }
 
     /// Returns the events behind a record that arrived in the events `first` and `second`.

@@ -25,6 +25,37 @@ use crate::{
 
 const KEYS: usize = 12;
 const TRANSACTIONAL_ID: &str = "grader";
+/// The number of ways in which a record can be malformed.
+pub(super) const POISON_KINDS: usize = 5;
+const DAY_MS: i64 = 86_400_000;
+
+/// How input records are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Writing {
+    Plain,
+    /// With yesterday's timestamp, so that the log cleaner may compact them at once.
+    Old,
+    Committed,
+    Aborted,
+}
+
+impl Writing {
+    fn is_transactional(self) -> bool {
+        matches!(self, Self::Committed | Self::Aborted)
+    }
+}
+
+/// Returns the malformed value with this index, for the record `name`.
+fn poison(index: usize, name: &str) -> Option<Bytes> {
+    match index % POISON_KINDS {
+        0 => Some(format!(r#"{{"order":"{name}","quant"#).into()),
+        1 => Some(format!("please ship {name}").into()),
+        // It starts like a value from a Schema Registry serializer, and is not UTF-8.
+        2 => Some([b"\0\0\0\0\x07\x14", name.as_bytes(), b"\xff\xfe\x80"].concat().into()),
+        3 => Some(Bytes::new()),
+        _ => None,
+    }
+}
 
 impl State {
     /// Adds `number` records to the round. Consecutive ones go to different partitions, so that a few cover them all.
@@ -47,14 +78,14 @@ impl State {
             let key = keys[index % partitions][order[index / partitions % order.len()]].clone();
             let id = base + self.records.len();
             let name = format!("{}-{id}", if format == Format::Price { "price" } else { "order" });
-            let (key, value) = match (format, role) {
-                (_, Role::Invalid) if index % 2 == 0 => (key, format!(r#"{{"order":"{name}","quant"#)),
-                (_, Role::Invalid) => (key, format!("please ship {name}")),
-                (Format::Json, _) => (key, format!(r#"{{"order":"{name}","quantity":{}}}"#, self.rng.u32(1..10))),
-                (Format::KeyedByOrder, _) => (name.clone(), format!("details-{id}")),
-                (Format::Order | Format::Price | Format::Avro, _) => (key, name.clone()),
+            let key = if format == Format::KeyedByOrder { name.clone() } else { key };
+            let value = match format {
+                _ if role == Role::Invalid => poison(index, &name),
+                Format::Json => Some(format!(r#"{{"order":"{name}","quantity":{}}}"#, self.rng.u32(1..10)).into()),
+                Format::KeyedByOrder => Some(format!("details-{id}").into()),
+                Format::Order | Format::Price | Format::Avro => Some(name.clone().into()),
             };
-            let record = self.add_record(name, key.into(), Some(value.into()), role);
+            let record = self.add_record(name, key.into(), value, role);
             records.push(record);
         }
         records
@@ -72,14 +103,16 @@ impl State {
         self.records[record].places.push(at);
     }
 
-    fn batch(&self, records: &[usize], builder: BatchBuilder) -> Bytes {
-        let mut batch = builder;
+    fn batch(&self, records: &[usize], builder: BatchBuilder, writing: Writing) -> Bytes {
+        let mut batch = if writing.is_transactional() { builder.transactional() } else { builder };
+        let age_ms = if writing == Writing::Old { DAY_MS } else { 0 };
+        let timestamp = self.wall_ms + self.now as i64 - age_ms;
         for record in records.iter().map(|it| &self.records[*it]) {
             let header = match self.traffic.as_ref().map(|traffic| &traffic.identity) {
                 Some(Identity::Header(name)) => Some((name.as_str(), Some(&record.key[..]))),
                 _ => None,
             };
-            batch.push(self.wall_ms + self.now as i64, Some(&record.key), record.value.as_deref(), header.as_slice());
+            batch.push(timestamp, Some(&record.key), record.value.as_deref(), header.as_slice());
         }
         batch.build()
     }
@@ -93,6 +126,13 @@ impl Lab {
     }
 
     pub async fn write(&self, records: &[usize]) -> Result<(), String> {
+        self.write_as(records, Writing::Plain).await
+    }
+
+    pub async fn write_as(&self, records: &[usize], writing: Writing) -> Result<(), String> {
+        if writing.is_transactional() {
+            return self.write_transaction(records, writing).await;
+        }
         let request = InitProducerIdRequest { transactional_id: None, ..Default::default() };
         // A producer ID keeps a retry during a failover from writing the input twice.
         let init = async || {
@@ -100,11 +140,10 @@ impl Lab {
             let response = self.call(leader, 4, &request).await?;
             check(response.error_code).map(|()| response)
         };
-        self.produce(records, &self.retry("get a producer ID", init).await?, false).await
+        self.produce(records, &self.retry("get a producer ID", init).await?, writing).await
     }
 
-    /// Writes `records` in a transaction, and aborts it.
-    pub async fn write_aborted(&self, records: &[usize]) -> Result<(), String> {
+    async fn write_transaction(&self, records: &[usize], writing: Writing) -> Result<(), String> {
         let producer = self.init_transactions(TRANSACTIONAL_ID).await?;
         let input = self.state().challenge.input.clone();
         let InitProducerIdResponse { producer_id, producer_epoch, .. } = producer;
@@ -120,9 +159,9 @@ impl Lab {
             ..Default::default()
         };
         self.call(coordinator, 3, &add).await?;
-        self.produce(records, &producer, true).await?;
-        let end =
-            EndTxnRequest { transactional_id: TRANSACTIONAL_ID.into(), producer_id, producer_epoch, committed: false };
+        self.produce(records, &producer, writing).await?;
+        let committed = writing == Writing::Committed;
+        let end = EndTxnRequest { transactional_id: TRANSACTIONAL_ID.into(), producer_id, producer_epoch, committed };
         check(self.call(coordinator, 3, &end).await?.error_code)?;
         // This succeeds only when the markers are written, so later records do not wait behind the transaction.
         self.init_transactions(TRANSACTIONAL_ID).await.map(drop)
@@ -133,7 +172,12 @@ impl Lab {
         Ok(self.leaders(&[topic]).await?.into_values().collect())
     }
 
-    async fn produce(&self, records: &[usize], producer: &InitProducerIdResponse, aborts: bool) -> Result<(), String> {
+    async fn produce(
+        &self,
+        records: &[usize],
+        producer: &InitProducerIdResponse,
+        writing: Writing,
+    ) -> Result<(), String> {
         let topic = self.state().challenge.input.topic.clone();
         let partitions = self.retry("find the input topic", async || self.input_leaders().await).await?.len().max(1);
         let mut by_partition: SortedMap<usize, Vec<usize>> = SortedMap::new();
@@ -145,10 +189,10 @@ impl Lab {
         }
         for (index, records) in by_partition {
             let builder = BatchBuilder::new().producer(producer.producer_id, producer.producer_epoch, 0);
-            let batch = self.state().batch(&records, if aborts { builder.transactional() } else { builder });
+            let batch = self.state().batch(&records, builder, writing);
             let partition_data = vec![PartitionProduceData { index: index as i32, records: batch.into() }];
             let request = ProduceRequest {
-                transactional_id: aborts.then(|| TRANSACTIONAL_ID.into()),
+                transactional_id: writing.is_transactional().then(|| TRANSACTIONAL_ID.into()),
                 acks: -1,
                 timeout_ms: 4000,
                 topic_data: vec![TopicProduceData { name: topic.clone(), partition_data, ..Default::default() }],
@@ -165,14 +209,14 @@ impl Lab {
                 partition: index as i32,
                 offset: self.retry("write the input", attempt).await?,
             };
-            self.state().written(records, at, aborts);
+            self.state().written(records, at, writing);
         }
         Ok(())
     }
 }
 
 impl State {
-    fn written(&mut self, records: Vec<usize>, at: Place, is_aborted: bool) {
+    fn written(&mut self, records: Vec<usize>, at: Place, writing: Writing) {
         for (offset, record) in (at.offset..).zip(&records) {
             self.place(*record, Place { offset, ..at.clone() });
         }
@@ -184,11 +228,17 @@ impl State {
                 records.iter().for_each(|record| *self.observed.deliveries.entry(*record).or_default() += 1);
             }
         }
-        let how = if is_aborted { " in a transaction that was aborted" } else { "" };
+        let how = match writing {
+            Writing::Plain | Writing::Old => "",
+            Writing::Committed => " in a transaction that was committed",
+            Writing::Aborted => " in a transaction that was aborted",
+        };
+        let is_aborted = writing == Writing::Aborted;
+        let is_work = records.iter().any(|record| self.records[*record].role != Role::Unjudged);
         let text = format!("The grader wrote {} to {}{how}.", self.names(&records), at.name());
         let label = count(records.len(), if is_aborted { "aborted record" } else { "record" });
         self.log(Event { records, at: Some(at), ..Event::new(EventKind::Input, Lane::Kafka, label, text) });
-        if self.traffic.is_none() {
+        if self.traffic.is_none() && is_work {
             self.progress_at = self.now;
         }
     }

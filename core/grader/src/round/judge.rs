@@ -3,9 +3,8 @@
 use lab_history::{Anomaly, Checker, Kind, Numbering, Operation, PartitionId, Position, RecordId, Sink};
 
 use super::{
-    endpoint::{Post, lines},
     scripts::STALL_MS,
-    state::{Arrival, Role, State, count, excerpt, seconds},
+    state::{Arrival, Role, State, excerpt, seconds},
     violation::ViolationKind,
 };
 use crate::{
@@ -18,10 +17,10 @@ const SINK: Sink = Sink::Processed(0);
 
 /// The affected records of each kind of violation.
 #[derive(Default)]
-struct Findings(Vec<(ViolationKind, Vec<usize>)>);
+pub(super) struct Findings(Vec<(ViolationKind, Vec<usize>)>);
 
 impl Findings {
-    fn add(&mut self, kind: ViolationKind, record: usize) {
+    pub fn add(&mut self, kind: ViolationKind, record: usize) {
         match self.0.iter_mut().find(|(known, _)| *known == kind) {
             Some((_, records)) if records.contains(&record) => {}
             Some((_, records)) => records.push(record),
@@ -30,7 +29,7 @@ impl Findings {
     }
 
     /// Returns the findings in the order in which they are reported.
-    fn into_sorted(mut self) -> Vec<(ViolationKind, Vec<usize>)> {
+    pub fn into_sorted(mut self) -> Vec<(ViolationKind, Vec<usize>)> {
         let rank = |kind: ViolationKind| match kind {
             // A wrong value is also a missing right one, so it comes first.
             ViolationKind::Misread => 0,
@@ -54,12 +53,13 @@ impl State {
             violations.extend(self.check_group());
         }
         let expected = self.records.iter().filter(|record| record.is_expected()).count();
-        let (verdict, summary) = match (violations.first(), failure, &self.unfired) {
-            (Some(first), ..) => (Verdict::Failed, first.summary.clone()),
-            (_, Some(failure), _) => (Verdict::Inconclusive, format!("The round could not be completed: {failure}.")),
-            (_, _, Some(reason)) => (Verdict::Inconclusive, format!("The fault never fired, because {reason}.")),
-            _ if expected == 0 => (Verdict::Passed, "The frames showed no violation.".into()),
-            _ => (Verdict::Passed, self.describe_pass(expected)),
+        let failure = failure.map(|why| format!("The round could not be completed: {why}."));
+        let unfired = self.unfired.as_ref().map(|why| format!("The fault never fired, because {why}."));
+        let doubt = failure.or(self.doubt.clone()).or(unfired).or_else(|| self.undecided());
+        let (verdict, summary) = match (violations.first(), doubt) {
+            (Some(first), _) => (Verdict::Failed, first.summary.clone()),
+            (None, Some(doubt)) => (Verdict::Inconclusive, doubt),
+            (None, None) => (Verdict::Passed, self.proof.clone().unwrap_or_else(|| self.describe_pass(expected))),
         };
         assert!(self.events.is_sorted_by_key(|event| event.at_ms), "a report's events are in order of time");
         assert!(verdict != Verdict::Passed || !self.programs.is_broken, "a broken program has a violation");
@@ -69,6 +69,7 @@ impl State {
             key: String::from_utf8_lossy(&record.key).into(),
             at: record.places.first().cloned().or_else(|| copy(index)),
         });
+        let moment = violations.first().and_then(|violation| self.moment_of(violation));
         self.report = Some(RoundReport {
             name: self.round.name.clone(),
             title: self.round.title.clone(),
@@ -79,8 +80,28 @@ impl State {
             notes: std::mem::take(&mut self.notes),
             duration_ms: self.now,
             events: self.events.clone(),
-            output: self.programs.last_output(),
+            output: self.programs.printed.last_lines(),
+            output_at_violation: moment.map(|at_ms| self.programs.printed.around(at_ms)).unwrap_or_default(),
+            faults: std::mem::take(&mut self.faults),
+            shrunk: None,
         });
+    }
+
+    /// Returns when a violation about records came about: at its fault, or else at its first step.
+    fn moment_of(&self, violation: &Violation) -> Option<u64> {
+        let mut events = violation.steps.iter().map(|step| &self.events[step.event]);
+        let fault = events.clone().find(|event| matches!(event.kind, EventKind::Fault | EventKind::Rejected));
+        // The end of the output says more about a program that failed as a whole.
+        let is_whole_run = ViolationKind::BROKEN.iter().any(|kind| kind.name() == violation.kind);
+        fault.or(events.next()).map(|event| event.at_ms).filter(|_| violation.record.is_some() && !is_whole_run)
+    }
+
+    /// Describes the records that neither arrived nor count as lost, if there are any.
+    fn undecided(&self) -> Option<String> {
+        let missing: Vec<usize> = self.missing().collect();
+        let expects_arrivals = self.challenge.output.endpoint != Some(Endpoint::Table);
+        (expects_arrivals && !missing.is_empty())
+            .then(|| format!("The round ended before the program had finished {}.", self.names(&missing)))
     }
 
     fn describe_pass(&self, expected: usize) -> String {
@@ -94,7 +115,11 @@ impl State {
     }
 
     /// Applies the history checker to records that should each have arrived once.
-    fn anomalies(&self, expected: impl Iterator<Item = usize>, arrived: impl Iterator<Item = usize>) -> Vec<Anomaly> {
+    pub fn anomalies(
+        &self,
+        expected: impl Iterator<Item = usize>,
+        arrived: impl Iterator<Item = usize>,
+    ) -> Vec<Anomaly> {
         let mut keys = Numbering::default();
         let mut id =
             |index: usize| RecordId { source: keys.number(&self.records[index].key[..]), sequence: index as u64 };
@@ -120,19 +145,20 @@ impl State {
         for anomaly in self.anomalies(expected, self.arrivals.iter().map(|it| it.record)) {
             let record = anomaly.record.sequence as usize;
             let has_ended = self.challenge.stdin && self.programs.runs.iter().all(|run| run.exit.is_some());
+            let is_expected = self.records[record].is_expected();
             match anomaly.kind {
                 Kind::Lost if has_ended || self.is_skipped(record) => found.add(ViolationKind::Lost, record),
                 Kind::Lost if self.has_stalled && !self.challenge.stdin => found.add(ViolationKind::Stalled, record),
-                Kind::Duplicated if self.records[record].is_expected() && !self.may_repeat(record) => {
-                    found.add(ViolationKind::Duplicated, record);
-                }
-                Kind::Reordered if output.ordered && self.records[record].is_expected() => {
-                    found.add(ViolationKind::Reordered, record)
-                }
-                Kind::Unexpected if self.records[record].role != Role::Unjudged => {
-                    found.add(ViolationKind::Unexpected, record)
-                }
-                _ => {}
+                // Unless another violation ended the round, `undecided` makes it inconclusive.
+                Kind::Lost => {}
+                // Every copy of a record that is not expected is reported as unexpected.
+                Kind::Duplicated if !is_expected || self.may_repeat(record) => {}
+                Kind::Duplicated => found.add(ViolationKind::Duplicated, record),
+                Kind::Reordered if !is_expected || !output.ordered => {}
+                Kind::Reordered => found.add(ViolationKind::Reordered, record),
+                Kind::Unexpected if self.records[record].role == Role::Unjudged => {}
+                Kind::Unexpected => found.add(ViolationKind::Unexpected, record),
+                other => unreachable!("sends and arrivals alone cannot show {other:?}"),
             }
         }
         self.arrivals.iter().for_each(|arrival| self.check_arrival(arrival, &mut found));
@@ -146,7 +172,8 @@ impl State {
             return found.add(ViolationKind::WrongKey, record);
         }
         if arrival.wrong_value.is_some() {
-            return found.add(ViolationKind::Misread, record);
+            let kind = if arrival.at.is_some() { ViolationKind::Altered } else { ViolationKind::Misread };
+            return found.add(kind, record);
         }
         let Some(at) = &arrival.at else {
             let is_stored = self.arrivals.iter().any(|it| it.record == record && it.at.is_some());
@@ -179,7 +206,8 @@ impl State {
     fn check_group(&self) -> Option<Violation> {
         let group = self.challenge.group.as_ref().filter(|group| !self.observed.groups.contains(*group))?;
         // Only a round about leaving the group requires one.
-        let needs_group = !self.observed.groups.is_empty() || self.round.fault == Some(Fault::Terminate);
+        let is_about_leaving = matches!(self.round.fault, Some(Fault::Terminate | Fault::TerminateInEffect));
+        let needs_group = !self.observed.groups.is_empty() || is_about_leaving;
         let summary = match self.observed.groups.first() {
             Some(other) => {
                 format!("The program used the group {:?} instead of {group}.", excerpt(other.as_bytes()))
@@ -187,54 +215,6 @@ impl State {
             None => format!("The program never joined the group {group}."),
         };
         needs_group.then(|| self.about_run(ViolationKind::NoGroup, summary, 0))
-    }
-
-    /// Compares a posted table with the latest value of each key.
-    pub fn judge_table(&mut self, post: &Post, event: Option<usize>) {
-        let table = self.table();
-        let mut found = Findings::default();
-        let mut rows = Vec::new();
-        for line in lines(&post.body) {
-            let (key, value) = line.split_at(line.iter().position(|byte| *byte == b' ').unwrap_or(line.len()));
-            let known = self.by_value.get(value.trim_ascii()).copied().filter(|it| self.records[*it].key == key);
-            match (known, table.get(key)) {
-                (_, Some(latest)) if self.records[*latest].value.is_none() => {
-                    found.add(ViolationKind::Unexpected, *latest)
-                }
-                (Some(row), _) => rows.push(row),
-                (None, _) => rows.push(self.foreign(line)),
-            }
-        }
-        let expected = table.values().copied().filter(|it| self.records[*it].value.is_some());
-        for anomaly in self.anomalies(expected, rows.iter().copied()) {
-            let record = anomaly.record.sequence as usize;
-            let has_key = rows.iter().any(|row| self.records[*row].key == self.records[record].key);
-            match anomaly.kind {
-                Kind::Lost => found.add(if has_key { ViolationKind::Stale } else { ViolationKind::Lost }, record),
-                Kind::Unexpected if self.records[record].role == Role::Foreign => {
-                    found.add(ViolationKind::Unexpected, record)
-                }
-                _ => {}
-            }
-        }
-        for (kind, records) in found.into_sorted() {
-            let record = &self.records[records[0]];
-            let key = String::from_utf8_lossy(&record.key);
-            let others = count(records.len() - 1, "other key");
-            let others = if records.len() > 1 { format!(", and likewise for {others}") } else { String::new() };
-            let summary = match kind {
-                ViolationKind::Lost => format!("The table had no row for {key}{others}."),
-                ViolationKind::Stale => {
-                    format!("The table had an old value for {key} instead of {}{others}.", record.name)
-                }
-                _ if record.role == Role::Foreign => {
-                    format!("The table had the row {}, which is not in the topic.", record.name)
-                }
-                _ => format!("The table had a row for {key}, although a tombstone deleted that key."),
-            };
-            let violation = self.about_table(kind, summary, records, post.run, event);
-            self.violations.push(violation);
-        }
     }
 
     fn explain_all(&self, found: Findings) -> Vec<Violation> {
@@ -267,6 +247,9 @@ impl State {
         match kind {
             ViolationKind::Lost if output.endpoint == Some(Endpoint::Failures) => {
                 format!("{names} {was} neither stored nor reported.")
+            }
+            ViolationKind::Lost if self.round.fault == Some(Fault::TooLarge) => {
+                format!("The program exited with status 0, although {names} {is} not in the topic.")
             }
             ViolationKind::Lost if is_stored => format!("{names} {is} not in the topic."),
             ViolationKind::Lost if first.role == Role::Invalid => {
@@ -303,6 +286,16 @@ impl State {
                 let seen = posts.find_map(|it| it.wrong_value.clone()).unwrap_or_default();
                 let right = self.by_value.iter().find(|(_, it)| **it == records[0]).map(|(text, _)| excerpt(text));
                 format!("The program posted {seen:?} instead of {:?}.", right.unwrap_or_default())
+            }
+            ViolationKind::Altered => {
+                let mut copies = self.arrivals.iter().filter(|it| it.record == records[0]);
+                let seen = copies.find_map(|it| it.wrong_value.clone()).unwrap_or_default();
+                let original = match &first.value {
+                    Some(value) if str::from_utf8(value).is_err() => "Its bytes were not UTF-8".into(),
+                    Some(value) => format!("It was {:?}", excerpt(value)),
+                    None => "It was null".to_owned(),
+                };
+                format!("The value of {} was written to {topic} as {seen:?}. {original}.", first.name)
             }
             ViolationKind::FalseAlarm => {
                 format!("{names} {was} reported as failed, although Kafka did not reject the write.")

@@ -2,8 +2,7 @@
 
 use std::collections::VecDeque;
 
-use bytes::Bytes;
-use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_common::id::NodeId;
 use lab_protocol::wire::{
     batch::{Batch, EndMarker, Record, batches},
     error::ErrorCode,
@@ -157,28 +156,38 @@ impl Lab {
 }
 
 impl State {
-    /// Returns the input record whose output is `record`.
-    pub fn source_of(&self, record: &Record) -> Option<usize> {
+    /// Returns the input records whose output is `record`. Only `chaos` lets an output stand for several.
+    pub fn sources_of(&self, record: &Record) -> Vec<usize> {
         match &self.traffic {
-            Some(traffic) => traffic.inputs.get(&traffic.identity.of(record)?)?.first().copied(),
-            None => self
-                .by_value
-                .get(record.value.as_ref()?.strip_prefix(self.challenge.output.prefix.as_bytes())?)
-                .copied(),
+            Some(traffic) => traffic.sources_of(record),
+            None => Vec::from_iter(self.source_of(record)),
         }
+    }
+
+    fn source_of(&self, record: &Record) -> Option<usize> {
+        let value = record.value.as_deref().unwrap_or_default();
+        let named = value.strip_prefix(self.challenge.output.prefix.as_bytes()).and_then(|it| self.by_value.get(it));
+        // A malformed record may have no value to know it by, or may have been changed, but its key is unique.
+        let malformed = || self.records.iter().position(|it| it.is_invalid() && Some(&it.key) == record.key.as_ref());
+        if value.is_empty() { malformed().or(named.copied()) } else { named.copied().or_else(malformed) }
     }
 
     fn receive_record(&mut self, at: Place, record: &Record) {
         let takes_invalid = self.challenge.output.endpoint == Some(Endpoint::Each);
         let source = self.source_of(record).filter(|it| (self.records[*it].role == Role::Invalid) == takes_invalid);
+        let value = record.value.as_deref().unwrap_or_default();
         let index = match source {
             Some(index) => index,
-            None => self.foreign(record.value.as_deref().unwrap_or_default()),
+            None => self.foreign(value),
         };
+        let input = &self.records[index];
         let describe =
             || record.key.as_ref().map_or_else(|| "no key".into(), |key| format!("the key {:?}", excerpt(key)));
-        let wrong_key = (source.is_some() && record.key.as_ref() != Some(&self.records[index].key)).then(describe);
-        self.arrive(Arrival { record: index, event: self.append_of(&at), at: Some(at), wrong_key, wrong_value: None });
+        let wrong_key = (source.is_some() && record.key.as_ref() != Some(&input.key)).then(describe);
+        // Some clients cannot tell an empty value from none.
+        let is_altered = input.is_invalid() && value != input.value.as_deref().unwrap_or_default();
+        let wrong_value = is_altered.then(|| excerpt(value));
+        self.arrive(Arrival { record: index, event: self.append_of(&at), at: Some(at), wrong_key, wrong_value });
     }
 
     /// Returns the event in which the program wrote the record at `place`.
@@ -190,11 +199,5 @@ impl State {
         // After a failover, a later append may have reused the offsets of a lost one.
         let candidates = self.events.iter().enumerate().filter_map(|(index, event)| Some((offset(event)?, index)));
         candidates.max().map(|(_, index)| index)
-    }
-
-    /// Returns the latest input record of each key, which is a tombstone if the key was deleted.
-    pub fn table(&self) -> SortedMap<Bytes, usize> {
-        let inputs = self.records.iter().enumerate().filter(|(_, record)| record.role != Role::Foreign);
-        inputs.map(|(index, record)| (record.key.clone(), index)).collect()
     }
 }

@@ -3,7 +3,7 @@
 //! `relay` passes frames between the program and the brokers, and holds those that a script selects. `call` and `observe`
 //! turn the frames into events. `programs` and `endpoint` are the program's orchestrator and its outside world. `admin`,
 //! `input` and `logs` are the grader's own Kafka client, and `avro` and `registry` its serializer. `scripts` has the
-//! faults, `judge` asks the history checker for violations, and `explain` picks the events behind each.
+//! faults, `judge` and `table` ask the history checker for violations, and `explain` picks the events behind each.
 
 mod state;
 mod tasks;
@@ -13,6 +13,7 @@ mod observe;
 mod relay;
 
 mod endpoint;
+mod printed;
 mod programs;
 
 mod admin;
@@ -27,11 +28,12 @@ mod scripts;
 
 mod explain;
 mod judge;
+mod table;
 mod violation;
 
 use lab_common::{id::NodeId, sorted::SortedMap};
 
-pub use self::chaos::{Chaos, Identity};
+pub use self::chaos::{Chaos, ChaosFault, Identity, Schedule};
 use self::{
     state::State,
     tasks::{Lab, Tasks},
@@ -39,6 +41,7 @@ use self::{
 };
 use crate::{
     Challenge, Input, Output, Round,
+    challenge::Endpoint,
     report::{RoundReport, Verdict},
 };
 
@@ -69,6 +72,9 @@ impl Cluster {
                 ("default.replication.factor", "3"),
                 ("min.insync.replicas", "2"),
             ]);
+        }
+        if challenge.output.endpoint == Some(Endpoint::Table) {
+            configs.insert("log.cleaner.backoff.ms", "100");
         }
         Self { brokers, configs, has_registry: challenge.has_registry() }
     }

@@ -106,13 +106,25 @@ impl State {
             }
             Call::Join(member) => self.joined(run, member.clone()),
             Call::Leave { group, members, reason } => {
+                let note = self
+                    .may_have_missed_poll(run)
+                    .then_some("A consumer that does not poll within max.poll.interval.ms leaves its group by itself.");
                 self.programs.runs[run].members.retain(|member| !members.contains(&member.id));
                 self.programs.runs[run].partitions.retain(|member, _| !members.contains(member));
                 let because = reason.as_ref().map_or_else(String::new, |it| format!(" ({})", excerpt(it.as_bytes())));
-                self.left(run, group, format!("{} left group {group}{because}.", self.instance(run)));
+                self.left(run, group, format!("{} left group {group}{because}.", self.instance(run)), note);
             }
             _ => {}
         }
+    }
+
+    /// Whether a run has had its partitions for as long as it may go without a poll.
+    fn may_have_missed_poll(&self, run: usize) -> bool {
+        let run = &self.programs.runs[run];
+        let Some(assigned) = run.assigned else { return false };
+        let owned_ms = (self.now - self.events[assigned].at_ms) as i64;
+        // The client's timer may have started a little before the assignment arrived.
+        run.members.iter().any(|member| member.max_poll_ms > 0 && owned_ms >= i64::from(member.max_poll_ms) * 9 / 10)
     }
 
     /// Returns whether the broker performed the request, or a part of it.
@@ -207,7 +219,7 @@ impl State {
     /// Returns the input records whose output is in a Produce request.
     pub fn records_in(&self, writes: &[Write]) -> Vec<usize> {
         let records = writes.iter().flat_map(|write| &write.records);
-        records.filter_map(|record| self.source_of(record)).collect()
+        records.flat_map(|record| self.sources_of(record)).collect()
     }
 
     fn produced(&mut self, request: &Request, frame: &Bytes) -> Option<bool> {
@@ -254,7 +266,7 @@ impl State {
         }
         self.observed.has_new_output = true;
         if let Some(traffic) = &mut self.traffic {
-            traffic.acknowledge(write, offset, event);
+            traffic.acknowledge(write, offset, event, self.now);
             self.programs.idle_exits = 0;
         }
     }
@@ -380,7 +392,7 @@ impl State {
         let event = self.log(Event { to: Some(Lane::Kafka), records, at: Some(at.clone()), cause, ..event });
         self.note(event, "A committed offset names the next record to read.");
         if let Some(traffic) = &mut self.traffic {
-            traffic.commit(previous, at, event);
+            traffic.commit(previous, at, event, self.now);
             self.programs.idle_exits = 0;
         }
     }
@@ -458,11 +470,12 @@ impl State {
                 run,
                 &group,
                 format!("{} was no longer a member of its group: {}.", self.instance(run), error.name()),
+                Some("A member that does not send heartbeats, or does not rejoin in time, is removed from its group."),
             );
         }
     }
 
-    fn left(&mut self, run: usize, group: &str, text: String) {
+    fn left(&mut self, run: usize, group: &str, text: String, note: Option<&str>) {
         let is_stopping = self.programs.runs[run].is_stopping;
         let cause = self.programs.runs[run].ended;
         let event = self.log(Event {
@@ -471,10 +484,9 @@ impl State {
             ..Event::new(EventKind::Left, self.lane(run), "Left the group", text)
         });
         if !is_stopping {
-            self.note(
-                event,
-                "A member that does not poll within max.poll.interval.ms, or send heartbeats, loses its partitions.",
-            );
+            if let Some(note) = note {
+                self.note(event, note);
+            }
             if let Some(traffic) = &mut self.traffic {
                 traffic.leave(group, run, event);
             }

@@ -6,6 +6,7 @@ use lab_common::sorted::SortedMap;
 use super::{
     call::Member,
     observe::Position,
+    printed::Printed,
     state::{Partition, State, seconds},
     tasks::Lab,
     violation::ViolationKind,
@@ -21,7 +22,6 @@ const CONNECT_MAX_MS: u64 = 180_000;
 /// The number of exits in a row without a newly processed record that make a crash loop.
 const MAX_IDLE_EXITS: u32 = 5;
 const MAX_OUTPUT_BYTES: usize = 64 << 20;
-const KEPT_OUTPUT_BYTES: usize = 8 << 10;
 /// How long a program has to exit after SIGTERM.
 pub(super) const GRACE_MS: u64 = 10_000;
 
@@ -33,7 +33,7 @@ pub(super) struct Programs {
     pub is_broken: bool,
     /// Whether a program that exits with status 0 has finished, and is not restarted.
     pub may_finish: bool,
-    output: Vec<u8>,
+    pub printed: Printed,
 }
 
 /// One process of the program.
@@ -60,11 +60,9 @@ pub(super) struct Run {
 }
 
 impl Programs {
-    /// Returns the last lines that the program printed.
-    pub fn last_output(&self) -> String {
-        let text = String::from_utf8_lossy(&self.output[self.output.len().saturating_sub(KEPT_OUTPUT_BYTES)..]);
-        let lines: Vec<&str> = text.trim_end().lines().collect();
-        lines[lines.len().saturating_sub(40)..].join("\n")
+    /// Returns the latest run of each instance.
+    pub fn current(&self) -> Vec<usize> {
+        (0..self.runs.len()).filter(|run| self.run_of(self.runs[*run].instance) == *run).collect()
     }
 
     /// Returns the latest run of `instance`.
@@ -98,11 +96,7 @@ impl State {
     }
 
     pub fn receive_output(&mut self, run: usize, text: &[u8]) {
-        let output = &mut self.programs.output;
-        output.extend_from_slice(text);
-        if output.len() > 8 * KEPT_OUTPUT_BYTES {
-            output.drain(..output.len() - KEPT_OUTPUT_BYTES);
-        }
+        self.programs.printed.push(self.now, run, text);
         self.programs.runs[run].printed += text.len();
         if self.programs.runs[run].printed > MAX_OUTPUT_BYTES {
             let summary = format!("The program printed more than {} MiB, and was stopped.", MAX_OUTPUT_BYTES >> 20);
@@ -162,6 +156,14 @@ impl State {
         }
         event
     }
+
+    /// Kills a run unless it has exited or was killed, and drops what it has sent.
+    pub fn kill(&mut self, run: usize, cause: Option<usize>) {
+        if !self.has_exited(run) && !self.programs.runs[run].is_killed {
+            self.signal(run, Signal::Kill, cause);
+        }
+        self.drop_requests(run);
+    }
 }
 
 impl Lab {
@@ -209,10 +211,7 @@ impl Lab {
     /// Kills a run unless it has exited, and waits until Kafka no longer expects anything from it.
     pub async fn kill(&self, run: usize, cause: Option<usize>) {
         self.state().programs.runs[run].restarts = false;
-        if !self.state().has_exited(run) {
-            self.state().signal(run, Signal::Kill, cause);
-        }
-        self.state().drop_requests(run);
+        self.state().kill(run, cause);
         self.until(GRACE_MS, |state| state.has_exited(run) && !state.is_writing(run)).await;
         self.expire(run).await;
     }
@@ -223,6 +222,25 @@ impl Lab {
         if self.state().programs.run_of(instance) == run && !self.state().programs.is_broken {
             self.start(instance, Bytes::new());
         }
+    }
+
+    /// Sends every instance SIGTERM, and kills those that do not exit in time. Returns their runs.
+    pub async fn stop_all(&self) -> Vec<usize> {
+        let runs = self.state().programs.current();
+        for &run in &runs {
+            let mut state = self.state();
+            state.programs.runs[run].restarts = false;
+            if !state.has_exited(run) {
+                state.signal(run, Signal::Terminate, None);
+            }
+        }
+        self.until(GRACE_MS, |state| state.programs.is_broken || runs.iter().all(|run| state.has_exited(*run))).await;
+        // Their last requests may still be on their way.
+        self.sleep(200).await;
+        for &run in &runs {
+            self.kill(run, None).await;
+        }
+        runs
     }
 
     /// Sends SIGTERM, and returns whether the run exited in time.

@@ -83,7 +83,11 @@ impl State {
             return self.close(conn);
         };
         let call = call::decode(&head, &body, &self.observed.topics).unwrap_or(Call::Other);
-        known.queue.push_back(Request { conn, run: known.run, head, frame, body, call });
+        let request = Request { conn, run: known.run, head, frame, body, call };
+        if let Some(traffic) = &mut self.traffic {
+            traffic.sends.see(&request, self.now, self.events.len());
+        }
+        known.queue.push_back(request);
     }
 
     /// Notes that the program closed a connection. The broker still gets what the program sent before.
@@ -238,6 +242,12 @@ impl State {
 
     pub fn held(&self) -> Option<Request> {
         self.relay.conns.values().find(|conn| conn.is_held).and_then(|conn| conn.queue.front().cloned())
+    }
+
+    /// Stops selecting requests, but keeps holding that of `conn`.
+    pub fn release_others(&mut self, conn: u32) {
+        self.relay.hold = None;
+        self.relay.conns.iter_mut().for_each(|(id, it)| it.is_held &= *id == conn);
     }
 
     pub fn broker_of(&self, conn: u32) -> Option<NodeId> {

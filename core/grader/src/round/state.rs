@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Challenge, Input, Output, Round,
-    report::{Event, EventKind, Lane, Place, RoundReport, Violation},
+    report::{Event, EventKind, FiredFault, Lane, Place, RoundReport, Violation},
 };
 
 /// The number of events after which a round keeps only faults and changes of the program's state.
@@ -47,7 +47,7 @@ pub(super) enum Role {
     Aborted,
     /// The program made it up, or sent it to the wrong place.
     Foreign,
-    /// `chaos` names it, but cannot expect it anywhere.
+    /// The round names it, but cannot expect it anywhere.
     Unjudged,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct Arrival {
     pub at: Option<Place>,
     /// The key that it had instead of its input's, as text for a sentence.
     pub wrong_key: Option<String>,
-    /// The text that was posted for an Avro record instead of its fields.
+    /// The text that was posted for an Avro record instead of its fields, or the changed value of a dead letter.
     pub wrong_value: Option<String>,
 }
 
@@ -86,6 +86,8 @@ pub(super) struct State {
     pub outputs: Vec<Output>,
     /// The results of [`Output::Act`] that no script has taken yet.
     pub acted: VecDeque<Result<(), String>>,
+    /// The result of [`Output::Check`], until the script takes it.
+    pub checked: Option<Result<Bytes, String>>,
 
     pub relay: Relay,
     pub observed: Observed,
@@ -112,6 +114,11 @@ pub(super) struct State {
     pub notes: Vec<String>,
     /// Why the round's fault did not fire.
     pub unfired: Option<String>,
+    /// A sentence on any other reason why the round cannot pass, even without a violation.
+    pub doubt: Option<String>,
+    /// A sentence on what a pass shows, if that is not that every record arrived.
+    pub proof: Option<String>,
+    pub faults: Vec<FiredFault>,
     /// Whether the script stopped waiting for the missing records, which therefore count as stalled.
     pub has_stalled: bool,
     pub report: Option<RoundReport>,
@@ -130,6 +137,7 @@ impl State {
             deadline: None,
             outputs: Vec::new(),
             acted: VecDeque::new(),
+            checked: None,
             relay: Relay::default(),
             observed: Observed::default(),
             programs: Programs::default(),
@@ -147,6 +155,9 @@ impl State {
             violations: Vec::new(),
             notes: Vec::new(),
             unfired: None,
+            doubt: None,
+            proof: None,
+            faults: Vec::new(),
             has_stalled: false,
             report: None,
         }
@@ -166,6 +177,7 @@ impl State {
             Input::Busy { run } => self.programs.runs[run].busy_at = self.now,
             Input::Exited { run, exit } => self.receive_exit(run, exit),
             Input::Acted(result) => self.acted.push_back(result),
+            Input::Checked(result) => self.checked = Some(result),
             Input::Registered(result) => self.registry.registered.push_back(result),
             Input::Lookup { run, method, path, status } => self.receive_lookup(run, &method, &path, status),
         }

@@ -16,6 +16,8 @@ pub(super) enum ViolationKind {
     Undecoded,
     /// An output record has another key than its input.
     WrongKey,
+    /// A dead letter has another value than its input.
+    Altered,
     /// The program reported a record as failed, although Kafka did not reject it.
     FalseAlarm,
     /// A table has an old value for a key.
@@ -50,6 +52,11 @@ impl ViolationKind {
     /// The kinds that mean that the program does not work at all.
     pub const BROKEN: [Self; 5] = [Self::Crashed, Self::CrashLoop, Self::Flooded, Self::NoConnection, Self::Stalled];
 
+    /// Whether a correct program can cause it on a machine that is too busy.
+    pub fn is_time_limit(self) -> bool {
+        matches!(self, Self::Stalled | Self::NoConnection | Self::RebalanceLoop)
+    }
+
     /// Returns the text of [`Violation::kind`](crate::report::Violation::kind), which is part of the report's format.
     pub fn name(self) -> &'static str {
         match self {
@@ -60,6 +67,7 @@ impl ViolationKind {
             Self::Misread => "misread",
             Self::Undecoded => "undecoded",
             Self::WrongKey => "wrong-key",
+            Self::Altered => "altered",
             Self::FalseAlarm => "false-alarm",
             Self::Stale => "stale",
             Self::Skipped => "skipped",

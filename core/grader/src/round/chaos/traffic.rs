@@ -10,9 +10,9 @@ use lab_common::{
 use lab_history::{Checker, Kind, Operation, Position, RecordId, Sink};
 use lab_protocol::wire::batch::Record;
 
-use super::{Chaos, Identity};
+use super::{Chaos, Identity, sends::Sends};
 use crate::{
-    report::{EventKind, Place},
+    report::{EventKind, Place, Violation},
     round::{
         call::{Request, Write},
         scripts::STALL_MS,
@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The most acknowledged records that are tracked. Twice as many stored ones are.
-const MAX_TRACKED: usize = 1_000_000;
+pub(super) const MAX_TRACKED: usize = 1_000_000;
 /// How often a program may leave a group with fetched records, without a commit in between, before that counts as a loop.
 const MAX_LEAVES: usize = 3;
 /// How long a transaction may be open when the faults have stopped.
@@ -33,9 +33,22 @@ pub(in crate::round) struct Traffic {
     pub identity: Identity,
     /// The input records of each identity, oldest first.
     pub inputs: SortedMap<Bytes, Vec<usize>>,
-    /// The number of output records that matched no input.
+    /// The number in the ID of the first input.
+    pub first_number: u64,
+    /// The first partition that a fault added to the input.
+    pub first_new_partition: Option<i32>,
+    /// The number of outputs that matched an input, and that matched none.
+    pub matched: usize,
     pub unmatched: usize,
+    /// Whether an output that matched no input had an input's ID elsewhere.
+    pub would_match_by_value: bool,
+    pub sends: Sends,
+    pub topics_written: SortedSet<String>,
+    pub first_fetched_at: Option<u64>,
+    /// When the program last fetched records, committed a new offset, and did that or delivered an output.
     pub fetched_at: u64,
+    pub committed_at: u64,
+    pub worked_at: u64,
     pub is_feeding: bool,
     /// When the grader last finished reading the topics, or why it could not.
     pub read: Option<Result<u64, String>>,
@@ -47,9 +60,8 @@ pub(in crate::round) struct Traffic {
     loops: Vec<(String, Vec<Option<usize>>)>,
     /// Whether the program has fetched records since it last left a group.
     has_fetched: bool,
-    acknowledged_records: usize,
+    pub acknowledged_records: usize,
     stored_records: usize,
-    has_acks_zero: bool,
 }
 
 #[derive(Default)]
@@ -82,16 +94,23 @@ fn digest(topic: &str, record: &Record) -> u64 {
 }
 
 impl Traffic {
-    pub fn new(identity: Identity) -> Self {
-        Self { identity, ..Self::default() }
+    pub fn new(chaos: &Chaos, wall_ms: i64) -> Self {
+        // A database outlives the run, so IDs from earlier runs must not be taken for those of this one.
+        let first_number = if chaos.check.is_some() { wall_ms.unsigned_abs() * 100 + 1 } else { 1 };
+        let sends = Sends::new(chaos.outputs.clone());
+        Self { identity: chaos.identity.clone(), first_number, sends, ..Self::default() }
     }
 
     pub fn topics(&self) -> SortedSet<String> {
         self.partitions.keys().map(|(topic, _)| topic.clone()).collect()
     }
 
-    pub fn acknowledge(&mut self, write: &Write, offset: i64, event: Option<usize>) {
-        self.has_acks_zero |= offset < 0;
+    pub fn acknowledge(&mut self, write: &Write, offset: i64, event: Option<usize>, now: u64) {
+        self.worked_at = now;
+        self.topics_written.insert(write.partition.0.clone());
+        if offset >= 0 {
+            self.sends.settle(&write.records);
+        }
         let known = self.partitions.entry(write.partition.clone()).or_default();
         if offset >= 0 && self.acknowledged_records < MAX_TRACKED {
             self.acknowledged_records += write.records.len();
@@ -126,6 +145,7 @@ impl Traffic {
     }
 
     pub fn store(&mut self, partition: &Partition, records: &[Record]) {
+        self.sends.settle(records);
         if self.stored_records < 2 * MAX_TRACKED {
             self.stored_records += records.len();
             let stored = &mut self.partitions.entry(partition.clone()).or_default().stored;
@@ -134,6 +154,7 @@ impl Traffic {
     }
 
     pub fn fetch(&mut self, partition: &Partition, offsets: Range<i64>, now: u64) {
+        self.first_fetched_at.get_or_insert(now);
         self.fetched_at = now;
         self.has_fetched = true;
         let fetched = &mut self.partitions.entry(partition.clone()).or_default().fetched;
@@ -143,7 +164,9 @@ impl Traffic {
         }
     }
 
-    pub fn commit(&mut self, previous: Option<i64>, at: &Place, event: Option<usize>) {
+    pub fn commit(&mut self, previous: Option<i64>, at: &Place, event: Option<usize>, now: u64) {
+        self.committed_at = now;
+        self.worked_at = now;
         let known = self.partitions.entry(at.partition()).or_default();
         // Where a group begins is its own choice.
         let from = previous.or(known.fetched.iter().map(|it| it.start).min()).unwrap_or(at.offset);
@@ -174,9 +197,13 @@ impl State {
         partitions.filter_map(|(at, it)| Some(Place::new(at, *it.stored.last_key_value()?.0))).collect()
     }
 
-    /// Returns the next record of a partition that the program reads, if it is not after that partition's end in `ends`.
-    pub(super) fn lagging(&self, ends: &[Place]) -> Option<Place> {
-        let run = self.programs.runs.last().filter(|run| !run.members.is_empty())?;
+    /// Returns a run and the next record of a partition that it reads, if that is not after the partition's end in `ends`.
+    pub(super) fn lagging(&self, ends: &[Place]) -> Option<(usize, Place)> {
+        self.programs.current().into_iter().find_map(|run| Some((run, self.lag_of(run, ends)?)))
+    }
+
+    fn lag_of(&self, run: usize, ends: &[Place]) -> Option<Place> {
+        let run = Some(&self.programs.runs[run]).filter(|run| !run.members.is_empty() && run.exit.is_none())?;
         let next = |end: &Place| Some(run.positions.get(&end.partition())?.next).filter(|next| *next <= end.offset);
         // A partition that no group assigned may be read only once, as a changelog is.
         ends.iter()
@@ -185,14 +212,14 @@ impl State {
     }
 
     pub(super) fn judge_lag(&mut self, ends: &[Place]) {
-        if let Some(at) = self.lagging(ends).filter(|_| !self.has_ended() && !self.has_stalled) {
+        if let Some((run, at)) = self.lagging(ends).filter(|_| !self.has_ended() && !self.has_stalled) {
             let waited = seconds(STALL_MS);
             let name = at.name();
             let summary = format!(
                 "The program fetched nothing for {waited}, although {name} had records from offset {} on.",
                 at.offset
             );
-            let violation = self.about_run(ViolationKind::Stalled, summary, self.programs.runs.len() - 1);
+            let violation = self.about_run(ViolationKind::Stalled, summary, run);
             self.violations.push(violation);
         }
     }
@@ -209,7 +236,7 @@ impl State {
             let summary =
                 format!("The transaction of {id} was still open {what}, which blocks read_committed consumers.");
             let violation = self.about_run(ViolationKind::OpenTransaction, summary, open.run);
-            self.violations.push(violation);
+            self.violations.push(Violation { is_time_limit: !self.has_exited(open.run), ..violation });
         }
     }
 
@@ -230,15 +257,11 @@ impl State {
             count(acknowledged, "acknowledged record") + if acknowledged == 1 { " was" } else { " were" }
         ));
         let unjudged = [
-            (chaos.input.is_none(), "whether every input is processed once, which needs --input and --output".into()),
-            (true, "effects outside Kafka, such as rows in a database".into()),
-            (traffic.has_acks_zero, "records sent with acks=0, which are never acknowledged".into()),
-            (
-                traffic.acknowledged_records >= MAX_TRACKED,
-                format!("acknowledged records after the first {MAX_TRACKED}"),
-            ),
+            (chaos.input.is_none(), "whether every input is processed once, which needs --input".into()),
+            (chaos.check.is_none(), "rows in a database, which needs --check".into()),
+            (traffic.sends.seen > MAX_TRACKED, format!("sent records after the first {MAX_TRACKED}")),
             (self.records.len() >= super::MAX_INPUTS, format!("input records after the first {}", super::MAX_INPUTS)),
-            (traffic.unmatched > 0, format!("{} that matched no input", count(traffic.unmatched, "output record"))),
+            (traffic.unmatched > 0, format!("{} that matched no input", count(traffic.unmatched, "output"))),
         ];
         self.notes.extend(
             unjudged.into_iter().filter(|it| it.0).map(|(_, what): (_, String)| format!("Not judged: {what}.")),

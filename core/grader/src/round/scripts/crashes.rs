@@ -1,7 +1,5 @@
 //! Rounds that kill or pause a consuming program at the moment that a wrong design cannot survive.
 
-use std::rc::Rc;
-
 use bytes::Bytes;
 
 use super::STALL_MS;
@@ -15,7 +13,7 @@ use crate::{
     },
 };
 
-const NO_OUTPUT: &str = "the program published no output";
+pub(super) const NO_OUTPUT: &str = "the program published no output";
 /// How long a program may be idle without committing before it gets more input. Clients commit every 5 s by default.
 const COMMIT_MS: u64 = 7000;
 /// How long the grader then waits, which is the default `commit.interval.ms` of Kafka Streams.
@@ -23,15 +21,20 @@ const STREAMS_COMMIT_MS: u64 = 30_000;
 
 /// Holds one POST until an automatic offset commit has had time to pass it, and kills the program.
 pub(super) async fn in_effect(lab: &Lab) -> Result<(), String> {
-    let victim = lab.state().pick_victim();
-    lab.state().endpoint.hold = Some(Rc::new(move |post| post.records.contains(&victim)));
-    let find = |state: &mut State| state.endpoint.pending.iter().find(|post| state.is_held(post)).map(|post| post.run);
-    let Some(run) = lab.trigger("the program never posted the record that the fault waits for", find).await else {
-        return Ok(());
-    };
+    let Some((victim, post)) = lab.hold_a_post().await else { return Ok(()) };
     let text = format!("The POST of {} was held, and never recorded.", lab.state().records[victim].name);
     let fault = lab.state().fault(Lane::Endpoint, "POST held", text, vec![victim]);
-    hold_then_kill(lab, run, &[victim], fault).await
+    hold_then_kill(lab, post.run, &[victim], fault).await
+}
+
+/// Records one POST, and kills the program before it gets the response.
+pub(super) async fn after_effect(lab: &Lab) -> Result<(), String> {
+    let Some((victim, post)) = lab.hold_a_post().await else { return Ok(()) };
+    lab.state().perform_without_response(&post);
+    let text = format!("The POST of {} was processed, but its response never arrived.", lab.state().names(&[victim]));
+    let fault = lab.state().fault(Lane::Endpoint, "Response held", text, vec![victim]);
+    lab.state().note(fault, "Nothing that the program does after the response can record that effect.");
+    crash(lab, post.run, fault).await
 }
 
 /// Waits for the round's `hold_ms`, or until a commit has passed `records`. Then kills and restarts the program.
@@ -75,7 +78,7 @@ pub(super) async fn before_commit(lab: &Lab) -> Result<(), String> {
 
 impl State {
     /// Whether `request` makes output visible: it commits a transaction, or writes outside one.
-    fn publishes(&self, request: &Request) -> bool {
+    pub(super) fn publishes(&self, request: &Request) -> bool {
         match &request.call {
             Call::EndTransaction { transactional_id, commit: true } => {
                 self.observed.transactions.get(transactional_id).is_some_and(|it| it.has_output)
@@ -84,7 +87,7 @@ impl State {
         }
     }
 
-    fn published_by(&self, request: &Request) -> Vec<usize> {
+    pub(in crate::round) fn published_by(&self, request: &Request) -> Vec<usize> {
         let open = request.transaction().and_then(|id| self.observed.transactions.get(id));
         open.map_or_else(|| self.records_in(request.writes()), |open| open.records.clone())
     }

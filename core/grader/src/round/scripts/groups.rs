@@ -5,7 +5,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 
 use crate::{
-    report::{Event, EventKind, Lane, Place},
+    report::{Event, EventKind, Lane, Place, Violation},
     round::{
         programs::GRACE_MS,
         state::{State, seconds},
@@ -14,7 +14,6 @@ use crate::{
     },
 };
 
-const NO_POST: &str = "the program never posted the record that the fault waits for";
 const NO_SHARE: &str = "the group did not assign partitions to every instance";
 /// How long a stuck instance may keep its partitions, and the allowance for a busy machine.
 const TAKEOVER_MS: u64 = 10_000;
@@ -32,6 +31,43 @@ pub(super) async fn terminate(lab: &Lab) -> Result<(), String> {
     stop(lab, run).await;
     lab.feed_more().await?;
     lab.restart(run);
+    Ok(())
+}
+
+/// Sends SIGTERM during a POST in the middle of a batch, and starts the program again with more input.
+pub(super) async fn terminate_in_effect(lab: &Lab) -> Result<(), String> {
+    let Some((victim, post)) = lab.hold_a_post().await else { return Ok(()) };
+    let hold_ms = lab.state().round.hold_ms;
+    let text = format!("The POST of {} was still in progress at the signal.", lab.state().records[victim].name);
+    let fault = lab.state().fault(Lane::Endpoint, "Slow POST", text, vec![victim]);
+    let endpoint = lab.clone();
+    lab.spawn(async move {
+        endpoint.until(hold_ms, |state| state.has_exited(post.run)).await;
+        endpoint.state().endpoint.hold = None;
+    });
+    stop(lab, post.run).await;
+    if lab.get(|it| it.missing().any(|record| it.is_committed(record))) {
+        lab.state().note(fault, "With auto-commit, close() commits every record that a poll has returned.");
+    }
+    lab.feed_more().await?;
+    lab.restart(post.run);
+    Ok(())
+}
+
+/// Writes the input to a topic that has grown since the group last committed its offsets.
+pub(super) async fn new_partitions(lab: &Lab, number: usize) -> Result<(), String> {
+    let challenge = lab.state().challenge.clone();
+    lab.commit_beginning(challenge.group.as_deref().ok_or("the challenge has no group")?).await?;
+    let topic = &challenge.input.topic;
+    let before = challenge.input.partitions;
+    let after = lab.add_partitions(topic, 2).await?;
+    lab.state().challenge.input.partitions = after;
+    let mut records = lab.feed(number).await?;
+    let mut state = lab.state();
+    records.retain(|record| state.records[*record].places.iter().any(|at| at.partition >= before));
+    let text = format!("While the program was down, {topic} grew from {before} to {after} partitions.");
+    let fault = state.fault(Lane::Kafka, "Partitions added", text, records);
+    state.note(fault, "The group had committed offsets only for the old ones.");
     Ok(())
 }
 
@@ -53,7 +89,7 @@ async fn stop(lab: &Lab, run: usize) {
         };
         if let Some(summary) = summary {
             let violation = state.about_run(ViolationKind::NoLeave, summary, run);
-            state.violations.push(violation);
+            state.violations.push(Violation { is_time_limit: !has_exited, ..violation });
         }
     }
     lab.kill(run, None).await;
@@ -88,7 +124,7 @@ pub(super) async fn slow_endpoint(lab: &Lab) -> Result<(), String> {
 
 /// Holds the first POST of a record for a while, during which a later record of its key must not overtake it.
 pub(super) async fn slow_record(lab: &Lab) {
-    let Some((victim, _)) = hold_a_post(lab).await else { return };
+    let Some((victim, _)) = lab.hold_a_post().await else { return };
     let hold_ms = lab.state().round.hold_ms;
     let text = format!("The POST of {} took {}.", lab.state().records[victim].name, seconds(hold_ms));
     lab.state().fault(Lane::Endpoint, "Slow POST", text, vec![victim]);
@@ -96,17 +132,10 @@ pub(super) async fn slow_record(lab: &Lab) {
     lab.state().endpoint.hold = None;
 }
 
-/// Returns the record whose POST is now held, and the run that sent it.
-async fn hold_a_post(lab: &Lab) -> Option<(usize, usize)> {
-    let victim = lab.state().pick_victim();
-    lab.state().endpoint.hold = Some(Rc::new(move |post| post.records.contains(&victim)));
-    let find = |state: &mut State| state.endpoint.pending.iter().find(|post| state.is_held(post)).map(|post| post.run);
-    lab.trigger(NO_POST, find).await.map(|run| (victim, run))
-}
-
 /// Never responds to instance 1 again, and starts instance 2, which must take over.
 pub(super) async fn stuck_instance(lab: &Lab) -> Result<(), String> {
-    let Some((victim, run)) = hold_a_post(lab).await else { return Ok(()) };
+    let Some((victim, post)) = lab.hold_a_post().await else { return Ok(()) };
+    let run = post.run;
     lab.state().endpoint.hold = Some(Rc::new(move |post| post.run == run));
     let text = format!("The POST of {} never returned, so instance 1 was stuck.", lab.state().records[victim].name);
     let fault = lab.state().fault(Lane::Endpoint, "POST stuck", text, vec![victim]);

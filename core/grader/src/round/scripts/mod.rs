@@ -1,14 +1,19 @@
 //! The script of a round: sets up its topics and input, injects its fault, and waits for the program to finish.
 
 mod crashes;
+pub(super) mod failures;
 mod groups;
 pub(super) mod producers;
 mod schemas;
 mod tables;
 
+use std::rc::Rc;
+
 use bytes::Bytes;
 
 use super::{
+    endpoint::Post,
+    input::{POISON_KINDS, Writing},
     state::{Role, State, count, seconds},
     tasks::Lab,
 };
@@ -21,7 +26,7 @@ use crate::{
 /// How long a program may make no progress before it counts as stalled.
 pub(super) const STALL_MS: u64 = 20_000;
 /// How long the grader waits for records that the program has already committed or read past.
-const SKIPPED_MS: u64 = 4000;
+pub(super) const SKIPPED_MS: u64 = 4000;
 /// The longest time that a round waits for one thing.
 const MAX_WAIT_MS: u64 = 120_000;
 
@@ -46,12 +51,21 @@ pub(super) async fn run(lab: Lab) -> Result<(), String> {
         schemas::run(&lab, number).await?;
         return lab.finish(|_| false).await;
     }
-    write_input(&lab, number).await?;
+    if round.fault == Some(Fault::NewPartitions) {
+        groups::new_partitions(&lab, number).await?;
+    } else {
+        write_input(&lab, number).await?;
+    }
     if round.fault != Some(Fault::ScaleIn) {
         lab.start(1, Bytes::new());
     }
     match round.fault {
         Some(Fault::CrashInEffect) => crashes::in_effect(&lab).await?,
+        Some(Fault::CrashAfterEffect) => crashes::after_effect(&lab).await?,
+        Some(Fault::EndpointFails) => failures::endpoint(&lab).await?,
+        Some(Fault::DeadLetterFails) => failures::dead_letter(&lab).await?,
+        Some(Fault::TransactionFails) => failures::transaction(&lab).await?,
+        Some(Fault::TerminateInEffect) => groups::terminate_in_effect(&lab).await?,
         Some(Fault::CrashBeforeCommit) => crashes::before_commit(&lab).await?,
         Some(Fault::CrashInDeadLetter | Fault::CrashInTransaction) => crashes::before_publish(&lab).await?,
         Some(Fault::CrashAfterPublish) => crashes::after_publish(&lab).await?,
@@ -76,27 +90,27 @@ async fn write_input(lab: &Lab, number: usize) -> Result<(), String> {
     if aborted > 0 {
         lab.write(&std::mem::take(&mut records)).await?;
         let aborted = lab.state().generate(aborted, Role::Aborted);
-        lab.write_aborted(&aborted).await?;
+        lab.write_as(&aborted, Writing::Aborted).await?;
     }
-    match fault {
-        Some(Fault::Poison | Fault::CrashInDeadLetter) => {
-            records.extend(lab.state().generate(partitions, Role::Invalid))
-        }
-        Some(Fault::DuplicateInput) => records.extend_from_within(first - partitions..),
-        _ => {}
+    let mut special = Vec::new();
+    if fault.is_some_and(Fault::has_poison) {
+        special = lab.state().generate(POISON_KINDS, Role::Invalid);
+    } else if fault == Some(Fault::DuplicateInput) {
+        special = records[first - partitions..].to_vec();
+        // An upstream application that sends an order again does so later, so the copy has another timestamp.
+        lab.write(&std::mem::take(&mut records)).await?;
+        lab.sleep(10).await;
     }
+    records.extend(&special);
     records.extend(lab.state().generate(number - first, Role::Valid));
     lab.write(&records).await?;
+    let mut state = lab.state();
+    let names = state.names(&special);
     if fault == Some(Fault::DuplicateInput) {
-        let mut state = lab.state();
-        let repeated = records[first..first + partitions].to_vec();
-        let text = format!("An upstream producer wrote {} twice, at different offsets.", state.names(&repeated));
-        state.fault(Lane::Kafka, "Repeated input", text, repeated);
-    } else if let Some(Fault::Poison | Fault::CrashInDeadLetter) = fault {
-        let mut state = lab.state();
-        let invalid = records[first..first + partitions].to_vec();
-        let text = format!("The values of {} are not valid JSON.", state.names(&invalid));
-        state.fault(Lane::Kafka, "Malformed input", text, invalid);
+        let text = format!("An upstream producer wrote {names} twice, at different offsets.");
+        state.fault(Lane::Kafka, "Repeated input", text, special);
+    } else if !special.is_empty() {
+        state.fault(Lane::Kafka, "Malformed input", format!("The values of {names} are not valid JSON."), special);
     }
     Ok(())
 }
@@ -134,6 +148,17 @@ impl Lab {
         self.expect(|state| (state.missing().next().is_none() || is_decided(state)).then_some(())).await;
         self.until(400, |state| state.programs.is_broken).await;
         Ok(())
+    }
+
+    /// Holds the POSTs of a record in the middle of its partition, and returns that record and the first of them.
+    async fn hold_a_post(&self) -> Option<(usize, Post)> {
+        let victim = self.state().pick_victim();
+        self.hold_posts_of(victim).await.map(|post| (victim, post))
+    }
+
+    async fn hold_posts_of(&self, record: usize) -> Option<Post> {
+        self.state().endpoint.hold = Some(Rc::new(move |post| post.records.contains(&record)));
+        self.trigger("the program never posted the record that the fault waits for", |state| state.held_post()).await
     }
 
     /// Writes a few more records, so that a program which ended or stalled in the fault does not pass.

@@ -20,7 +20,6 @@ use crate::{
 const NO_PRODUCE: &str = "the program sent no Produce request";
 /// How long followers may take to catch up with a new partition.
 const REPLICATION_MS: u64 = 3000;
-const TOO_LARGE_BYTES: usize = 200_000;
 
 pub(super) async fn run(lab: &Lab, number: usize) -> Result<(), String> {
     let (fault, topic) = lab.get(|it| (it.round.fault, it.challenge.input.topic.clone()));
@@ -177,10 +176,12 @@ impl State {
     /// Makes one value too large for the topic, even if it is compressed.
     fn enlarge_one(&mut self) {
         let victim = self.pick_victim();
-        let value: bytes::Bytes = (0..TOO_LARGE_BYTES).map(|_| self.rng.alphanumeric() as u8).collect();
+        let limit = self.challenge.input.configs.get("max.message.bytes").and_then(|it| it.parse::<usize>().ok());
+        let size = 2 * limit.expect("a challenge with this fault limits the size of a batch");
+        let value: bytes::Bytes = (0..size).map(|_| self.rng.alphanumeric() as u8).collect();
         self.by_value.insert(value.clone(), victim);
         self.records[victim].value = Some(value);
-        let text = format!("The value of {} has {} kB.", self.records[victim].name, TOO_LARGE_BYTES / 1000);
+        let text = format!("The value of {} has {} kB.", self.records[victim].name, size / 1000);
         self.fault(Lane::Kafka, "Record too large", text, vec![victim]);
     }
 
@@ -211,6 +212,13 @@ impl State {
             ),
             Some(exit) if exit != Exit::Status(0) && !may_fail && is_complete => {
                 (ViolationKind::ExitStatus, format!("Every record is stored, but the program {}.", exit.describe()))
+            }
+            Some(exit) if exit != Exit::Status(0) && !may_fail && self.round.fault == Some(Fault::TooLarge) => {
+                let missing: Vec<usize> = self.missing().collect();
+                missing.iter().for_each(|record| self.records[*record].role = Role::Unjudged);
+                let names = self.names(&missing);
+                self.proof = Some(format!("Kafka did not store {names}, and the program {}.", exit.describe()));
+                return;
             }
             Some(_) => return,
         };

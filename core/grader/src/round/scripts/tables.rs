@@ -10,6 +10,7 @@ use crate::{
     report::Lane,
     round::{
         call::Call,
+        input::Writing,
         state::{Role, seconds},
         tasks::Lab,
         violation::ViolationKind,
@@ -18,16 +19,28 @@ use crate::{
 
 /// The number of batches in each partition.
 const WAVES: usize = 4;
+/// The number of records that compaction removes.
+const REPLACED: usize = 6;
+const UPDATE_MS: u64 = 400;
 
 pub(super) async fn run(lab: &Lab, number: usize) -> Result<(), String> {
     let (fault, hold_ms) = lab.get(|it| (it.round.fault, it.round.hold_ms));
+    if fault == Some(Fault::Compacted) {
+        write_compacted(lab).await?;
+    }
     for _ in 0..WAVES {
         lab.feed(number / WAVES).await?;
     }
     if fault == Some(Fault::Tombstones) {
         delete_keys(lab).await?;
     }
+    if fault == Some(Fault::Compacted) {
+        end_with_markers(lab).await?;
+    }
     let run = lab.start(1, Bytes::new());
+    if fault == Some(Fault::LiveUpdates) {
+        lab.spawn(keep_updating(lab.clone()));
+    }
     if fault == Some(Fault::SlowFetch) {
         slow_fetch(lab, hold_ms).await;
     }
@@ -39,6 +52,52 @@ pub(super) async fn run(lab: &Lab, number: usize) -> Result<(), String> {
         judge_table(lab, lab.start(1, Bytes::new())).await;
     }
     Ok(())
+}
+
+/// Writes old records, of which the log cleaner removes some as soon as newer records have rolled the segment.
+async fn write_compacted(lab: &Lab) -> Result<(), String> {
+    for number in [12, REPLACED] {
+        let records = lab.state().generate(number, Role::Valid);
+        lab.write_as(&records, Writing::Old).await?;
+    }
+    Ok(())
+}
+
+/// Waits for the log cleaner, and makes a transaction marker the last entry of each partition.
+async fn end_with_markers(lab: &Lab) -> Result<(), String> {
+    let topic = lab.state().challenge.input.topic.clone();
+    let remaining = lab.state().records.len() - REPLACED;
+    let is_compacted = async || {
+        lab.state().logs.clear();
+        let found = lab.read(std::slice::from_ref(&topic)).await?.len();
+        if found <= remaining { Ok(()) } else { Err("the log cleaner has not run".into()) }
+    };
+    lab.retry("compact the topic", is_compacted).await?;
+    let records = lab.state().generate(6, Role::Valid);
+    lab.write_as(&records, Writing::Committed).await?;
+    let text = format!("The log cleaner removed {REPLACED} old records, and each partition ends with a marker.");
+    let fault = lab.state().fault(Lane::Kafka, "Gaps and markers", text, Vec::new());
+    lab.state().note(fault, "Removed records and transaction markers have offsets, but a consumer never returns them.");
+    Ok(())
+}
+
+/// Keeps changing prices, so that the topic is never quiet.
+async fn keep_updating(lab: Lab) {
+    let text = format!("New prices kept arriving every {UPDATE_MS} ms.");
+    let fault = lab.state().fault(Lane::Kafka, "Live updates", text, Vec::new());
+    lab.state().note(fault, "A busy topic has no pause that would show that a consumer has caught up.");
+    let partitions = lab.state().challenge.input.partitions as usize;
+    loop {
+        // The partitions take turns, because librdkafka reports a partition's end only after a fetch that finds it empty.
+        let records = lab.state().generate(partitions, Role::Unjudged);
+        for record in records {
+            if let Err(why) = lab.write(&[record]).await {
+                lab.state().doubt = Some(format!("The round could not be completed: {why}."));
+                return;
+            }
+            lab.sleep(UPDATE_MS).await;
+        }
+    }
 }
 
 async fn delete_keys(lab: &Lab) -> Result<(), String> {

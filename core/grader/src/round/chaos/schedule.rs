@@ -1,0 +1,309 @@
+//! When the faults of `chaos` fire. The seed alone fixes their order: each waits for its own trigger, and is left out
+//! only if the program does not send that.
+
+use std::rc::Rc;
+
+use lab_common::random;
+use lab_protocol::wire::api::ApiKey;
+
+use super::{
+    Chaos,
+    faults::{self, ChaosFault, HOLD_MS, Held, Trigger},
+};
+use crate::{
+    Exit,
+    report::FiredFault,
+    round::{
+        scripts::STALL_MS,
+        state::{State, count, seconds},
+        tasks::Lab,
+    },
+};
+
+/// How long a fault waits for a trigger that the program may never send. Clients commit every 5 s by default.
+const PERHAPS_MS: u64 = 8000;
+/// How long it waits for one that a fed program has sent before. Kafka Streams commits every 30 s by default.
+const AGAIN_MS: u64 = 35_000;
+/// How long a program must have been at work before it counts as one that neither produces nor posts.
+const AT_WORK_MS: u64 = 1000;
+/// How long input keeps coming after the last fault, so that a later commit can pass what that fault hit.
+const TAIL_MS: u64 = 1000;
+
+/// The faults of a run.
+#[derive(Clone, Debug, Default)]
+pub enum Schedule {
+    /// Every fault that applies to the program, in the seed's order, again and again for the run's duration.
+    #[default]
+    All,
+    /// Likewise, but only these, each of which must fire.
+    Only(Vec<ChaosFault>),
+    /// Exactly these, in this order.
+    Sequence(Vec<ChaosFault>),
+}
+
+/// Whether the program sends a trigger.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outlook {
+    Never,
+    Perhaps,
+    Seen,
+}
+
+/// Returns each kind of fault once. Those that find the most come first, because a program may exit soon.
+fn cycle(rng: &mut fastrand::Rng) -> Vec<ChaosFault> {
+    use ChaosFault::*;
+    let mut groups = [
+        vec![LostResponse, LeaderCrash],
+        vec![FailedSend, FailedPost, FailedTransaction, CrashBeforeOutput, CrashBeforeCommit, CrashAfterCommit],
+        vec![RetriableError, Delay, Restart, Pause],
+        vec![NewPartitions],
+    ];
+    for group in &mut groups {
+        random::shuffle(rng, group);
+    }
+    groups.concat()
+}
+
+struct Injector<'a> {
+    lab: &'a Lab,
+    chaos: &'a Chaos,
+    /// When the program first produced, posted or committed.
+    at_work_since: Option<u64>,
+    /// The triggers that were waited for in vain.
+    missed: Vec<Trigger>,
+    /// The time that the program took to recover from each fault.
+    recoveries: Vec<(u64, &'static str)>,
+    /// When the duration ends. The time that the program takes to start does not count.
+    end: u64,
+    has_stalled: bool,
+}
+
+pub(super) async fn inject(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
+    let end = lab.now() + chaos.duration_ms;
+    let mut injector = Injector {
+        lab,
+        chaos,
+        at_work_since: None,
+        missed: Vec::new(),
+        recoveries: Vec::new(),
+        end,
+        has_stalled: false,
+    };
+    match &chaos.schedule {
+        Schedule::Sequence(faults) => injector.sequence(faults).await?,
+        Schedule::All | Schedule::Only(_) => injector.cycles().await?,
+    }
+    lab.until(TAIL_MS, |state| state.is_pointless()).await;
+    injector.report();
+    Ok(())
+}
+
+impl Injector<'_> {
+    fn is_over(&self) -> bool {
+        self.has_stalled || self.lab.state().is_pointless()
+    }
+
+    async fn sequence(&mut self, faults: &[ChaosFault]) -> Result<(), String> {
+        if faults.is_empty() {
+            self.await_trigger(Trigger::Nothing, u64::MAX).await;
+        }
+        for &fault in faults {
+            if self.is_over() || !self.fire(fault, u64::MAX).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// The first cycle is always finished, so that a busy machine tests no less than an idle one.
+    async fn cycles(&mut self) -> Result<(), String> {
+        let mut is_first = true;
+        while (is_first || self.lab.now() < self.end) && !self.is_over() {
+            let faults = cycle(&mut self.lab.state().rng);
+            let fired_before = self.lab.state().faults.len();
+            for fault in faults {
+                // Drawn for every fault, so that one which is left out does not change the later cycles.
+                let pause_ms = self.lab.state().rng.u64(100..600);
+                let deadline = if is_first { u64::MAX } else { self.end };
+                let is_due = self.lab.now() < deadline && !self.is_over() && self.is_selected(fault, is_first);
+                if is_due && self.fire(fault, deadline).await? {
+                    self.lab.until(pause_ms, |state| state.is_pointless()).await;
+                }
+            }
+            if self.lab.state().faults.len() == fired_before {
+                // The program may begin to send a trigger later.
+                self.missed.clear();
+                let rest_ms = self.end.saturating_sub(self.lab.now());
+                self.lab.until(rest_ms.min(AT_WORK_MS), |state| state.is_pointless()).await;
+            }
+            is_first = false;
+        }
+        Ok(())
+    }
+
+    fn is_selected(&self, fault: ChaosFault, is_first_cycle: bool) -> bool {
+        match &self.chaos.schedule {
+            Schedule::Only(faults) | Schedule::Sequence(faults) => faults.contains(&fault),
+            Schedule::All if fault.lacks(self.chaos).is_some() => false,
+            Schedule::All if fault == ChaosFault::NewPartitions => is_first_cycle && self.lab.state().may_grow(),
+            Schedule::All => true,
+        }
+    }
+
+    /// Waits for the fault's trigger, at the latest until `deadline`, and injects it. Returns whether it fired.
+    async fn fire(&mut self, fault: ChaosFault, deadline: u64) -> Result<bool, String> {
+        for &trigger in fault.triggers() {
+            // A request that the broker rejects by itself is no use to some faults, so the next one is taken.
+            while let Some(held) = self.await_trigger(trigger, deadline).await {
+                let began = self.lab.now();
+                let records = held.records(&self.lab.state());
+                let has_fired = faults::perform(self.lab, self.chaos, fault, &held).await?;
+                self.lab.state().release_all();
+                if has_fired {
+                    if self.lab.state().faults.is_empty() {
+                        self.end = began + self.chaos.duration_ms;
+                    }
+                    self.lab.state().faults.push(FiredFault { name: fault.name().into(), at_ms: began });
+                    self.await_recovery(fault, &held, &records, began).await;
+                    return Ok(true);
+                }
+                if self.lab.now() > self.end + STALL_MS {
+                    break;
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    fn outlook(&mut self, state: &mut State, trigger: Trigger) -> Outlook {
+        let has_produced = state.frames().sends.seen > 0;
+        let has_posted = state.endpoint.most_pending > 0;
+        let has_committed =
+            state.succeeded_at(ApiKey::OffsetCommit).max(state.succeeded_at(ApiKey::TxnOffsetCommit)) > 0;
+        if has_produced || has_posted || has_committed {
+            self.at_work_since.get_or_insert(state.now);
+        }
+        // A fed program shows what it does with its first records.
+        let is_known = self.chaos.feeds() && self.at_work_since.is_some_and(|at| state.is_past(at + AT_WORK_MS));
+        let has_outputs = !self.chaos.outputs.is_empty();
+        let (is_seen, is_possible) = match trigger {
+            Trigger::Produce => (has_produced, !is_known || has_outputs),
+            Trigger::ProduceOrCommit => (has_produced || has_committed, true),
+            Trigger::Output => {
+                (state.frames().topics_written.iter().any(|it| self.chaos.outputs.contains(it)), has_outputs)
+            }
+            Trigger::Post => (has_posted, !is_known),
+            Trigger::Commit => (has_committed && !state.records.is_empty(), self.chaos.input.is_some()),
+            Trigger::CommitInTransaction => {
+                (state.succeeded_at(ApiKey::TxnOffsetCommit) > 0, !is_known || !state.observed.transactions.is_empty())
+            }
+            Trigger::Nothing => (true, true),
+        };
+        match (is_seen, is_possible && !self.missed.contains(&trigger)) {
+            (true, _) => Outlook::Seen,
+            (false, true) => Outlook::Perhaps,
+            (false, false) => Outlook::Never,
+        }
+    }
+
+    /// Holds the next request or POST that is a `trigger`. Returns `None` if none comes.
+    async fn await_trigger(&mut self, trigger: Trigger, deadline: u64) -> Option<Held> {
+        let lab = self.lab;
+        let outputs = self.chaos.outputs.clone();
+        lab.state().hold(move |state, request| trigger.selects(state, request, &outputs));
+        if trigger == Trigger::Post {
+            lab.state().endpoint.hold = Some(Rc::new(|post| !post.records.is_empty()));
+        }
+        let began = lab.now();
+        let held = lab.wait(|state| {
+            let outlook = self.outlook(state, trigger);
+            let request = state.held().map(|request| Held::Request(Box::new(request)));
+            let held = request.or_else(|| state.held_post().map(Held::Post));
+            let limit = match (outlook, self.at_work_since) {
+                _ if held.is_some() => return Some(held),
+                (Outlook::Never, _) => began,
+                (_, Some(at)) if trigger == Trigger::Nothing => at + AT_WORK_MS,
+                // It has not begun its work, unless it has been reading for a while.
+                (_, None) => state.frames().first_fetched_at.unwrap_or(self.end).max(began) + PERHAPS_MS,
+                (Outlook::Seen, _) if self.chaos.feeds() => began + AGAIN_MS,
+                (Outlook::Seen | Outlook::Perhaps, Some(at)) => began.max(at) + PERHAPS_MS,
+            };
+            let limit = if state.is_starting() && outlook != Outlook::Never { deadline } else { limit.min(deadline) };
+            let is_over = state.is_pointless() || (limit < u64::MAX && state.is_past(limit));
+            is_over.then_some(None)
+        });
+        let held = held.await;
+        let mut state = lab.state();
+        if held.is_none() {
+            state.release_all();
+            if trigger == Trigger::Nothing {
+                return (!state.is_pointless() && state.now < deadline).then_some(Held::Nothing);
+            }
+            self.missed.push(trigger);
+            self.has_stalled |= self.chaos.feeds() && state.now >= began.max(state.last_progress()) + STALL_MS;
+        }
+        held
+    }
+
+    /// Waits until the program works again, and has dealt with `records`. A kill before that would hide a loss, by making
+    /// the program read them again.
+    async fn await_recovery(&mut self, fault: ChaosFault, held: &Held, records: &[usize], began: u64) {
+        let lab = self.lab;
+        let over = lab.now().max(began + 1);
+        let has_recovered = |state: &mut State| match held {
+            Held::Request(request) if request.acks() != Some(0) => state.succeeded_at(request.head.api_key) >= over,
+            _ => state.frames().worked_at >= over,
+        };
+        let limit_ms = if self.chaos.feeds() { STALL_MS } else { PERHAPS_MS };
+        lab.until(limit_ms, |state| state.is_pointless() || has_recovered(state)).await;
+        if has_recovered(&mut lab.state()) {
+            self.recoveries.push((lab.now() - began, fault.name()));
+        }
+        lab.until(HOLD_MS, |state| state.is_pointless() || records.iter().all(|it| state.is_finished(*it))).await;
+    }
+
+    /// Notes what fired, and makes the run inconclusive if that was too little.
+    fn report(&self) {
+        let mut state = self.lab.state();
+        let fired: Vec<String> = state.faults.iter().map(|fault| fault.name.clone()).collect();
+        let runs = state.programs.runs.iter().filter(|run| !run.is_killed && !run.is_stopping);
+        let exits = runs.filter(|run| run.exit.is_some_and(|it| it != Exit::Status(0))).count();
+        if exits > 0 {
+            state.notes.push(format!("The program failed {}, and was restarted.", count(exits, "time")));
+        }
+        let list = if fired.is_empty() { String::new() } else { format!(": {}", fired.join(", ")) };
+        state.notes.push(format!("{} fired{list}.", count(fired.len(), "fault")));
+        if let Some((ms, name)) = self.recoveries.iter().max() {
+            let seen = count(self.recoveries.len(), "fault");
+            let time = seconds(*ms);
+            state
+                .notes
+                .push(format!("The program was seen to recover from {seen}, at the latest {time} after {name}."));
+        }
+        let unsent = |fault: &ChaosFault| format!("the program did not send what triggers {}", fault.name());
+        state.unfired = match &self.chaos.schedule {
+            Schedule::Sequence(faults) => faults.get(fired.len()).map(unsent),
+            Schedule::Only(faults) => {
+                faults.iter().find(|fault| !fired.iter().any(|it| it == fault.name())).map(unsent)
+            }
+            Schedule::All if fired.is_empty() => Some("the program neither produced nor committed an offset".into()),
+            Schedule::All if self.has_stalled => Some("the program stopped working for a while".into()),
+            Schedule::All => None,
+        };
+    }
+}
+
+impl State {
+    fn succeeded_at(&self, api: ApiKey) -> u64 {
+        self.observed.succeeded_at.get(&api).copied().unwrap_or_default()
+    }
+
+    /// Whether the program should cope with a new input partition. One that assigns its partitions itself need not, and
+    /// neither does a stream processor, whose state is divided by the number of partitions.
+    fn may_grow(&self) -> bool {
+        let is_member = self.programs.runs.iter().any(|run| !run.partitions.is_empty());
+        let has_state =
+            self.observed.topics.0.values().any(|it| it.contains("changelog") || it.contains("repartition"));
+        is_member && !has_state
+    }
+}

@@ -1,0 +1,66 @@
+//! What the program printed, with the time of each line, so that a verdict can show the lines around a violation.
+
+use std::collections::VecDeque;
+
+use super::state::seconds;
+
+/// The number of lines that are kept, and the length at which a line is cut.
+const MAX_LINES: usize = 50_000;
+const MAX_LINE_BYTES: usize = 2000;
+const MAX_KEPT_BYTES: usize = 16 << 20;
+/// The number of lines in a report.
+const REPORTED_LINES: usize = 40;
+/// The number of those that precede the moment in question.
+const LINES_BEFORE: usize = 3;
+
+#[derive(Default)]
+pub(super) struct Printed {
+    lines: VecDeque<Line>,
+    kept_bytes: usize,
+    has_dropped: bool,
+}
+
+struct Line {
+    at_ms: u64,
+    run: usize,
+    bytes: Vec<u8>,
+    is_complete: bool,
+}
+
+impl Printed {
+    pub fn push(&mut self, at_ms: u64, run: usize, text: &[u8]) {
+        for piece in text.split_inclusive(|byte| *byte == b'\n') {
+            if self.lines.back().is_none_or(|line| line.is_complete || line.run != run) {
+                self.lines.push_back(Line { at_ms, run, bytes: Vec::new(), is_complete: false });
+            }
+            let line = self.lines.back_mut().expect("added above");
+            let content = piece.strip_suffix(b"\n");
+            line.is_complete = content.is_some();
+            let content = content.unwrap_or(piece);
+            let kept = content.len().min(MAX_LINE_BYTES - line.bytes.len());
+            line.bytes.extend_from_slice(&content[..kept]);
+            self.kept_bytes += kept;
+        }
+        while self.lines.len() > MAX_LINES || self.kept_bytes > MAX_KEPT_BYTES {
+            self.kept_bytes -= self.lines.pop_front().map_or(0, |line| line.bytes.len());
+            self.has_dropped = true;
+        }
+    }
+
+    pub fn last_lines(&self) -> String {
+        let first = self.lines.len().saturating_sub(REPORTED_LINES);
+        let lines: Vec<_> = self.lines.range(first..).map(|line| String::from_utf8_lossy(&line.bytes)).collect();
+        lines.join("\n").trim_end().into()
+    }
+
+    /// Returns the lines from just before `at_ms` on, each after its time. It is empty if they are no longer kept.
+    pub fn around(&self, at_ms: u64) -> String {
+        let before = self.lines.partition_point(|line| line.at_ms < at_ms);
+        if before == 0 && self.has_dropped {
+            return String::new();
+        }
+        let lines = self.lines.range(before.saturating_sub(LINES_BEFORE)..).take(REPORTED_LINES);
+        let show = |line: &Line| format!("{:>7}  {}", seconds(line.at_ms), String::from_utf8_lossy(&line.bytes));
+        lines.map(show).collect::<Vec<_>>().join("\n")
+    }
+}
