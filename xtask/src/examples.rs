@@ -34,7 +34,10 @@ pub const CHECKS: [(&str, &[&str], Check); 6] = [
         let operations = operations.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
         Ok(cmd!(sh, "shellcheck .ci/run {scripts...} {operations...}").quiet().run()?)
     }),
-    ("the workflow lint", &["actionlint"], |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
+    ("the workflow lint", &["actionlint"], |sh, _| {
+        let workflows = sh.read_dir(".github/workflows")?;
+        Ok(cmd!(sh, "actionlint {workflows...} examples/postgres-sink/chaos.yml").quiet().run()?)
+    }),
 ];
 
 fn javascript(sh: &Shell, _: &Path) -> Result<()> {

@@ -1,6 +1,6 @@
 //! `cargo xtask lint [LANGUAGE]...`: lints the challenges' starters and test programs, the fault examples and `web/js`.
 //!
-//! The linters' settings and pinned versions are in `xtask/lint`. Types are checked in the starters, which are shipped.
+//! The linters' settings and pinned versions are in `xtask/lint`. Types are checked in what is shipped.
 
 use std::{
     collections::BTreeSet,
@@ -11,16 +11,18 @@ use anyhow::{Result, bail, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use crate::{
-    challenges::{QUICK_JVM, client_jars, go_module, own_jars},
+    challenges::{QUICK_JVM, client_jars, go_module, own_jars, postgres_python},
     peers::install,
     tidy,
     tools::{self, print_status},
 };
 
 const STARTERS: &str = "lessons/challenges";
+const POSTGRES_EXAMPLE: &str = "examples/postgres-sink";
 /// The files and directories that are linted.
-const LINTED: [&str; 6] = [
+const LINTED: [&str; 7] = [
     STARTERS,
+    POSTGRES_EXAMPLE,
     "xtask/peers/registry",
     "xtask/challenges",
     "xtask/lint",
@@ -83,7 +85,8 @@ fn python(sh: &Shell) -> Result<()> {
         let mypy = nice(sh, &python).args(["-m", "mypy", "--config-file", "xtask/lint/mypy.ini"]);
         mypy.arg("--python-executable").arg(&libraries).arg(starter).run()?;
     }
-    Ok(())
+    let mypy = nice(sh, &python).args(["-m", "mypy", "--config-file", "xtask/lint/mypy.ini"]);
+    Ok(mypy.arg("--python-executable").arg(postgres_python()?).arg(POSTGRES_EXAMPLE).run()?)
 }
 
 fn javascript(sh: &Shell) -> Result<()> {

@@ -95,6 +95,13 @@ pub fn ensure_prometheus(sh: &Shell) -> Result<()> {
     if which("prometheus").and(which("promtool")).is_some() { Ok(()) } else { apt_install(sh, &["prometheus"]) }
 }
 
+/// Installs PostgreSQL if it is missing. Only the trials of `kafka-lab chaos` need it.
+pub fn ensure_postgres(sh: &Shell) -> Result<()> {
+    let has_server =
+        sh.read_dir("/usr/lib/postgresql").is_ok_and(|all| all.iter().any(|it| it.join("bin/initdb").exists()));
+    if has_server && which("pg_virtualenv").is_some() { Ok(()) } else { apt_install(sh, &["postgresql"]) }
+}
+
 fn apt_install(sh: &Shell, packages: &[&str]) -> Result<()> {
     let is_root = cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0");
     ensure!(is_root && which("apt-get").is_some(), "on Debian, run `sudo apt-get install {}`", packages.join(" "));

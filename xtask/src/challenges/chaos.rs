@@ -1,8 +1,8 @@
 //! Builds the example applications, and prepares the runs of `kafka-lab chaos` in `xtask/challenges/chaos/trials.toml`.
 
-use std::{collections::BTreeSet, fs};
+use std::{collections::BTreeSet, fs, path::PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use xshell::cmd;
 
@@ -11,7 +11,15 @@ use super::{
     grade::Job,
     programs::Expected,
 };
-use crate::tools::{self, print_status};
+use crate::{
+    peers::install,
+    tools::{self, print_status},
+};
+
+/// The name for the small programs in `xtask/challenges/chaos`.
+const SCRIPTS: &str = "scripts";
+/// The example whose trials need a database.
+const POSTGRES: &str = "postgres-sink";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -23,12 +31,14 @@ struct Trials {
 #[serde(deny_unknown_fields)]
 pub(super) struct Trial {
     name: String,
-    /// The directory in `examples`.
+    /// The directory in `examples`, or [`SCRIPTS`].
     example: String,
     /// The options of `kafka-lab chaos`.
     options: String,
     /// The main class and its arguments.
-    main: String,
+    main: Option<String>,
+    /// Or else, the Python script and its arguments.
+    python: Option<String>,
     /// The kind of violation that the planted fault must cause.
     finds: Option<String>,
 }
@@ -47,21 +57,46 @@ pub(super) fn trials(filters: &[String]) -> Result<Vec<Trial>> {
 pub(super) fn jobs(trials: Vec<Trial>) -> Result<Vec<Job>> {
     let sh = tools::shell()?;
     sh.set_var("MAVEN_OPTS", QUICK_JVM.join(" "));
-    for example in trials.iter().map(|trial| &trial.example).collect::<BTreeSet<_>>() {
+    let in_java = trials.iter().filter(|trial| trial.main.is_some());
+    for example in in_java.map(|trial| &trial.example).collect::<BTreeSet<_>>() {
         print_status(&format!("building examples/{example}"));
         cmd!(sh, "mvn -q -B -f examples/{example} compile dependency:copy-dependencies").quiet().run()?;
     }
-    let job = |Trial { name, example, options, main, finds }| {
-        let java =
-            ["java"].into_iter().chain(QUICK_JVM).chain([QUIET_LOG, "-cp", "target/classes:target/dependency/*"]);
-        Job {
-            program: name,
-            expected: finds.map_or(Expected::Passes, |kind| Expected::Fails { round: "chaos".into(), kind }),
-            grader: ["chaos"].into_iter().chain(options.split_whitespace()).map(String::from).collect(),
-            command: java.chain(main.split_whitespace()).map(String::from).collect(),
-            directory: crate::root().join("examples").join(&example),
-            challenge: example,
+    trials.into_iter().map(job).collect()
+}
+
+/// Installs the libraries of the PostgreSQL example if necessary, and returns the interpreter that has them.
+pub(crate) fn postgres_python() -> Result<PathBuf> {
+    let requirements = crate::root().join("examples").join(POSTGRES).join("requirements.txt");
+    install::virtual_environment("the PostgreSQL example", "postgres-sink-venv", &requirements)
+}
+
+fn job(trial: Trial) -> Result<Job> {
+    let Trial { name, example, options, main, python, finds } = trial;
+    let (mut command, arguments): (Vec<String>, _) = match (main, python) {
+        (Some(main), None) => {
+            let class_path = [QUIET_LOG, "-cp", "target/classes:target/dependency/*"];
+            (["java"].into_iter().chain(QUICK_JVM).chain(class_path).map(String::from).collect(), main)
         }
+        (None, Some(script)) => {
+            let python = if example == POSTGRES { postgres_python()? } else { install::python_environment()? };
+            (vec![python.display().to_string()], script)
+        }
+        _ => bail!("the trial {name} needs either `main` or `python`"),
     };
-    Ok(trials.into_iter().map(job).collect())
+    command.extend(arguments.split_whitespace().map(String::from));
+    let options = shlex::split(&options).with_context(|| format!("the options of {name} have an open quote"))?;
+    let directory = if example == SCRIPTS { "xtask/challenges/chaos".into() } else { format!("examples/{example}") };
+    if example == POSTGRES {
+        tools::ensure_postgres(&tools::shell()?)?;
+    }
+    Ok(Job {
+        program: name,
+        expected: finds.map_or(Expected::Passes, |kind| Expected::Fails { round: "chaos".into(), kind }),
+        needs_postgres: example == POSTGRES,
+        grader: ["chaos".into(), "--no-shrink".into()].into_iter().chain(options).collect(),
+        command,
+        directory: crate::root().join(directory),
+        challenge: example,
+    })
 }

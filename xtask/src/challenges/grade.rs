@@ -3,6 +3,7 @@
 use std::{
     fs::{self, File},
     io::Write,
+    net::TcpListener,
     ops::Range,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
@@ -31,6 +32,7 @@ pub(super) struct Job {
     pub challenge: String,
     pub program: String,
     pub expected: Expected,
+    pub needs_postgres: bool,
     /// The arguments of `kafka-lab` that select the grader.
     pub grader: Vec<String>,
     pub command: Vec<String>,
@@ -41,7 +43,7 @@ impl Job {
     pub(super) fn challenge(program: Program, command: Vec<String>, directory: PathBuf) -> Self {
         let Program { challenge, name, expected, .. } = program;
         let grader = vec!["challenge".into(), "run".into(), challenge.clone()];
-        Self { challenge, program: name, expected, grader, command, directory }
+        Self { challenge, program: name, expected, needs_postgres: false, grader, command, directory }
     }
 
     pub(super) fn name(&self) -> String {
@@ -157,6 +159,12 @@ impl<'a> Campaign<'a> {
         let file = |ending: &str| self.directory.join(format!("{}-{}-{seed}.{ending}", job.challenge, job.program));
         let (report_file, stdout, stderr) = (file("json"), file("out"), file("err"));
         let mut command = Command::new(&self.binary);
+        if job.needs_postgres {
+            // It runs its command beside a temporary server, which the PG* variables name.
+            command = Command::new("pg_virtualenv");
+            let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
+            command.env("PGPORT", port.to_string()).arg("-t").arg(&self.binary);
+        }
         command.args(&job.grader).args(["--json", "--seed", &seed.to_string(), "--report"]).arg(&report_file);
         let is_quick = self.options.is_quick || self.options.is_sample;
         let only_round = match &job.expected {
@@ -170,7 +178,8 @@ impl<'a> Campaign<'a> {
         let exit_code = wait(command.spawn().with_context(|| format!("starting {}", self.binary.display()))?)?;
         let seconds = started.elapsed().as_secs_f64();
 
-        let report = last_line(&stdout).and_then(|line| serde_json::from_str::<Report>(&line).ok());
+        // pg_virtualenv prints lines of its own.
+        let report = fs::read_to_string(&stdout)?.lines().find_map(|line| serde_json::from_str::<Report>(line).ok());
         let is_expected = report.as_ref().is_some_and(|report| report.meets(&job.expected, exit_code));
         let seen = match report {
             Some(report) => report.describe(),

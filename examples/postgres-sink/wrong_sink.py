@@ -1,0 +1,31 @@
+"""Wrong: it commits the offset before it inserts the order, so a crash between the two loses the order."""
+
+import json
+import os
+
+import psycopg
+from confluent_kafka import Consumer
+
+database = psycopg.connect(autocommit=True)  # The PG* variables name the server.
+with database.transaction():
+    # Two instances that start together must not both create the table.
+    database.execute("SELECT pg_advisory_xact_lock(1)")
+    database.execute("CREATE TABLE IF NOT EXISTS orders (id text PRIMARY KEY, cents integer NOT NULL)")
+
+consumer = Consumer(
+    {
+        "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+        "group.id": "order-sink",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+    }
+)
+consumer.subscribe(["orders"])
+
+while True:
+    record = consumer.poll(1.0)
+    if record is None or record.error():
+        continue
+    order = json.loads(record.value() or b"")
+    consumer.commit(message=record, asynchronous=False)
+    database.execute("INSERT INTO orders VALUES (%s, %s) ON CONFLICT DO NOTHING", (order["id"], order["cents"]))
