@@ -77,6 +77,9 @@ pub enum FromProgram {
         request: u64,
         url: String,
         body: String,
+        /// The exact bytes of a body that is not UTF-8.
+        #[serde(default)]
+        body_base64: Option<String>,
         idempotency_key: Option<String>,
     },
     Print {
@@ -308,7 +311,9 @@ impl Simulation {
                     self.inputs.push_back(Input::Disconnected { conn });
                 }
             }
-            FromProgram::Post { request, url, body, idempotency_key } if url.starts_with(EFFECT_URL) => {
+            FromProgram::Post { request, url, body, body_base64, idempotency_key } if url.starts_with(EFFECT_URL) => {
+                let exact = body_base64.and_then(|text| STANDARD.decode(text).ok());
+                let body = exact.unwrap_or_else(|| body.into_bytes());
                 self.sent_frames += 1;
                 self.sent_bytes += body.len();
                 self.inputs.push_back(Input::Post {
