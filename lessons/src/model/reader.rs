@@ -102,7 +102,7 @@ impl<'a> Reader<'a> {
                 self.check_placeholders(source, about, &names);
             }
             let done = step.done.as_ref().filter(|_| kind != StepKind::Explain || !is_directed);
-            let done = done.and_then(|done| self.expr(source, done, &fact_names));
+            let done = done.and_then(|done| self.done(done, &fact_names, if is_directed { &names } else { &[] }));
             let show = self.regions(&step.show);
             let offer = step.offer.into_iter().map(Spanned::into_inner).collect();
             let about = step.about.map(Spanned::into_inner);
@@ -246,6 +246,16 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Parses a step's completion condition, which may use `facts` but none of the other `names`.
+    fn done(&mut self, text: &Text, facts: &[String], names: &[String]) -> Option<Expr> {
+        let expr = self.expr(self.lesson, text, facts)?;
+        if misreads(&expr, text, facts.iter().chain(names)) {
+            let cure = "write out its expression, or put the word in quotation marks";
+            self.report(self.lesson, text, "`done` cannot use a [live] value", cure);
+        }
+        Some(expr)
+    }
+
     /// Parses a lesson's variable definitions, the TOML table `raw`, into (name, expression) pairs. They are sorted so
     /// that each expression uses only earlier variables or those in `known`. An invalid definition is omitted, and
     /// reported as a problem in `source`.
@@ -256,6 +266,7 @@ impl<'a> Reader<'a> {
         known: &[String],
     ) -> Vec<(String, Expr)> {
         let mut known = known.to_vec();
+        let all: Vec<String> = known.iter().chain(raw.keys()).cloned().collect();
         let mut waiting: Vec<(&String, &Text)> = raw.iter().collect();
         let mut defined = Vec::new();
         loop {
@@ -263,6 +274,9 @@ impl<'a> Reader<'a> {
             waiting.retain(|(name, text)| {
                 let names: Vec<&str> = known.iter().map(String::as_str).collect();
                 let Ok(expr) = Expr::parse(text.get_ref(), &names) else { return true };
+                if misreads(&expr, text, all.iter().filter(|other| other != name || known.contains(other))) {
+                    return true;
+                }
                 known.push((*name).clone());
                 defined.push(((*name).clone(), expr));
                 false
@@ -272,7 +286,10 @@ impl<'a> Reader<'a> {
             }
         }
         for (_, text) in waiting {
-            self.expr(source, text, &known);
+            if self.expr(source, text, &known).is_some() {
+                let problem = "a word in this pattern names a value that is invalid, or that depends on this one";
+                self.report(source, text, problem, "fix that value, or put the word in quotation marks");
+            }
         }
         defined
     }
@@ -320,6 +337,13 @@ impl<'a> Reader<'a> {
         }
         raw.iter().map(|region| region.get_ref().clone()).collect()
     }
+}
+
+/// Whether `expr`, which was parsed from `text`, takes one of the variables `names` for a plain word. In an event
+/// pattern, a name that the parser does not know is such a word and not an error, so the pattern would never match.
+fn misreads<'n>(expr: &Expr, text: &Text, names: impl Iterator<Item = &'n String>) -> bool {
+    let names: Vec<&str> = names.map(String::as_str).collect();
+    Expr::parse(text.get_ref(), &names).is_ok_and(|with_names| with_names != *expr)
 }
 
 /// Returns the script command `text` with each `{placeholder}` replaced by `1`, so that the command's syntax can be
