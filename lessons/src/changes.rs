@@ -156,3 +156,36 @@ fn part(event: &Event, view: &ClusterView) -> String {
         _ => format!("broker:{}", event.node),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use lab_sim::sim::{Scenario, World, read_action};
+
+    use super::*;
+
+    /// Performs `action`, if any, in a cluster with steady traffic. Returns the changes of the next two seconds.
+    fn changes_after(action: Option<&str>) -> (Changes, ClusterView) {
+        let mut world = World::new(Scenario::parse("one-broker").expect("a scenario"), 1);
+        world.run_until(Time::from_ms(15_000));
+        let mut changes = Changes::since(world.now(), None);
+        let seen = world.events().len();
+        if let Some(action) = action {
+            world.act(&read_action(action).expect("an action")).expect("it is possible");
+        }
+        world.run_for(2000);
+        changes.observe(world.events_since(seen));
+        (changes, world.view())
+    }
+
+    #[test]
+    fn a_reply_names_only_what_the_move_caused() {
+        let has_producer = |changes: &[Change]| changes.iter().any(|change| change.part == "producer");
+        let (changes, view) = changes_after(None);
+        assert!(has_producer(&changes.effects(&view, 9, true)), "a move that sends records causes acknowledgements");
+        assert_eq!(changes.effects(&view, 9, false), [], "any other move does not");
+
+        let (changes, view) = changes_after(Some("kill 1101"));
+        let effects = changes.effects(&view, 9, false);
+        assert!(effects.iter().any(|change| change.part == "consumer:A") && !has_producer(&effects), "{effects:?}");
+    }
+}

@@ -149,3 +149,25 @@ impl<'a> Rehearsal<'a> {
             && self.progress.passed
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use lab_sim::sim::Scenario;
+
+    use super::*;
+
+    #[test]
+    fn a_reply_prefers_the_clause_that_can_no_longer_hold() {
+        let lesson = crate::lesson("unclean-election").expect("a lesson");
+        let mut world = World::new(Scenario::parse(&lesson.scenario).expect("a scenario"), lesson.seed);
+        world.run_until(lesson.begins_at);
+        let mut run = Rehearsal::new(&lesson, &Progress::begin(&lesson, &world.view()), &world);
+        let unmet_before = run.progress.unmet_clauses(&lesson);
+        assert!(run.run("pause {leader}") && run.run("wait 2s"));
+
+        let first = run.progress.unmet(&lesson).expect("a false clause");
+        assert!(first.contains("has not been paused"), "the followers still could be: {first}");
+        let obstacle = run.progress.obstacle(&lesson, &run.world, &unmet_before).expect("an obstacle");
+        assert!(obstacle.contains("The leader must keep running"), "{obstacle}");
+    }
+}

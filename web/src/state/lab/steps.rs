@@ -170,8 +170,7 @@ impl Course {
         }
     }
 
-    /// Returns the step's offers as (index, label), except those that use a variable without a value. They are shuffled,
-    /// so that a position does not reveal the solution, and a step always has the same order.
+    /// Returns the step's offers as (index, label), except those that use a variable without a value. They are shuffled.
     fn offers(&self, variables: &Variables) -> Vec<(usize, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
@@ -181,11 +180,7 @@ impl Course {
             .zip(&step.offer);
         let known = offers.enumerate().filter(|(_, (label, lines))| variables.knows(label) && variables.knows(lines));
         let mut shuffled: Vec<_> = known.map(|(index, (label, _))| (index, variables.fill(label))).collect();
-        shuffled.sort_unstable_by_key(|(index, _)| {
-            let mut hasher = DefaultHasher::new();
-            (&self.lesson.name, &step.name, index).hash(&mut hasher);
-            hasher.finish()
-        });
+        shuffle(&mut shuffled, &self.lesson.name, &step.name);
         shuffled
     }
 
@@ -286,5 +281,36 @@ impl Course {
         self.stepper.reset(step);
         self.stepper.has_started = self.moves.has_any_in(step);
         Ok(())
+    }
+}
+
+/// Shuffles the `offers` of a step, so that a position does not reveal the solution. A step always has the same order.
+fn shuffle(offers: &mut [(usize, String)], lesson: &str, step: &str) {
+    offers.sort_unstable_by_key(|(index, _)| {
+        let mut hasher = DefaultHasher::new();
+        (lesson, step, index).hash(&mut hasher);
+        hasher.finish()
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn the_first_offer_is_equally_likely_in_each_place() {
+        let order = |step: &str| {
+            let mut offers = [0, 1, 2].map(|index| (index, String::new()));
+            shuffle(&mut offers, "acls", step);
+            offers.map(|(index, _)| index)
+        };
+        let mut counts = [0; 3];
+        for step in (0..300).map(|number| format!("step-{number}")) {
+            assert_eq!(order(&step), order(&step), "a step keeps its order");
+            counts[order(&step).iter().position(|index| *index == 0).expect("the first offer")] += 1;
+        }
+        assert!(counts.iter().all(|count| (60..140).contains(count)), "{counts:?}");
     }
 }
