@@ -41,7 +41,7 @@ const SCREENS: &[Screen] = &[
     ("scene-replication", DESK, LIGHT, "lesson=back-too-soon", &["kill 1; wait 4s"]),
     ("scene-group", DESK, DARK, "lesson=how-many-partitions", &[]),
     ("scene-quorum", DESK, LIGHT, "lesson=kill-the-controller", &[]),
-    ("scene-log", DESK, DARK, "lesson=java-clinic", &[]),
+    ("scene-log", DESK, DARK, "lesson=java-clinic&step=producer", &[]),
     ("scene-pipeline", (390, 844), LIGHT, "lesson=paid-twice", &[]),
     ("start", DESK, LIGHT, "sandbox", &[]),
     ("why", DESK, DARK, "sandbox", &["kill 1; wait 12s", "w"]),

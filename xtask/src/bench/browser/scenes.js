@@ -49,12 +49,38 @@
     await painted(".sc-service");
   }
 
+  // Gives the first control of a free step another value.
+  function changeControl() {
+    const input = find(".dr-knobs input:not(:checked)");
+    if (input.type === "radio") return input.click();
+    if (input.type === "text") input.value = input.value === "ana" ? "bob" : "ana";
+    else input.value = input.value === input.max ? input.min : input.max;
+    input.dispatchEvent(new Event("change", { bubbles: true }));
+  }
+
+  // Milliseconds from changing a control of the free step on screen until its result is painted. The try is started and
+  // its motion is skipped as soon as each is possible.
+  async function tryOnce() {
+    await painted(".dr-knobs");
+    const start = performance.now();
+    changeControl();
+    await frame();
+    find(".ls-action > .is-primary").click();
+    await painted(".dr-ask > .is-plain");
+    find(".ls-action > .is-primary").click();
+    await painted(".dr-status b");
+    return Math.round(performance.now() - start);
+  }
+
   // Keeps the scene playing. In a lesson it takes the steps, so that there is something to draw.
   function keepPlaying() {
     const primary = find(".ls-action > .is-primary");
     if (!primary) return find("select[aria-label=Scene]") && control("Play")?.click();
     if (find(".ls-summary")) return find(".ls-play[aria-label=Play]")?.click();
     if (primary.textContent.startsWith("Pause")) return;
+    const inPicture = find(".dr-press:not(.is-reserved)");
+    if (inPicture) return inPicture.click();
+    if (primary.textContent.startsWith("Change a setting")) return changeControl();
     if (primary.ariaDisabled !== "true") return primary.click();
     (find("form[aria-label=Question] input") ?? find(".ls-help button"))?.click();
   }
@@ -88,5 +114,5 @@
     };
   }
 
-  window.bench = { firstScreen, open, openPipeline, play, sleep };
+  window.bench = { firstScreen, open, openPipeline, play, sleep, tryOnce };
 })();

@@ -1,10 +1,11 @@
-//! Page responsiveness benchmark: time to the first screen, the frame rate of each scene, and the time to open a
-//! lesson.
+//! Page responsiveness benchmark: time to the first screen, the frame rate of each scene and of directed steps, and the
+//! times to open a lesson and to get the result of a free step.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
 use anyhow::Result;
 use serde_json::json;
+use toml::{Table, Value};
 
 use super::chromium::Chromium;
 use crate::{
@@ -12,10 +13,11 @@ use crate::{
     tools::{self, print_status},
 };
 
-/// The animated scenes to benchmark, as (scene name, name of a lesson that shows it).
+/// The animated scenes to benchmark, as (scene name, name of a lesson that shows it). The lessons have steady traffic,
+/// except those of the scenes `windows` and `storage`, whose steps send the records.
 const SCENES: [(&str, &str); 9] = [
-    ("flow", "no-key"),
-    ("replication", "isr"),
+    ("flow", "incident-order"),
+    ("replication", "slow-is-not-dead"),
     ("group", "kill-the-coordinator"),
     ("quorum", "kill-the-controller"),
     ("log", "incident-double"),
@@ -24,6 +26,8 @@ const SCENES: [(&str, &str); 9] = [
     ("storage", "power-cut"),
     ("gate", "quotas&step=limit"),
 ];
+/// Directed lessons whose first steps draw, between them, logs, lanes, replicas, messages, piles and a plot.
+const DIRECTED: [&str; 4] = ["commit-after", "kill-the-leader", "lost-answer", "lag"];
 const QUESTIONS: [&str; 4] =
     ["kill-the-leader/next-leader", "kill-the-leader/returns", "followers-pull/steps", "acks/printed"];
 /// A Sandbox scenario with eight applications: the four of the `pipelines` scenario, and four more that write to its
@@ -31,6 +35,7 @@ const QUESTIONS: [&str; 4] =
 const EIGHT_APPLICATIONS: &str = "pipelines,application T5 steps=\"upsert invoices\",application T6 steps=\"upsert invoices\",\
     application T7 steps=\"upsert invoices\",application T8 steps=\"upsert invoices\"";
 const TARGET_OPEN_MS: u64 = 300;
+const TARGET_TRY_MS: u64 = 1000;
 
 pub fn scenes(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
@@ -58,6 +63,11 @@ pub fn scenes(binary: &Path) -> Result<()> {
         page.eval(&format!("await bench.open('lesson={lesson}')"))?;
         frame_rate(&page, scene)?;
     }
+    for lesson in DIRECTED {
+        page.eval(&format!("await bench.open('lesson={lesson}')"))?;
+        frame_rate(&page, &format!("directed steps of {lesson}"))?;
+    }
+    try_times(&page)?;
     page.eval(&format!("await bench.openPipeline({})", json!(EIGHT_APPLICATIONS)))?;
     frame_rate(&page, "pipeline with eight applications")
 }
@@ -83,14 +93,48 @@ fn opening_times(page: &Chromium) -> Result<()> {
             let ms = page.eval(&format!("return bench.open({})", json!(format!("{kind}={name}"))))?;
             times.push((ms.as_u64().unwrap_or(u64::MAX), name));
         }
-        times.sort_unstable();
-        let (median, (slowest, name)) = (times[times.len() / 2].0, &times[times.len() - 1]);
-        let late = times.iter().filter(|(ms, _)| *ms > TARGET_OPEN_MS).count();
-        println!(
-            "page, opening a {kind}: median {median} ms, slowest {slowest} ms ({name}); {late} of {} over the target of \
-             {TARGET_OPEN_MS} ms",
-            times.len()
-        );
+        print_times(&format!("opening a {kind}"), times, TARGET_OPEN_MS);
     }
     Ok(())
+}
+
+/// Measures, for each free step, the time from a change of a control to the result when the motion is skipped.
+fn try_times(page: &Chromium) -> Result<()> {
+    let mut times = Vec::new();
+    for (lesson, step) in free_steps()? {
+        page.eval(&format!("await bench.open('lesson={lesson}&step={step}')"))?;
+        let ms = page.eval("return bench.tryOnce()")?;
+        times.push((ms.as_u64().unwrap_or(u64::MAX), format!("{lesson}/{step}")));
+    }
+    print_times("the result of a free step", times, TARGET_TRY_MS);
+    Ok(())
+}
+
+/// Returns the free steps of all lessons, as (lesson, step).
+fn free_steps() -> Result<Vec<(String, String)>> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(crate::root().join("lessons"))? {
+        let entry = entry?;
+        let Ok(text) = fs::read_to_string(entry.path().join("lesson.toml")) else { continue };
+        let lesson: Table = toml::from_str(&text)?;
+        for step in lesson.get("step").and_then(Value::as_array).into_iter().flatten() {
+            let field = |key: &str| step.get(key).and_then(Value::as_str);
+            if let (Some("play"), Some(name)) = (field("kind"), field("name")) {
+                found.push((entry.file_name().to_string_lossy().into_owned(), name.to_owned()));
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Prints a summary of `times`, each of which has the name of what took that long.
+fn print_times(what: &str, mut times: Vec<(u64, String)>, target_ms: u64) {
+    times.sort_unstable();
+    let (median, _) = &times[times.len() / 2];
+    let (slowest, name) = &times[times.len() - 1];
+    let late = times.iter().filter(|(ms, _)| *ms > target_ms).count();
+    println!(
+        "page, {what}: median {median} ms, slowest {slowest} ms ({name}); {late} of {} over the target of {target_ms} ms",
+        times.len()
+    );
 }
