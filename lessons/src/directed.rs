@@ -20,7 +20,7 @@ use self::picture::Tone;
 pub use self::{
     plan::{Opening, Plan},
     take::{Outcome, Take, takes_up_to},
-    text::{Captions, fields},
+    text::{Captions, fields, named_values},
 };
 use crate::{Diagnostic, Lesson, Step};
 
@@ -109,7 +109,7 @@ pub(crate) struct DeclaredRow {
 pub(crate) enum RowKind {
     Messages { left: String, right: String, hops: Vec<Hop> },
     Cards(Vec<Card>),
-    Shelf { keys: Option<Expr>, values: Expr, bad: Option<Expr> },
+    Shelf { part: Option<String>, keys: Option<Expr>, values: Expr, bad: Option<Expr> },
     Plot { value: Expr, below: Option<Expr> },
     Bands(Vec<(String, Expr)>),
 }
@@ -144,6 +144,11 @@ impl Direction {
     /// Whether the step has a picture of its own.
     pub fn has_subject(&self) -> bool {
         !self.subject.is_empty()
+    }
+
+    /// Whether lines must run before the cluster is as the step's text describes it.
+    pub fn has_preparation(&self) -> bool {
+        !self.prepare.is_empty()
     }
 
     /// Returns the values with which the knobs of a free step begin.

@@ -2,10 +2,10 @@
 
 use lab_core::goal::Value;
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles, StepKind,
+    FOLDERS, Lesson, LessonFiles, StepKind, Variables,
     course::{self, CORE},
     directed::{
-        self, Take,
+        self, Captions, Take,
         picture::{Body, DeedKind, Picture},
     },
     lesson,
@@ -16,12 +16,18 @@ fn deeds(picture: &Picture, row: usize) -> Vec<(i64, DeedKind)> {
     lane.deeds.iter().map(|deed| (deed.offset, deed.kind)).collect()
 }
 
-/// Returns the mistakes that are found in `commit-after` once `from` is replaced by `to`.
-fn mistakes(from: &str, to: &str) -> String {
+/// Returns the files of `commit-after` with `from` replaced by `to`.
+fn edited(from: &str, to: &str) -> LessonFiles {
     let mut files: LessonFiles = *FOLDERS.iter().find(|files| files.name == "commit-after").expect("a lesson");
     let text = [&mut files.lesson, &mut files.words].into_iter().find(|text| text.contains(from)).expect(from);
     *text = text.replacen(from, to, 1).leak();
-    let mistakes = Lesson::read(&files).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
+    files
+}
+
+/// Returns the mistakes that are found in `commit-after` once `from` is replaced by `to`.
+fn mistakes(from: &str, to: &str) -> String {
+    let mistakes =
+        Lesson::read(&edited(from, to)).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
     mistakes.iter().map(ToString::to_string).collect()
 }
 
@@ -75,11 +81,56 @@ fn mistakes_in_directed_steps_are_named() {
         ("'[base + 5, base + 9]'", "'[base, base + 9]'", "at most 8 fit"),
         ("[Consumer C](consumer:C)", "[Consumer C](consumer:E)", "links to consumer:E, which is not drawn"),
         ("so {standby} starts there", "so {first_id} starts there", "which is not drawn"),
+        (
+            "[live]\n",
+            "[live]\nhen = 'count(Killed{node: egg})'\negg = 'count(Killed{node: hen})'\n",
+            "depends on this one",
+        ),
+        ("done = '", "done = '!ever(Killed{node: again}) && ", "`done` cannot use a [live] value"),
         ("solution = \"id\"", "solution = \"off\"", "the solution misses the target"),
     ] {
         let found = mistakes(from, to);
         assert!(found.contains(expected), "{to}: {found}");
     }
+}
+
+#[test]
+fn a_pattern_may_name_a_value_that_is_defined_later() {
+    let files = edited("[live]\n", "[live]\na_kills = 'count(Killed{node: z_victim})'\nz_victim = '1101'\n");
+    let lesson = Lesson::read(&files).expect("a lesson");
+    let mut takes = Vec::new();
+    directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");
+    assert_eq!(takes[0].outcome.variables.fill("{a_kills}"), "1");
+}
+
+#[test]
+fn a_log_is_numbered_once_offsets_have_been_introduced() {
+    let is_numbered = |name| {
+        let lesson = lesson(name).expect("a lesson");
+        let mut takes = Vec::new();
+        directed::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("the steps run");
+        let mut rows = takes.iter().flat_map(|take| take.plan.draw(&lesson, &take.ending.progress, true).rows);
+        rows.any(|row| matches!(row.body, Body::Log(log) if log.has_offsets))
+    };
+    assert_eq!(["what-is-kafka", "first-record"].map(is_numbered), [false, true]);
+}
+
+#[test]
+fn the_options_of_predictions_are_shuffled() {
+    let mut counts = [0; 3];
+    for name in course::path(CORE).expect("the path").lessons {
+        let lesson = lesson(name).expect("a lesson");
+        for (index, step) in lesson.steps.iter().enumerate() {
+            let Some(direction) = directed::of(step).filter(|it| it.is_prediction()) else { continue };
+            let captions = Captions::of(&lesson, index);
+            let shown = captions.options(direction, &Variables::default());
+            assert_eq!(shown, captions.options(direction, &Variables::default()), "a step keeps its order");
+            let first = directed::fields(captions.line("option").expect("an option"))[0];
+            counts[shown.iter().position(|(name, _)| name == first).expect("it is shown").min(2)] += 1;
+        }
+    }
+    let total: usize = counts.iter().sum();
+    assert!(counts.iter().all(|count| *count > total / 8), "the places of the option written first: {counts:?}");
 }
 
 #[test]

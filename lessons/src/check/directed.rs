@@ -9,7 +9,6 @@ use crate::{
         self, Captions, Direction, Play, Take,
         picture::{Body, Picture, Tone},
     },
-    fill::placeholders,
     inline, quiz,
 };
 
@@ -116,6 +115,7 @@ impl Check<'_> {
         let replies = direction.options.iter().filter_map(|(name, _)| captions.named("option", name, premise)?.pop());
         for text in replies.chain(take.outcome.holding.first().map(|name| captions.first("reply", name))) {
             problems.extend(text_problems(text, ending, [&before, &after]));
+            problems.extend(missing_values(text, ending, &after));
         }
         for problem in problems {
             self.report(&captions.key, when, problem, "see \"Directed steps\" in lessons/README.md");
@@ -162,8 +162,8 @@ fn missing_values(text: &str, variables: &Variables, picture: &Picture) -> Vec<S
     let shown = picture.to_string();
     let words: Vec<&str> = shown.split(|c: char| !c.is_alphanumeric()).collect();
     let is_shown = |value: &String| value.split(|c: char| !c.is_alphanumeric()).all(|word| words.contains(&word));
-    let values = placeholders(text).into_iter().map(|name| variables.fill(&format!("{{{name}}}")));
-    values
+    directed::named_values(text, variables)
+        .into_iter()
         .filter(|value| !is_shown(value))
         .map(|value| format!("the result names {value}, which is not drawn"))
         .collect()

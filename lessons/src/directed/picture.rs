@@ -260,8 +260,9 @@ pub struct Note {
     pub text: String,
     pub tone: Tone,
     pub at: Time,
+    /// The record that it points to or, on a shelf, the index of the tile.
     pub offset: Option<i64>,
-    /// The card that it points to.
+    /// The card that it points to, or the partition or member of a group.
     pub item: Option<String>,
     /// Whether it is shown now. Otherwise it only reserves its space.
     pub is_due: bool,
@@ -342,7 +343,7 @@ impl fmt::Display for Picture {
     }
 }
 
-/// Formats a duration, such as `250 ms` or `1.5 s`.
+/// Formats a duration, such as `250 ms`, `1.5 s` or `30 s`.
 pub fn duration(ms: u64) -> String {
-    crate::what_if::duration_text(ms.try_into().unwrap_or(i64::MAX))
+    crate::what_if::duration_text(ms.try_into().unwrap_or(i64::MAX)).replace(".0 s", " s")
 }

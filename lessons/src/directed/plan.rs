@@ -10,7 +10,7 @@ use super::{
     picture::{Axis, Body, Note, Picture, Tone},
     text::with_event,
 };
-use crate::{Lesson, Progress, Variables};
+use crate::{Lesson, Progress, Variables, glossary};
 
 /// Earlier records are added as context up to this number of columns.
 const CONTEXT_COLUMNS: i64 = 6;
@@ -48,6 +48,8 @@ pub struct Plan {
     pub opening: Opening,
     pub ends_at: Time,
     pub(super) rows: Vec<PlannedRow>,
+    /// Whether the course has introduced offsets by this lesson. Before that, logs do not number their records.
+    pub(super) has_offsets: bool,
     /// The mistakes in the step's declaration that only a run can show.
     pub problems: Vec<String>,
 }
@@ -122,7 +124,8 @@ impl Plan {
     pub fn new(lesson: &Lesson, opening: Opening, ending: &Progress) -> Self {
         let direction = opening.direction(lesson);
         let view = ending.evidence.view();
-        let mut plan = Self { opening, ends_at: view.at, rows: Vec::new(), problems: Vec::new() };
+        let has_offsets = glossary::word("offset").is_none_or(|word| word.is_known_in(lesson.number));
+        let mut plan = Self { opening, ends_at: view.at, rows: Vec::new(), has_offsets, problems: Vec::new() };
         for row in &direction.subject {
             let row = plan.opening.variables.fill(row);
             if plan.add_rows(&row, direction, view).is_none() {
@@ -229,7 +232,8 @@ impl Plan {
         let (id, item) = on.split_once('/').map_or((on.as_str(), None), |(id, item)| (id, Some(item.to_owned())));
         let row = self.rows.iter_mut().find(|row| row.id == id).ok_or(format!("is on {id}, which is not drawn"))?;
         let number = (!is_on_premise).then_some(0);
-        let offset = offset.filter(|_| row.columns.is_some());
+        // The offset of an event says nothing about a place on a shelf.
+        let offset = offset.filter(|_| row.columns.is_some() || callout.offset.is_some());
         row.notes.push(Note {
             number,
             text: variables.fill(text),

@@ -44,6 +44,7 @@ pub(crate) struct RawRow {
     pub kind: Text,
     pub left: Option<Text>,
     pub right: Option<Text>,
+    pub part: Option<Text>,
     pub keys: Option<Text>,
     #[serde(alias = "value")]
     pub values: Option<Text>,

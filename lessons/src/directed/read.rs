@@ -100,6 +100,7 @@ impl Reader<'_> {
             },
             "cards" => RowKind::Cards(row.items.iter().map(|item| self.card(item, names)).collect()),
             "shelf" => RowKind::Shelf {
+                part: row.part.as_ref().map(|part| part.get_ref().clone()),
                 keys: self.optional(&row.keys, names),
                 values: self.required_expr(&row.kind, &row.values, "values", names)?,
                 bad: self.optional(&row.bad, names),

@@ -4,8 +4,8 @@ use std::hash::Hasher;
 
 use lab_sim::goal::{Fact, Value};
 
-use super::{Direction, Knob};
-use crate::{Lesson, Variables, Words};
+use super::{Direction, Knob, picture::duration};
+use crate::{Lesson, Variables, Words, fill::placeholders};
 
 /// The section whose lines apply to the pictures of all steps.
 pub(crate) const PICTURE: &str = "picture";
@@ -19,6 +19,12 @@ pub struct Captions<'a> {
 /// Splits a line into its fields, which are separated by `|`.
 pub fn fields(line: &str) -> Vec<&str> {
     line.split('|').map(str::trim).collect()
+}
+
+/// Returns the values that the placeholders of `text` stand for. Those of a result must be in the picture.
+pub fn named_values(text: &str, variables: &Variables) -> Vec<String> {
+    let values = placeholders(text).into_iter().filter_map(|name| variables.0.get(name));
+    values.filter(|value| !value.is_none()).map(ToString::to_string).collect()
 }
 
 /// Returns `variables` with the fields of `event` added.
@@ -84,7 +90,7 @@ impl<'a> Captions<'a> {
         }
         match (self.named(label, name, &none).and_then(|fields| fields.get(1).copied()), value) {
             (_, Value::None) => "–".into(),
-            (Some("duration"), Value::Int(ms)) => crate::what_if::duration_text(*ms),
+            (Some("duration"), Value::Int(ms)) => duration(u64::try_from(*ms).unwrap_or_default()),
             (Some(unit), _) => format!("{value} {unit}"),
             (None, _) => value.to_string(),
         }

@@ -1,4 +1,5 @@
-// Lists the faults in the layout of a directed step: what is out of view, cut or overlapping.
+// Lists the faults in the layout of a directed step: what is out of view, cut or overlapping, and the values that its
+// result names but its stage does not show.
 () => {
   const found = [];
   const all = (selector) => [...document.querySelectorAll(selector)];
@@ -18,7 +19,7 @@
   const [stage, prose] = [".dr-stage", ".is-directed .ls-prose"].map((selector) => all(selector).find(isShown));
   if (stage) within(".dr-row, .dr-note, .dr-knobs", stage.getBoundingClientRect(), "the stage");
   if (prose) within(".ls-prose > :is(h2, p):not(.ls-more), .ls-prose > .dr-wide .is-current", prose.getBoundingClientRect(), "the text's pane");
-  if (prose && innerWidth >= 900) within(".dr-tries", prose.getBoundingClientRect(), "the text's pane");
+  if (prose) within(".dr-tries", prose.getBoundingClientRect(), "the text's pane");
   const { scrollHeight } = document.documentElement;
   if (prose && scrollHeight > innerHeight + 1) found.push(`the page is ${scrollHeight - innerHeight} px too tall`);
   const ask = document.querySelector(".ls-action").getBoundingClientRect();
@@ -26,11 +27,16 @@
 
   const MARKS = ".dr-tile, .dr-deed, .dr-card, .dr-member, .dr-queue, .dr-band span, .dr-note, .dr-press, label, .ui-button, .dr-row";
   const words = [];
+  const split = (text) => text.match(/[\p{L}\p{N}]+/gu) ?? [];
+  const drawn = new Set();
   for (const root of all(".dr-picture, .dr-ask")) {
     const walk = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);
     while (walk.nextNode()) {
       const [node, element] = [walk.currentNode, walk.currentNode.parentElement];
       if (!node.data.trim() || !isShown(element)) continue;
+      // A control's value, a callout's number and a count of folded records are not what the result is about.
+      const isEvidence = root.matches(".dr-picture") && !element.closest(".dr-knobs, .dr-note button > b, .dr-folded");
+      if (isEvidence) split(node.data).forEach((word) => drawn.add(word));
       const range = document.createRange();
       range.selectNodeContents(node);
       for (const box of range.getClientRects()) {
@@ -47,5 +53,8 @@
       if (across > 1 && down > 4) found.push(`"${a.text}" overlaps "${b.text}"`);
     }
   });
+  for (const value of all("[data-values]").flatMap((result) => split(result.dataset.values))) {
+    if (!drawn.has(value)) found.push(`the result names ${value}, which the stage does not show`);
+  }
   return [...new Set(found)];
 }

@@ -85,7 +85,15 @@ async fn a_prediction_is_made_performed_and_judged_on_one_cluster() {
     assert_eq!(page.eval(process).await, "down");
     let verdict = page.text(".dr-status").await;
     assert!(verdict.starts_with("Not quite. Every charge"), "{verdict}");
+    let ticks =
+        "['.is-wrong', '.is-right'].map(it => document.querySelectorAll(`.dr-options ${it} svg`).length).join()";
+    assert_eq!(page.eval(ticks).await, "0,1", "only the option that happened has a tick");
     assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+
+    // The walk notices a value that the result names, but the stage hides.
+    page.eval("document.querySelector('.dr-picture').style.visibility = 'hidden'").await;
+    let found = page.eval(&format!("({})()", include_str!("directed.js"))).await.to_string();
+    assert!(found.contains("the result names B, which the stage does not show"), "{found}");
 
     // A callout leads to its moment, and a reload keeps the verdict.
     page.reload().await;

@@ -137,7 +137,9 @@ async fn a_live_cluster_elects_a_new_leader_in_the_picture() {
     let kill = lab_lessons::entry("kill-the-leader").and_then(|lesson| lesson.step_index("kill")).expect("a step");
     learner.go_to(kill).await;
     let old = page.eval(LEADER).await;
+    assert!(page.text(".dr-unprepared").await.contains("as it is now"), "the premise is not set up yet");
     learner.complete(kill).await;
+    assert_eq!(page.text(".dr-unprepared").await, "");
     let is_met = |goals: &serde_json::Value| goals.as_str().is_some_and(|it| it.starts_with("true,true"));
     page.until("an election without loss", GOALS, is_met).await;
     let picture = "document.querySelector('.dr-picture').innerText";

@@ -40,16 +40,22 @@ impl Context<'_> {
                 Body::Messages(self.messages(&key, self.side(right), hops))
             }
             RowKind::Cards(cards) => Body::Cards(cards.iter().map(|card| self.card(&key, card)).collect()),
-            RowKind::Shelf { keys, values, bad } => Body::Shelf(self.shelf(keys.as_ref(), values, bad.as_ref())),
+            RowKind::Shelf { part, keys, values, bad } => {
+                if let Some(part) = part {
+                    party.part = self.plan.opening.variables.fill(part);
+                }
+                Body::Shelf(self.shelf(keys.as_ref(), values, bad.as_ref()))
+            }
             RowKind::Plot { below, .. } => {
                 let points = self.samples(first_series).filter_map(|(ms, value)| Some((ms, value.as_int()?))).collect();
                 Body::Plot(Plot { points, length_ms, below: below.as_ref().and_then(|it| self.value(it).as_int()) })
             }
             RowKind::Bands(bands) => {
-                let band = |(at, (name, _)): (usize, &(String, Expr))| Band {
-                    name: self.plan.opening.variables.fill(words.label(&key, name).unwrap_or_default()),
-                    length_ms,
-                    periods: self.periods(first_series + at, words.label(&key, "none").unwrap_or("None")),
+                let band = |(at, (name, _)): (usize, &(String, Expr))| {
+                    let texts = fields(words.label(&key, name).unwrap_or_default());
+                    let none = texts.get(1).copied().or(words.label(&key, "none")).unwrap_or("None");
+                    let periods = self.periods(first_series + at, none);
+                    Band { name: self.plan.opening.variables.fill(texts[0]), length_ms, periods }
                 };
                 Body::Bands(bands.iter().enumerate().map(band).collect())
             }

@@ -127,7 +127,9 @@ impl<'a> Context<'a> {
             _ if runs.stop.is_some() => (DeedKind::Held, "Not done".into()),
             _ => (DeedKind::Held, self.word("held", "In memory")),
         };
-        Some(Deed { offset, key: record.and_then(|record| record.key.clone()), kind, text })
+        // A record that has been removed since is known only from its event.
+        let key = record.map_or_else(|| Some(latest.field("key").to_string()), |record| record.key.clone());
+        Some(Deed { offset, key, kind, text })
     }
 
     /// Whether the record at `offset` was already gone at the step's premise.

@@ -44,7 +44,7 @@ impl Context<'_> {
             pins: self.direction.pins.iter().filter_map(|pin| self.pin(pin, partition)).collect(),
             stamps: now.map(|log| self.stamps(log, axis)).unwrap_or_default(),
             has_flags: !is_replica_at(index.checked_sub(1)),
-            has_offsets: !is_replica_at(Some(index + 1)) && !shares_columns,
+            has_offsets: self.plan.has_offsets && !is_replica_at(Some(index + 1)) && !shares_columns,
         };
         let party = match broker {
             Some(broker) => self.replica(broker, partition),
@@ -156,7 +156,7 @@ fn tile(now: &ReplicaView, before: Option<&ReplicaView>, offset: i64) -> Option<
         let truncated = now.cut.iter().rfind(is_here).filter(|_| offset >= now.log_end_offset);
         let is_cleaned = now.cleaned_to.is_some_and(|cleaned_to| offset < cleaned_to);
         let why = match () {
-            () if truncated.is_some() => "Cut",
+            () if truncated.is_some() => "Truncated",
             () if offset < now.log_start_offset => "Deleted",
             () if is_cleaned && offset < now.log_end_offset => "Removed",
             () => return None,

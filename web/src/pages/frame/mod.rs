@@ -53,7 +53,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
         move |event: FocusEvent| pointed.set(part_at(&event))
     });
     let place = pane::place(course);
-    let title = html! { <><b class="ls-title">{ &course.title }</b><small>{ place }</small></> };
+    let title =
+        html! { <><b class="ls-title">{ &course.title }</b><small>{ place.trim_start_matches("Step ") }</small></> };
     let subject = match course.about.clone() {
         _ if step.is_free => Subject::new(ui.scene.unwrap_or(step.scene), ui.partition.clone()),
         about => Subject::new(step.scene, about.unwrap_or_else(|| ui.partition.clone())),
@@ -75,6 +76,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
         // A directed lesson's step that shows a scene, such as the schema editor, tells the learner what to do there.
         None => lab.lesson().filter(|it| lab_lessons::directed::of(&it.steps[0]).is_some()).map(|_| "is-text-first"),
     };
+    // A directed step that highlights a part, such as the schema editor, is not about the cluster's health.
+    let has_status = (layout.is_none() || step.highlights.is_empty()) && !snapshot.shows_only_metrics();
     html! {
         <div class={classes!("ui-site", "ls-frame", layout)} {onpointerover} {onfocusin}>
             <button class="skip" onclick={|_: MouseEvent| action::focus(".ls-action > .is-primary")}>{ "Skip to the main button" }</button>
@@ -86,7 +89,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
                 } else {
                     if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                     <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
-                        verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
+                        verbs={step.verbs.clone()} targets={step.targets.clone()} {code} {has_status} theme={ui.settings.theme} />
                     { side }
                     if !evidence.is_empty() { <evidence::Marks key={snapshot.now.0} parts={evidence} /> }
                     <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />

@@ -36,7 +36,11 @@ impl<'a> Prose<'a> {
         let mut html = Vec::new();
         while let Some(next) = pieces.next() {
             let mut suffix = String::new();
-            if let (Inline::Tie { .. }, Some(Inline::Plain(rest))) = (&next, pieces.peek_mut()) {
+            let is_button = match &next {
+                Inline::Strong(text) => glossary::word(text).is_some(),
+                piece => matches!(piece, Inline::Tie { .. }),
+            };
+            if is_button && let Some(Inline::Plain(rest)) = pieces.peek_mut() {
                 suffix = rest.drain(..split_suffix(rest).0.len()).collect();
             }
             html.push(unbroken(piece(next), &suffix));

@@ -8,7 +8,7 @@ use lab_lessons::{
     Variables,
     directed::{
         self, Direction, Opening, Outcome, Plan, Take,
-        picture::{Picture, Tone},
+        picture::{Note, Picture, Tone},
     },
 };
 use lab_runtime::seam::Time;
@@ -74,6 +74,8 @@ pub(crate) struct DirectedView {
     /// Whether the picture is an earlier step's.
     pub is_borrowed: bool,
     pub is_altered: bool,
+    /// Whether a live cluster has yet to be brought to the premise that the text describes.
+    pub is_unprepared: bool,
     /// The ID of the row on which the step's button stands.
     pub control: Option<String>,
     /// The variables at the premise.
@@ -290,9 +292,14 @@ impl Course {
             None => {
                 let has_started = self.stepper.has_started;
                 let mut picture = plan.draw(lesson, &self.progress, has_started);
+                // A live cluster cannot be held at a premise: a paused broker would be fenced while the learner reads.
+                // So the preparation runs with the button, and until then no callout may describe it.
+                let is_unprepared = !has_started && self.direction().is_some_and(Direction::has_preparation);
                 // A result is not known before the ending.
-                picture.rows.iter_mut().for_each(|row| row.notes.retain(|note| note.tone == Tone::Plain));
-                DirectedView::of(picture, if has_started { StepPhase::Started } else { StepPhase::Ready }, &plan, self)
+                let is_true = |note: &Note| note.tone == Tone::Plain && !is_unprepared;
+                picture.rows.iter_mut().for_each(|row| row.notes.retain(is_true));
+                let phase = if has_started { StepPhase::Started } else { StepPhase::Ready };
+                DirectedView { is_unprepared, ..DirectedView::of(picture, phase, &plan, self) }
             }
         };
         Some(DirectedView { is_borrowed: *step != self.progress.step, ..view })
@@ -308,6 +315,7 @@ impl DirectedView {
             phase,
             is_borrowed: false,
             is_altered: false,
+            is_unprepared: false,
             control: plan.control(&course.lesson),
             variables: plan.opening.variables.clone(),
             outcome: None,

@@ -6,6 +6,8 @@ use lab_lessons::directed::picture::{Axis, Body, Picture, Row};
 const NARROW_PX: f64 = 640.0;
 /// A narrow picture shows context only up to this number of columns.
 const NARROW_COLUMNS: i64 = 5;
+/// Fewer columns would make tiles too wide, and leave no space for a callout beside them.
+const MIN_COLUMNS: i64 = 4;
 
 pub(super) struct Geometry {
     pub width: f64,
@@ -15,7 +17,7 @@ pub(super) struct Geometry {
     pub padding: f64,
     /// The widths of the column for names, and of those for the records that are folded before and after.
     pub head: f64,
-    before: f64,
+    pub before: f64,
     after: f64,
 }
 
@@ -23,8 +25,7 @@ impl Geometry {
     pub fn new(width: f64, picture: &Picture, ending: &Picture) -> Self {
         let is_narrow = width < NARROW_PX;
         let (padding, head, fold) = if is_narrow { (6.0, 0.0, 30.0) } else { (16.0, 164.0, 50.0) };
-        let mut this = Self { width, is_narrow, columns: 0, padding, head, before: 0.0, after: 0.0 };
-        this.columns = if is_narrow { 4 } else { 5 };
+        let mut this = Self { width, is_narrow, columns: MIN_COLUMNS, padding, head, before: 0.0, after: 0.0 };
         for row in picture.rows.iter().chain(&ending.rows) {
             let (count, before, after) = match (&row.body, row.axis) {
                 (Body::Log(log), Some(axis)) => {

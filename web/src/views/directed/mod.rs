@@ -35,6 +35,9 @@ pub(crate) struct PictureProps {
     /// A button, and the ID of the row on which it stands.
     #[prop_or_default]
     pub control: Option<(String, Html)>,
+    /// By the ID of a row of messages, what stands between its parties until the first message.
+    #[prop_or_default]
+    pub quiet: Vec<(String, String)>,
     #[prop_or_default]
     pub pointed: Option<Part>,
     /// Called with the time of the callout that the learner selects.
@@ -64,12 +67,21 @@ pub(crate) fn PictureView(props: &PictureProps) -> Html {
             [0, 1].map(|at| props.extremes[at].rows.iter().find(|it| it.id == row.id).unwrap_or(row));
         Cx { props, geometry: &geometry, row, premise, ending }.draw()
     };
+    let group = |rows: &[Row]| match rows {
+        [only] => row(only),
+        _ => html! { <div key={rows[0].id.clone()} class="dr-talks">{ for rows.iter().map(row) }</div> },
+    };
     html! {
         <div class={classes!("dr-picture", geometry.is_narrow.then_some("is-narrow"))} style={geometry.style()} ref={area}>
-            { for props.picture.rows.iter().map(row) }
+            { for props.picture.rows.chunk_by(share_a_side).map(group) }
             <key="end">{ props.children.clone() }</>
         </div>
     }
+}
+
+/// Whether two rows are messages with the same party on the left, which is then drawn once.
+fn share_a_side(above: &Row, below: &Row) -> bool {
+    matches!((&above.body, &below.body), (Body::Messages(_), Body::Messages(_))) && above.party.part == below.party.part
 }
 
 impl Cx<'_> {
@@ -105,11 +117,17 @@ impl Cx<'_> {
     fn glyph(&self) -> &'static str {
         match self.row.body {
             Body::Tally(_) => "check",
-            Body::Shelf(_) => "external",
+            Body::Shelf(_) if self.row.party.part.starts_with("row:") => "external",
             Body::Plot(_) => "pulse",
             Body::Bands(_) => "clock",
             _ => glyph(&self.row.party),
         }
+    }
+
+    /// Returns the name of the previous try, and this row at its ending.
+    fn previous(&self) -> Option<(&String, &Row)> {
+        let (name, picture) = self.props.previous.as_ref()?;
+        Some((name, picture.rows.iter().find(|row| row.id == self.row.id)?))
     }
 
     /// Returns the class of a part that the learner points at in the text.
@@ -139,9 +157,15 @@ fn glyph(party: &Party) -> &'static str {
         "table" | "external" => "external",
         "registry" => "book",
         "isr" => "isr",
+        "key" => "tag",
+        "row" => "info",
         "" => "pause",
         kind if kind.ends_with("timer") => "timer",
-        _ => "app",
+        _ if party.part.contains(':') => "app",
+        // A card that stands for a figure or an outcome.
+        _ if party.tone == Tone::Good => "done",
+        _ if party.tone == Tone::Bad => "alert",
+        _ => "info",
     }
 }
 

@@ -1,6 +1,6 @@
 //! Callouts. Each stands in free cells of its row, or in a line below it, so that it covers nothing.
 
-use lab_lessons::directed::picture::{Body, Hop, Note, Row};
+use lab_lessons::directed::picture::{Body, Hop, Note, Row, Shelf, TileKind, Tone};
 use yew::prelude::*;
 
 use super::{
@@ -10,12 +10,19 @@ use super::{
 };
 use crate::views::widgets::text::filled;
 
-/// The width of a callout apart from its text.
-const FRAME_PX: f64 = 64.0;
+/// The least distance of a callout's tip from its ends.
+const TIP_PX: f64 = 20.0;
+/// The share of a text's width that is enough for it in two lines, which break between words.
+const TWO_LINES: f64 = 0.62;
 
 impl Cx<'_> {
+    /// Returns a callout's font size, and its width apart from its text.
+    fn note_metrics(&self) -> (f64, f64) {
+        if self.geometry.is_narrow { (14.0, 50.0) } else { (17.0, 64.0) }
+    }
+
     /// Returns the row's callout that fits into the cells that stay free, and the first of those columns.
-    fn beside(&self) -> Option<(&Note, i64)> {
+    pub(super) fn beside(&self) -> Option<(&Note, i64)> {
         let last = |row: &Row| match &row.body {
             Body::Log(log) if log.pins.is_empty() && row.axis.is_some_and(|axis| log.end_offset <= axis.end) => {
                 log.tiles.last().map(|tile| tile.offset)
@@ -26,21 +33,26 @@ impl Cx<'_> {
         let last = last(self.ending)?;
         let column = self.geometry.column(self.row, last) + 1;
         let room = (self.geometry.columns - column) as f64 * self.geometry.column_width();
-        let fits = |note: &&Note| text_width(&note.text, 16.0) + FRAME_PX <= room;
+        let (font_px, frame_px) = self.note_metrics();
+        let fits = |note: &&Note| {
+            let longest_word = note.text.split(' ').map(|word| text_width(word, font_px)).fold(0.0, f64::max);
+            longest_word.max(TWO_LINES * text_width(&note.text, font_px)) + frame_px <= room
+        };
         let mut notes =
             self.row.notes.iter().filter(|note| note.number.is_some() && note.offset.is_none_or(|it| it == last));
-        Some((notes.find(fits)?, column)).filter(|_| !self.geometry.is_narrow && column > 0)
+        Some((notes.find(fits)?, column)).filter(|_| column > 0)
     }
 
     pub(super) fn note_beside(&self) -> Html {
-        let Some((note, column)) = self.beside().filter(|(note, _)| note.is_due) else { return Html::default() };
-        html! { <div class="dr-beside" style={cell(column, self.geometry.columns - column)}>{ self.note(note) }</div> }
+        let Some((note, column)) = self.beside() else { return Html::default() };
+        let class = classes!("dr-beside", (!note.is_due).then_some("is-reserved"));
+        html! { <div {class} style={cell(column, self.geometry.columns - column)}>{ self.note(note) }</div> }
     }
 
     /// Returns the lines of the callouts that belong to a message, which are those of its time.
     pub(super) fn notes_of(&self, hop: &Hop) -> Html {
         let notes = self.row.notes.iter().filter(|note| note.number.is_some() && note.at == hop.at);
-        notes.map(|note| html! { <div class="dr-line">{ self.placed(note) }</div> }).collect()
+        notes.map(|note| html! { <div class="dr-line">{ self.placed(note, 0.0, self.geometry.width) }</div> }).collect()
     }
 
     /// Returns the lines of the row's other callouts. One on the premise shares its line with a later one.
@@ -54,17 +66,52 @@ impl Cx<'_> {
         };
         let (later, early): (Vec<&Note>, Vec<&Note>) = self.row.notes.iter().partition(|note| note.number.is_some());
         let later: Vec<&Note> = later.into_iter().filter(|note| Some(*note) != beside && !has_message(note)).collect();
-        let line = |at: usize| html! { <div class="dr-line">{ for early.get(at).into_iter().chain(later.get(at)).map(|note| self.placed(note)) }</div> };
+        let [early, later] = [early, later].map(|notes| self.lines(&notes));
+        let line =
+            |at: usize| html! { <div class="dr-line">{ early.get(at).cloned() }{ later.get(at).cloned() }</div> };
         (0..early.len().max(later.len())).map(line).collect()
     }
 
-    /// Puts a callout under what it points to. The space that it leaves is divided as that place divides the line, so the
-    /// callout always reaches the place.
-    fn placed(&self, note: &Note) -> Html {
-        let x = self.anchor(note).clamp(20.0, (self.geometry.width - 20.0).max(20.0));
-        let share = ((x - 20.0) / (self.geometry.width - 40.0).max(1.0) * 1000.0).round();
+    /// Distributes `notes` over lines. Two share a line if each can reach its place from its own side.
+    fn lines(&self, mut notes: &[&Note]) -> Vec<Html> {
+        let width = self.geometry.width;
+        let mut lines = Vec::new();
+        while let [first, rest @ ..] = notes {
+            notes = rest;
+            let pair = rest.first().map(|second| {
+                if self.anchor(first) <= self.anchor(second) { (*first, *second) } else { (*second, *first) }
+            });
+            match pair.and_then(|(left, right)| Some((left, self.border(left, right)?, right))) {
+                Some((left, x, right)) => {
+                    notes = &rest[1..];
+                    lines
+                        .push(html! { <>{ self.placed(left, 0.0, x - 3.0) }{ self.placed(right, x + 3.0, width) }</> });
+                }
+                None => lines.push(self.placed(first, 0.0, width)),
+            }
+        }
+        lines
+    }
+
+    /// Returns where a line can be divided between two callouts, as near to the middle of their places as they fit.
+    fn border(&self, left: &Note, right: &Note) -> Option<f64> {
+        let (font_px, frame_px) = self.note_metrics();
+        let width = |note: &Note| text_width(&note.text, font_px) + frame_px;
+        let least = width(left).max(self.anchor(left) + TIP_PX);
+        let most = (self.geometry.width - width(right)).min(self.anchor(right) - TIP_PX);
+        (least <= most).then(|| f64::midpoint(self.anchor(left), self.anchor(right)).clamp(least, most))
+    }
+
+    /// Puts a callout under what it points to, between the distances `from` and `to` from the picture's left edge. The
+    /// space that it leaves is divided as that place divides this part of the line, so the callout always reaches the place.
+    fn placed(&self, note: &Note, from: f64, to: f64) -> Html {
+        let reach = (to - from - 2.0 * TIP_PX).max(1.0);
+        let x = (self.anchor(note) - from).clamp(TIP_PX, TIP_PX + reach);
+        let share = ((x - TIP_PX) / reach * 1000.0).round();
+        let margins = format!("margin-inline:{from:.0}px {:.0}px", self.geometry.width - to);
         html! {
-            <div class={classes!("dr-placed", (!note.is_due).then_some("is-reserved"))} style={format!("--x:{x:.0}px;--left:{share};--right:{}", 1000.0 - share)}>
+            <div class={classes!("dr-placed", (!note.is_due).then_some("is-reserved"))} style={format!("{margins};--x:{x:.0}px;--left:{share};--right:{}", 1000.0 - share)}>
+                <i class={classes!("dr-reach", tone_class(note.tone))} />
                 { self.note(note) }
             </div>
         }
@@ -74,17 +121,25 @@ impl Cx<'_> {
     fn anchor(&self, note: &Note) -> f64 {
         let geometry = self.geometry;
         match (&self.row.body, note.offset, self.props.span) {
-            (_, Some(offset), _) => geometry.x(geometry.column(self.row, offset) as f64 + 0.5),
+            (Body::Shelf(shelf), ..) => geometry.x(shelf_column(shelf, note) as f64 + 0.5),
+            (Body::Log(_) | Body::Lane(_) | Body::Tally(_), Some(offset), _) => {
+                geometry.x(geometry.column(self.row, offset) as f64 + 0.5)
+            }
             (Body::Cards(cards), ..) => {
                 let at = cards.iter().position(|card| Some(&card.name) == note.item.as_ref()).unwrap_or_default();
                 geometry.width * (at as f64 + 0.5) / cards.len().max(1) as f64
             }
+            (Body::Group(group), ..) => match &note.item {
+                Some(item) if group.queues.iter().any(|queue| queue.name == *item) => geometry.padding + 50.0,
+                // The members stand on the right.
+                Some(_) => geometry.width - geometry.padding - 50.0,
+                None => geometry.width / 2.0,
+            },
             (Body::Plot(_) | Body::Bands(_), _, Some((start, end))) if note.number.is_some() => {
                 let (from, to) = self.time_axis();
                 from + (to - from) * note.at.ms_since(start) as f64 / end.ms_since(start).max(1) as f64
             }
             (Body::Log(_) | Body::Lane(_) | Body::Tally(_), ..) => geometry.padding + 60.0,
-            (Body::Shelf(shelf), ..) => geometry.x((shelf.tiles.len() as f64 - 0.5).max(0.5)),
             _ => geometry.width / 2.0,
         }
     }
@@ -101,4 +156,12 @@ impl Cx<'_> {
         };
         html! { <><i class={classes!("dr-tip", tone_class(note.tone))} /><div {class} role="note" aria-label={note.text.replace('`', "")}>{ content }</div></> }
     }
+}
+
+/// Returns the column of the tile that `note` names. Otherwise a bad result points to the first wrong tile, and any other
+/// callout to the last tile.
+fn shelf_column(shelf: &Shelf, note: &Note) -> i64 {
+    let wrong = shelf.tiles.iter().find(|tile| tile.kind == TileKind::Wrong && note.tone == Tone::Bad);
+    let index = note.offset.or(wrong.or(shelf.tiles.last()).map(|tile| tile.offset));
+    index.map_or(0, |index| index - shelf.folded as i64)
 }

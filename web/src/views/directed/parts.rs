@@ -49,12 +49,14 @@ impl Cx<'_> {
             }
         };
         let other = &messages.other;
+        let quiet = self.props.quiet.iter().find(|(id, _)| *id == self.row.id);
         html! {
             <>
                 <i class={classes!("dr-post", "dr-part", tone_class(self.row.party.tone), self.lit(&self.row.party.part))} />
                 <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} />
                 <div class="dr-head is-other">{ party(other, glyph(other)) }</div>
                 <small class="dr-earlier">if messages.folded > 0 { { format!("+{} earlier", messages.folded) } }</small>
+                if messages.hops.is_empty() { <small class="dr-quiet"><span>{ filled(quiet.map_or("No messages yet", |(_, text)| text)) }</span></small> }
                 <div class="dr-hops">{ for hops.iter().enumerate().map(hop) }</div>
             </>
         }
@@ -63,22 +65,34 @@ impl Cx<'_> {
     pub(super) fn group(&self, group: &Group) -> Html {
         let of = |row: &'_ Row| if let Body::Group(group) = &row.body { Some(group.clone()) } else { None };
         let all: Vec<Group> = [self.row, self.premise, self.ending].into_iter().filter_map(of).collect();
-        let full = all.iter().flat_map(|it| &it.queues).filter_map(|queue| queue.lag).fold(FULL_PILE, i64::max);
+        let previous = self.previous().and_then(|(_, row)| of(row));
+        let lags = all.iter().chain(&previous).flat_map(|it| &it.queues).filter_map(|queue| queue.lag);
+        let full = lags.fold(FULL_PILE, i64::max);
+        let total: i64 = group.queues.iter().filter_map(|queue| queue.lag).sum();
         let queue = |(line, queue): (usize, &Queue)| {
             let part = format!("partition:{}", queue.name);
-            let class = classes!("dr-queue", (!queue.exists).then_some("is-reserved"), self.lit(&part));
+            // One partition has most of a large backlog.
+            let is_hot = group.queues.len() > 2 && queue.lag.is_some_and(|lag| lag >= FULL_PILE && 2 * lag > total);
+            let class = classes!("dr-queue", (!queue.exists).then_some("is-reserved"), is_hot.then_some("is-hot"));
+            let class = classes!(class, self.lit(&part), self.noted(&part));
             let link = classes!(
                 "dr-link",
                 (!queue.exists || queue.reader.part.is_empty()).then_some("is-reserved"),
                 tone_class(queue.reader.tone)
             );
             let style = format!("grid-row:{}", line + 1);
+            let width = |lag: i64| format!("width:{}%", 100 * lag / full);
+            let previous_lag = previous.as_ref().and_then(|it| it.queues.get(line)?.lag).filter(|lag| *lag > 0);
             html! {
                 <>
                     <div {class} style={style.clone()} data-part={part}>
                         <b>{ &queue.name }</b>
                         if let Some(lag) = queue.lag {
-                            <span class="dr-pile"><i style={format!("width:{}%", 100 * lag / full)} /></span><output>{ format!("lag {lag}") }</output>
+                            <span class="dr-pile">
+                                <i style={width(lag)} />
+                                if let Some(lag) = previous_lag { <i class="is-previous" style={width(lag)} /> }
+                            </span>
+                            <output>{ format!("lag {lag}") }</output>
                         }
                     </div>
                     <i class={link} {style} />
@@ -103,9 +117,16 @@ impl Cx<'_> {
         }
     }
 
+    /// Returns the class of a group's partition or member, such as `consumer:A`, that a callout on screen is about.
+    fn noted(&self, part: &str) -> Option<&'static str> {
+        let (_, name) = part.split_once(':')?;
+        self.row.notes.iter().any(|note| note.is_due && note.item.as_deref() == Some(name)).then_some("is-noted")
+    }
+
     fn member(&self, member: &Party, style: String) -> Html {
         let colour = KeyStyle::of(member.part.split_once(':').map(|(_, name)| name)).class;
         let class = classes!("dr-member", "dr-part", colour, tone_class(member.tone), self.lit(&member.part));
+        let class = classes!(class, self.noted(&member.part));
         html! { <div {class} {style} data-part={member.part.clone()}>{ party(member, glyph(member)) }</div> }
     }
 

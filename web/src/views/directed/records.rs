@@ -11,6 +11,8 @@ use crate::{base::icon::Glyph, state::model::key::KeyStyle};
 
 /// Narrower tiles show a key only by its letter.
 const KEY_PX: f64 = 76.0;
+/// The distance of a pin from the left edge of the folded records among which it is. The style sheet has the same.
+const FOLD_PX: f64 = 15.0;
 
 /// A pin's label, with its line and its distances from the left edge of the row's content.
 struct Flag<'a> {
@@ -40,6 +42,10 @@ impl Cx<'_> {
             let is_cramped = text_width(&stamp.text, 13.0) > self.geometry.column_width() * count as f64;
             html! { <span class={classes!("dr-stamp", is_cramped.then_some("is-cramped"))} style={cell(from - first, count)}>{ &stamp.text }</span> }
         });
+        let is_taken = self.beside().is_some_and(|(note, _)| note.is_due);
+        let slots = (log.end_offset.max(first)..axis.end.max(first + 1))
+            .filter(|offset| !is_taken && log.tiles.iter().all(|tile| tile.offset != *offset))
+            .map(|offset| html! { <i class="dr-slot" style={cell(offset - first, 1)} /> });
         let has_stamps = matches!(&self.ending.body, Body::Log(log) if !log.stamps.is_empty());
         let before = first.min(log.end_offset) - log.start_offset;
         let after = log.end_offset - axis.end.max(log.start_offset);
@@ -47,6 +53,7 @@ impl Cx<'_> {
             <div class="dr-cells" aria-hidden="true">
                 { self.pins(log) }
                 if before > 0 { <span class="dr-folded is-before">{ format!("+{before}") }</span> }
+                <>{ for slots }</>
                 <>{ for tiles }</>
                 if after > 0 { <span class="dr-folded" style={cell(axis.end - first, 1)}>{ format!("+{after}") }</span> }
                 if has_stamps { <span class="dr-stamp is-reserved" /> }
@@ -71,6 +78,8 @@ impl Cx<'_> {
         let width = self.geometry.column_width();
         let name = tile.key.as_ref().filter(|name| width >= KEY_PX.max(text_width(name, 16.0) + 46.0));
         let is_long = text_width(&tile.value, if self.geometry.is_narrow { 15.0 } else { 19.0 }) > width - 18.0;
+        // Where the word for a removed record does not fit, a cross stands for it.
+        let is_crossed = tile.kind == TileKind::Removed && text_width(&tile.value, 13.0) > width - 6.0;
         let part = tile.key.as_ref().map(|key| format!("key:{key}"));
         let class =
             classes!("dr-tile", key.class, kind, is_context.then_some("is-context"), is_long.then_some("is-long"));
@@ -78,24 +87,32 @@ impl Cx<'_> {
         html! {
             <div key={tile.offset} {class} style={cell(column, 1)} data-part={part}>
                 if tile.key.is_some() { <span><i>{ key.letter }</i>{ name }</span> }
-                <b>{ &tile.value }</b>
+                if is_crossed { <Glyph name="x" /> } else { <b>{ &tile.value }</b> }
             </div>
         }
     }
 
+    /// Returns the column of `pin`, and whether that is the column of the folded records, among which its offset is.
+    fn pin_column(&self, pin: &Pin) -> (i64, bool) {
+        let column = self.geometry.column(self.row, pin.offset);
+        let end = self.row.axis.map_or(0, |axis| self.geometry.column(self.row, axis.end));
+        let shown = column.min(end).max(-1);
+        (shown, column < 0 || column > end)
+    }
+
     /// Draws the lines of the pins, and their labels above the tiles.
     fn pins(&self, log: &Log) -> Html {
-        let poles = log.pins.iter().filter_map(|pin| {
-            let column = self.geometry.column(self.row, pin.offset);
-            let class = classes!("dr-pole", pin_class(pin));
-            (0..=self.geometry.columns).contains(&column).then(|| html! { <i {class} style={cell(column, 1)} /> })
+        let poles = log.pins.iter().map(|pin| {
+            let (column, is_folded) = self.pin_column(pin);
+            html! { <i class={classes!("dr-pole", pin_class(pin), is_folded.then_some("is-folded"))} style={cell(column, 1)} /> }
         });
         let lines =
             [self.row, self.premise, self.ending].into_iter().flat_map(|row| self.flags(row)).map(|it| it.line + 1);
         let flags = self.flags(self.row).into_iter().map(|Flag { pin, line, from, to, points_left }| {
             let inner = self.geometry.width - 2.0 * self.geometry.padding;
             let side = if points_left { format!("left:{from:.0}px") } else { format!("right:{:.0}px", inner - to) };
-            let class = classes!("dr-flag", pin_class(pin), self.lit(pin.part));
+            let class =
+                classes!("dr-flag", pin_class(pin), (!points_left).then_some("is-reversed"), self.lit(pin.part));
             html! { <span {class} data-part={pin.part} style={format!("--line:{line};{side}")}>{ &pin.text }</span> }
         });
         html! { <><>{ for poles }</><div class="dr-flags" style={format!("--lines:{}", lines.max().unwrap_or(0))}>{ for flags }</div></> }
@@ -109,7 +126,11 @@ impl Cx<'_> {
         // A hidden picture has no width.
         let inner = (geometry.width - 2.0 * geometry.padding).max(0.0);
         for pin in log.pins.iter().filter(|_| log.has_flags) {
-            let x = (geometry.x(geometry.column(row, pin.offset) as f64) - geometry.padding).clamp(0.0, inner);
+            let x = match self.pin_column(pin) {
+                (-1, _) => geometry.x(0.0) - (geometry.before - FOLD_PX).max(0.0),
+                (column, is_folded) => geometry.x(column as f64) + if is_folded { FOLD_PX } else { 0.0 },
+            };
+            let x = (x - geometry.padding).clamp(0.0, inner);
             let width = text_width(&pin.text, if geometry.is_narrow { 13.0 } else { 14.0 }) + 18.0;
             let place = |index: usize| {
                 let points_left = index.is_multiple_of(2);
@@ -146,7 +167,7 @@ impl Cx<'_> {
                 DeedKind::Unknown => ("is-unknown", None),
             };
             // Where the words do not fit, the icon stands for them.
-            let has_text = glyph.is_none() || text_width(&deed.text, 13.0) <= self.geometry.column_width() - 6.0;
+            let has_text = glyph.is_none() || text_width(&deed.text, 13.0) <= self.geometry.column_width() - 10.0;
             let class = classes!("dr-deed", kind, KeyStyle::of(deed.key.as_deref()).class);
             let style = cell(self.column(deed.offset)?, 1);
             Some(html! {

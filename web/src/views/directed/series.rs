@@ -3,8 +3,11 @@
 use lab_lessons::directed::picture::{Band, Body, Period, Plot, Row, duration};
 use yew::prelude::*;
 
-use super::{Cx, geometry::text_width};
+use super::{Cx, geometry::text_width, tone_class};
 use crate::state::model::key::KeyStyle;
+
+/// The colours of the values in bands, in their order of appearance. The warm ones are last, because a gap is orange.
+const COLOURS: [&str; 6] = ["key-5", "key-0", "key-1", "key-4", "key-2", "key-3"];
 
 impl Cx<'_> {
     /// Returns the distances of the time axis's ends from the picture's left edge.
@@ -25,26 +28,34 @@ impl Cx<'_> {
 
     pub(super) fn plot(&self, plot: &Plot) -> Html {
         let of = |row: &'_ Row| if let Body::Plot(plot) = &row.body { Some(plot.clone()) } else { None };
-        let previous = self
-            .props
-            .previous
-            .as_ref()
-            .and_then(|(name, picture)| Some((name, of(picture.rows.iter().find(|row| row.id == self.row.id)?)?)));
+        let previous = self.previous().and_then(|(name, row)| Some((name, of(row)?)));
         let ending = of(self.ending);
-        let all = [Some(plot), ending.as_ref(), previous.as_ref().map(|(_, plot)| plot)];
+        // Before the step starts, a scale that fits its ending would give a prediction away.
+        let has_started = plot.points.len() > 1;
+        let all = [Some(plot), ending.as_ref().filter(|_| has_started), previous.as_ref().map(|(_, plot)| plot)];
         let values = all.iter().flatten().flat_map(|plot| &plot.points).map(|(_, value)| *value);
         let top = round_up(values.chain(plot.below).max().unwrap_or_default());
         let length_ms = all.iter().flatten().map(|plot| plot.length_ms).max().unwrap_or_default().max(1);
         let height = |value: i64| 100.0 * value as f64 / top as f64;
-        let line = |plot: &Plot, class: &'static str| {
-            let point = |(ms, value): &(u64, i64)| {
-                format!("{:.1},{:.1}", 100.0 * *ms as f64 / length_ms as f64, 100.0 - height(*value))
-            };
-            html! { <polyline {class} points={plot.points.iter().map(point).collect::<Vec<_>>().join(" ")} /> }
+        let x = |ms: u64| 100.0 * ms as f64 / length_ms as f64;
+        let points = |plot: &Plot| -> String {
+            plot.points.iter().map(|(ms, value)| format!("{:.1},{:.1} ", x(*ms), 100.0 - height(*value))).collect()
         };
+        let line = points(plot);
+        let area = plot.points.last().map(|(ms, _)| format!("0,100 {line}{:.1},100", x(*ms)));
+        let dot = |(ms, value): &(u64, i64), class: Classes| {
+            html! { <b {class} style={format!("left:{:.1}%;height:{:.1}%", x(*ms), height(*value))} /> }
+        };
+        let stems = self.row.notes.iter().filter(|note| note.is_due && note.number.is_some()).filter_map(|note| {
+            let at_ms = note.at.ms_since(self.props.span?.0);
+            let point = plot.points.iter().find(|(ms, _)| *ms >= at_ms).or(plot.points.last())?;
+            Some(dot(point, classes!("dr-stem", tone_class(note.tone))))
+        });
         let last = |plot: &Plot| plot.points.last().map(|(_, value)| *value);
-        let mut tags: Vec<(i64, Html)> =
-            last(plot).map(|value| (value, html! { <b>{ format!("Now {value}") }</b> })).into_iter().collect();
+        let now = last(plot).map(|value| (value, html! { <b>{ format!("Now {value}") }</b> }));
+        // The first value is labelled at its dot, and later ones at the end of the axis.
+        let first = now.clone().filter(|_| !has_started);
+        let mut tags: Vec<(i64, Html)> = now.into_iter().filter(|_| has_started).collect();
         tags.extend(previous.iter().filter_map(|(name, plot)| {
             last(plot).map(|value| (value, html! { <span>{ format!("{name}: {value}") }</span> }))
         }));
@@ -59,29 +70,52 @@ impl Cx<'_> {
                 <div class="dr-area">
                     if let Some(below) = plot.below { <i style={format!("height:{:.1}%", height(below))} /> }
                     <svg viewBox="0 0 100 100" preserveAspectRatio="none">
-                        { previous.as_ref().map(|(_, plot)| line(plot, "is-previous")) }{ line(plot, "") }
+                        <polygon points={area} />
+                        if let Some((_, plot)) = &previous { <polyline class="is-previous" points={points(plot)} /> }
+                        <polyline points={line} />
                     </svg>
+                    { plot.points.last().map(|point| dot(point, Classes::new())) }
+                    <>{ for stems }</>
+                    if let Some((value, tag)) = first { <span style={format!("--height:{:.1}%", height(value))}>{ tag }</span> }
                 </div>
                 <div class="dr-tags">{ for stack }<i style={format!("flex:{}", tags.last().map_or(0, |(value, _)| *value))} /></div>
-                { times((plot.points.len() > 1 || previous.is_some()).then_some(length_ms), plot.below.map(|below| format!("Target: below {below}"))) }
+                { times((has_started || previous.is_some()).then_some(length_ms), plot.below.map(|below| format!("Target: below {below}"))) }
             </div>
         }
     }
 
     pub(super) fn bands(&self, bands: &[Band]) -> Html {
         let (from, to) = self.time_axis();
+        let all = if let Body::Bands(ending) = &self.ending.body { &ending[..] } else { bands };
+        let mut values: Vec<&String> = Vec::new();
+        for period in all.iter().flat_map(|band| &band.periods) {
+            if !period.is_gap && !values.contains(&&period.text) {
+                values.push(&period.text);
+            }
+        }
+        let started = bands.iter().find(|band| band.periods.iter().any(|period| period.to_ms > 0));
         let period = |band: &Band, period: &Period| {
             let share = |ms: u64| ms as f64 / band.length_ms.max(1) as f64;
             let width = share(period.to_ms - period.from_ms) * (to - from);
-            let timed = format!("{} {}", period.text, duration(period.to_ms - period.from_ms));
-            let texts = [period.is_gap.then_some(timed), Some(period.text.clone())];
+            let length = period.is_gap.then(|| duration(period.to_ms - period.from_ms));
+            let timed = length.as_ref().map(|it| format!("{} {it}", period.text));
+            // "Broker 3" can be shortened to its number.
+            let number = period.text.rsplit(' ').next().filter(|it| it.parse::<u32>().is_ok()).map(str::to_owned);
+            let texts = [timed, Some(period.text.clone()), length, number];
             let text = texts.into_iter().flatten().find(|text| text_width(text, 14.0) + 6.0 <= width);
-            let class = if period.is_gap { "is-gap" } else { KeyStyle::of(Some(&period.text)).class };
+            let class = match values.iter().position(|value| **value == period.text) {
+                _ if period.is_gap => "is-gap",
+                Some(index) if period.text.len() > 1 => COLOURS[index % COLOURS.len()],
+                // A consumer's letter has the same colour in every row.
+                _ => KeyStyle::of(Some(&period.text)).class,
+            };
+            if started.is_none() {
+                return html! { <span class={classes!(class, "is-present")}>{ &period.text }</span> };
+            }
             let style = format!("left:{:.2}%;width:{width:.1}px", 100.0 * share(period.from_ms));
             html! { <span {class} {style}>{ text }</span> }
         };
         let band = |band: &Band| html! { <div class="dr-track"><b>{ &band.name }</b><div class="dr-band">{ for band.periods.iter().map(|it| period(band, it)) }</div></div> };
-        let started = bands.iter().find(|band| band.periods.iter().any(|period| period.to_ms > 0));
         html! {
             <div class="dr-chart" style={self.time_style()} aria-hidden="true">
                 { for bands.iter().map(band) }

@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_lessons::directed::{self, Captions, Direction};
+use lab_lessons::directed::{self, Captions, Direction, Outcome};
 use yew::prelude::*;
 
-use super::super::action::focus;
+use super::{super::action::focus, result_values};
 use crate::{
     base::icon::Glyph,
     state::{
@@ -17,6 +17,8 @@ use crate::{
 
 /// Options up to this length stand side by side.
 const SHORT_LETTERS: usize = 9;
+/// Options of up to this length together also leave space for the remarks on them.
+const TERSE_LETTERS: usize = 8;
 /// The number of missed tries after which a hint is offered.
 const MISSES: usize = 2;
 
@@ -167,6 +169,7 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
 fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &DirectedView) -> Html {
     let options = captions.options(direction, &view.variables);
     let is_short = options.iter().all(|(_, text)| text.chars().count() <= SHORT_LETTERS);
+    let is_terse = options.iter().map(|(_, text)| text.chars().count()).sum::<usize>() <= TERSE_LETTERS;
     let is_open = !view.is_locked && view.phase == StepPhase::Ready;
     let option = |(name, text): &(String, String)| {
         let is_chosen = view.choice.as_ref() == Some(name);
@@ -174,7 +177,7 @@ fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &Di
         let (class, remark) = match (is_right, is_chosen) {
             (Some(true), _) => ("is-right", "What happened"),
             (Some(false), true) => ("is-wrong", "You"),
-            (None, true) => ("is-chosen", ""),
+            (None, true) => ("is-chosen", if is_open { "" } else { "Your prediction" }),
             _ if is_open => ("", ""),
             _ => ("is-other", ""),
         };
@@ -208,7 +211,7 @@ fn question(lab: &Lab, captions: &Captions<'_>, direction: &Direction, view: &Di
             <ol class="dr-beats">{ for ["Predict", "Do it", "Result"].into_iter().enumerate().map(beat) }</ol>
             <fieldset>
                 <legend>{ filled(&view.variables.fill(captions.line("question").unwrap_or_default())) }</legend>
-                <div class={classes!("dr-options", is_short.then_some("is-short"))}>{ for options.iter().map(option) }</div>
+                <div class={classes!("dr-options", is_short.then_some("is-short"), is_terse.then_some("is-terse"))}>{ for options.iter().map(option) }</div>
             </fieldset>
             // Lets Enter submit the form.
             <button hidden=true />
@@ -227,7 +230,12 @@ fn verdict(captions: &Captions<'_>, view: &DirectedView) -> Html {
         holding if holding.contains(choice) => ("is-good", "Correct."),
         _ => ("is-bad", "Not quite."),
     };
-    html! { <><b {class}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+    judgement(class, word, reply, outcome)
+}
+
+fn judgement(class: &'static str, word: &'static str, reply: &str, outcome: &Outcome) -> Html {
+    let values = result_values(reply, &outcome.variables);
+    html! { <><b {class} data-values={values}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
 }
 
 /// Renders a free step's target, and the reply to the try on screen or else the hint.
@@ -251,7 +259,7 @@ fn target(
         Some(outcome) => {
             let reply = outcome.holding.first().map(|name| captions.first("reply", name)).unwrap_or_default();
             let (class, word) = if is_met { ("is-good", "Target met.") } else { ("is-bad", "Not yet.") };
-            html! { <><b {class}>{ word }</b>{ " " }{ filled(&outcome.variables.fill_known_sentences(reply)) }</> }
+            judgement(class, word, reply, outcome)
         }
         None => Html::default(),
     };

@@ -9,6 +9,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::{
+    base::icon::Glyph,
     state::lab::{DirectedView, Lab, Try},
     views::widgets::text::filled,
 };
@@ -127,11 +128,14 @@ pub(super) fn tries(captions: &Captions<'_>, step: &Step, view: &DirectedView) -
             .iter()
             .zip(&it.knobs)
             .map(|(knob, value)| html! { <td>{ filled(&captions.knob(knob, value)) }</td> });
-        let class = if it.outcome.is_target_met { "is-good" } else { "is-bad" };
+        let (tone, glyph, verdict) =
+            if it.outcome.is_target_met { ("is-good", "done", ", target met") } else { ("is-bad", "fail", ", missed") };
+        // Of several figures, some may be fine in a try that missed the target.
+        let class = (play.figures.len() == 1).then_some(tone);
         let figures = play.figures.iter().zip(&it.outcome.figures);
         let figures =
             figures.map(|((name, _), value)| html! { <td {class}>{ captions.value("figure", name, value) }</td> });
-        html! { <tr><th scope="row">{ index + 1 }</th>{ for knobs }{ for figures }</tr> }
+        html! { <tr><th scope="row" class={tone}>{ index + 1 }<Glyph name={glyph} /><span class="hide">{ verdict }</span></th>{ for knobs }{ for figures }</tr> }
     };
     html! {
         <table class="dr-tries" aria-label="Tries">

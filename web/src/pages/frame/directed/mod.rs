@@ -7,7 +7,7 @@ mod scrubber;
 use std::rc::Rc;
 
 use lab_lessons::{
-    Lesson, Part,
+    Lesson, Part, Variables,
     directed::{self, Captions},
 };
 use yew::prelude::*;
@@ -25,6 +25,9 @@ use crate::{
         widgets::{health::HealthLine, mirror::WholeMirror, text::filled},
     },
 };
+
+const UNPREPARED: &str = "This is your live cluster as it is now. It cannot be paused, so the step's button first sets up \
+    the situation that the text describes.";
 
 /// Returns the step's view if the step has a text and a button of its own. A closing question and the summary have
 /// those of any other lesson.
@@ -60,20 +63,35 @@ pub(super) fn Stage(props: &StageProps) -> Html {
     });
     let earlier = view.tries.len().saturating_sub(usize::from(view.phase == StepPhase::Done));
     let previous = view.tries[..earlier].last().map(|it| (format!("Try {earlier}"), it.picture.clone()));
+    let mut picture = view.picture.clone();
+    if direction.is_prediction() && !view.is_locked && view.phase == StepPhase::Ready {
+        // The space that a later callout reserves would show where the result appears.
+        picture.rows.iter_mut().for_each(|row| row.notes.retain(|note| note.is_due));
+    }
+    let quiet = picture.rows.iter().filter_map(|row| {
+        Some((row.id.clone(), view.variables.fill(lesson.words.label(&format!("row.{}", row.id), "none")?)))
+    });
+    let quiet: Vec<(String, String)> = quiet.collect();
     let has_knobs = direction.play.is_some() && !view.is_borrowed;
     html! {
         <>
             <div class="hide"><HealthLine snapshot={snapshot.clone()} focus={course.about.clone().unwrap_or_default()} /></div>
             <WholeMirror snapshot={snapshot.clone()} />
             <div class="dr-stage">
-                <PictureView key={course.step} picture={view.picture.clone()} extremes={view.extremes.clone()} span={view.span}
-                    {previous} {control} pointed={props.pointed.clone()} {onseek}>
+                <PictureView key={course.step} {picture} extremes={view.extremes.clone()} span={view.span}
+                    {previous} {control} {quiet} pointed={props.pointed.clone()} {onseek}>
+                    if view.is_unprepared && !view.is_borrowed { <p class="dr-unprepared"><Glyph name="info" />{ UNPREPARED }</p> }
                     if has_knobs { { knobs::panel(&lab, &captions, direction, view) } }
                 </PictureView>
             </div>
             <scrubber::Scrubber snapshot={snapshot.clone()} view={view.clone()} is_covered={props.is_covered} />
         </>
     }
+}
+
+/// Returns the attribute `data-values` of a result's `text`: the values that it names, which the stage must show.
+fn result_values(text: &str, variables: &Variables) -> String {
+    directed::named_values(text, variables).join(" ")
 }
 
 /// Renders the step's text, which gives way to the explanation once the step has played.
@@ -92,10 +110,11 @@ pub(super) fn text(lesson: &Lesson, course: &CourseView, view: &DirectedView, po
     let is_undecided = view.outcome.is_none() && directed::of(step).is_some_and(|it| it.is_prediction());
     let aside = captions.line("aside").filter(|_| !is_undecided);
     let aside = aside.map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    let values = outcome.map(|_| result_values(&lesson.words.paragraphs(key).concat(), variables));
     let code = step.scene.as_ref().and_then(|scene| scene.code.as_ref());
     html! {
         <>
-            <h2 aria-live="polite">{ filled(&variables.fill(lesson.words.heading(key))) }</h2>
+            <h2 aria-live="polite" data-values={values}>{ filled(&variables.fill(lesson.words.heading(key))) }</h2>
             { prose.paragraphs(lesson.words.paragraphs(key)) }
             if let Some(code) = code {
                 <div class="dr-wide">{ snippet(code) }</div>
