@@ -1,5 +1,6 @@
 // Runs a learner's JavaScript program for the grader: see docs/challenges-in-the-browser.md.
 
+import { ERROR_EVENT } from './errors.js';
 import { createSandbox } from './host/sandbox.js';
 import { createSupervisor } from './host/supervisor.js';
 
@@ -8,5 +9,5 @@ import { createSupervisor } from './host/supervisor.js';
  * @param {string} code
  */
 export async function createRuntime(code) {
-  return createSupervisor(code, createSandbox(WORKER_SOURCE));
+  return createSupervisor(code, createSandbox(WORKER_SOURCE), (detail) => dispatchEvent(new CustomEvent(ERROR_EVENT, { detail })));
 }

@@ -26,14 +26,33 @@ interface Stepped {
   outputs: Output[];
 }
 
+/** A POST has `body_base64` only if its body is not valid UTF-8. */
 type Output =
   | { type: 'connect'; socket: number; host: string; port: number }
   | { type: 'write'; socket: number; bytes: string }
   | { type: 'close'; socket: number }
-  | { type: 'post'; request: number; url: string; body: string; idempotency_key: string | null }
+  | { type: 'post'; request: number; url: string; body: string; body_base64: string | null; idempotency_key: string | null }
   | { type: 'print'; text: string }
   | { type: 'exit'; code: number }
-  | { type: 'hang' };
+  | { type: 'hang' }
+  | ({ type: 'error' } & ProgramError);
+
+/** An error that the program threw. It goes to the editor instead of the grader. Lines and columns count from 1, and column 0 is unknown. */
+interface ProgramError {
+  line: number;
+  column: number;
+  name: string;
+  message: string;
+}
+
+/** What the editor shows under a line. A message has names in backticks. */
+interface Problem {
+  from: number;
+  to: number;
+  kind: 'error' | 'note';
+  title: string;
+  message: string;
+}
 
 /** A program as the learner wrote it (`code`), and as the expression that the worker evaluates (`compiled`). */
 interface Program {

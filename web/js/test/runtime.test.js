@@ -56,6 +56,8 @@ test('an error exits with 1 and names its line', async (t) => {
     const program = await (await start(t, `\n\n${line}`)).advance();
     assert.equal(program.exitCode, 1, line);
     assert.match(program.text, new RegExp(`${message}[^]*main\\.js:3\\b`));
+    // The editor finds a syntax error itself.
+    assert.equal(program.errors.at(-1)?.line, message === 'SyntaxError' ? undefined : 3, line);
   }
 });
 
@@ -67,10 +69,31 @@ test('fetch posts an effect, and a signal times it out', async (t) => {
     const response = await post(Buffer.from('order-1'));
     console.log(response.ok, await response.text());
     await post('order-2').catch((error) => console.log(error.name, performance.now()));`);
-  assert.deepEqual(program.outputs, [{ type: 'post', request: 1, url: EFFECT_URL, body: 'order-1', idempotency_key: 'k' }]);
+  assert.deepEqual(program.outputs, [{ type: 'post', request: 1, url: EFFECT_URL, body: 'order-1', body_base64: null, idempotency_key: 'k' }]);
   await program.step({ type: 'response', request: 1, status: 400, body: 'invalid' });
   await program.advance();
   assert.deepEqual([program.text, program.exitCode], ['false invalid\nTimeoutError 500\n', 0]);
+});
+
+test('fetch keeps a binary body, and rejects as Node.js does if the connection closes', async (t) => {
+  const code = `fetch(process.env.KAFKA_LAB_EFFECT_URL, { method: 'POST', body: Buffer.from([0xff, 0]) })
+    .catch((error) => console.log(error instanceof TypeError, error.message, error.cause.code));`;
+  const program = await start(t, code);
+  assert.deepEqual(program.outputs.map((output) => output.type === 'post' && output.body_base64), ['/wA=']);
+  await program.step({ type: 'response', request: 1, status: 0, body: '' });
+  assert.deepEqual([program.text, program.exitCode], ['true fetch failed UND_ERR_SOCKET\n', 0]);
+});
+
+test('a logged error is reported only if it is a coding mistake, or the program then fails', async (t) => {
+  for (const [code, expected] of [
+    ['try { JSON.parse("{") } catch (error) { console.error(error) }', []],
+    ['try { JSON.parse("{") } catch (error) { console.error(error); process.exit(1) }', ['2:12 SyntaxError']],
+    ['try { mesage.value } catch (error) { console.error("skipped", error) }', ['2:7 ReferenceError']],
+  ]) {
+    const { errors, outputs } = await start(t, `\n${code}`);
+    assert.deepEqual(errors.map(({ line, column, name }) => `${line}:${column} ${name}`), expected);
+    assert.ok(outputs.every(({ type }) => type !== 'error'), 'the grader does not know this output');
+  }
 });
 
 test('SIGTERM runs a listener, and otherwise ends the process', async (t) => {

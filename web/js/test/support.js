@@ -41,7 +41,9 @@ const threads = {
  * @param {{ stdin?: string, seed?: number, run?: number, stepTimeoutMs?: number }} options
  */
 export async function start(context, code, { stdin = '', seed = 1, run = 1, stepTimeoutMs = 30_000 } = {}) {
-  const runtime = createSupervisor(code, threads, stepTimeoutMs);
+  /** @type {ProgramError[]} */
+  const errors = [];
+  const runtime = createSupervisor(code, threads, (error) => errors.push(error), stepTimeoutMs);
   context.after(() => runtime.dispose());
   const program = {
     nowMs: 0,
@@ -50,6 +52,7 @@ export async function start(context, code, { stdin = '', seed = 1, run = 1, step
     /** @type {Output[]} The outputs of the last step. */
     outputs: [],
     text: '',
+    errors,
     /** @type {number | undefined} */
     exitCode: undefined,
     /** @param {Input[]} inputs */

@@ -13,7 +13,7 @@ import { outsideSubset } from '../limits.js';
  */
 export function compile(code) {
   try {
-    return { code, compiled: wrap(code.replace(/^#!/, '//')) };
+    return { code, compiled: wrap(code) };
   } catch (thrown) {
     const error = /** @type {ParseError} */ (thrown);
     const { line, column } = getLineInfo(code, error.pos ?? 0);
@@ -22,8 +22,23 @@ export function compile(code) {
   }
 }
 
-/** @param {string} code */
-function wrap(code) {
+/**
+ * Returns the reason why `code` cannot run and its position, or null.
+ * @param {string} code
+ */
+export function findSyntaxError(code) {
+  try {
+    wrap(code);
+    return null;
+  } catch (thrown) {
+    const { name, message, pos } = /** @type {ParseError} */ (thrown);
+    return { name, message: message.replace(/ \(\d+:\d+\)$/, ''), position: pos ?? 0 };
+  }
+}
+
+/** @param {string} source */
+function wrap(source) {
+  const code = source.replace(/^#!/, '//');
   /** @type {{ start: number, end: number, text: string }[]} */
   const edits = [];
   /** @type {string[]} */

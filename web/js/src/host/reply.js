@@ -11,6 +11,8 @@ const id = integer(2 ** 31 - 1);
 const text = (value) => typeof value === 'string';
 /** @type {Check} */
 const base64 = (value) => typeof value === 'string' && value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value);
+/** @type {(check: Check) => Check} */
+const nullable = (check) => (value) => value === null || check(value);
 
 /** The fields of each output that a worker may send. Only the host reports `hang`. */
 const FIELDS = new Map(
@@ -18,8 +20,9 @@ const FIELDS = new Map(
     connect: { socket: id, host: text, port: integer(65_535) },
     write: { socket: id, bytes: base64 },
     close: { socket: id },
-    post: { request: id, url: text, body: text, idempotency_key: /** @type {Check} */ (key) => key === null || text(key) },
+    post: { request: id, url: text, body: text, body_base64: nullable(base64), idempotency_key: nullable(text) },
     print: { text },
+    error: { line: id, column: id, name: text, message: text },
     exit: { code: integer(255) },
   }),
 );

@@ -11,9 +11,10 @@ const STEP_TIMEOUT_MS = 3_000;
  * Returns the runtime of `code`. The caller awaits each step before it sends the next step of the same run.
  * @param {string} code
  * @param {import('./sandbox.js').Sandbox} sandbox
+ * @param {(error: ProgramError) => void} onError Receives the errors that the program throws.
  * @param {number} [stepTimeoutMs] The real time after which a step counts as an endless loop.
  */
-export function createSupervisor(code, sandbox, stepTimeoutMs = STEP_TIMEOUT_MS) {
+export function createSupervisor(code, sandbox, onError, stepTimeoutMs = STEP_TIMEOUT_MS) {
   const program = compile(code);
   /** @type {Map<number, WorkerConnection>} */
   const runs = new Map();
@@ -70,7 +71,8 @@ export function createSupervisor(code, sandbox, stepTimeoutMs = STEP_TIMEOUT_MS)
       }
       const last = reply.outputs.at(-1)?.type;
       if (last === 'exit' || last === 'hang') kill(run);
-      return JSON.stringify({ run, ...reply });
+      for (const output of reply.outputs) if (output.type === 'error') onError(output);
+      return JSON.stringify({ run, ...reply, outputs: reply.outputs.filter(({ type }) => type !== 'error') });
     },
     kill,
     dispose() {

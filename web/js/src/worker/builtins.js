@@ -5,6 +5,7 @@ import { EventEmitter } from 'events';
 import { decompressSync, gzipSync } from 'fflate';
 import { format, inspect } from 'node-inspect-extracted';
 import { console } from './console.js';
+import { isUtf8 } from './fetch.js';
 import { queueIo, timerFunctions } from './loop.js';
 import { connect } from './net.js';
 import { process } from './process.js';
@@ -61,7 +62,7 @@ function createReadStream(path) {
 
 const modules = {
   assert: Object.assign(assert, { ok: assert }),
-  buffer: { Buffer },
+  buffer: { Buffer, isUtf8 },
   crypto: randomFunctions,
   events: EventEmitter,
   fs: { readFileSync, createReadStream },

@@ -3,12 +3,16 @@
 import { Buffer } from 'buffer';
 import { EventEmitter } from 'events';
 import { format, inspect } from 'node-inspect-extracted';
+import { noteLogged } from './errors.js';
 import { nextTick } from './loop.js';
 import { print } from './output.js';
 import { guarded } from './subset.js';
 
 /** @param {unknown[]} args */
-const log = (...args) => print(`${format(...args)}\n`);
+function log(...args) {
+  for (const value of args) noteLogged(value);
+  print(`${format(...args)}\n`);
+}
 
 export const console = guarded('console', {
   log,

@@ -7,7 +7,9 @@ import { guarded, unsupported } from './subset.js';
 
 /** @typedef {Extract<Input, { type: 'response' }>} ResponseInput */
 
-const STATUS_TEXT = new Map([[200, 'OK'], [400, 'Bad Request']]);
+const STATUS_TEXT = new Map([[200, 'OK'], [400, 'Bad Request'], [404, 'Not Found'], [503, 'Service Unavailable']]);
+/** The status with which the grader closes the connection instead of responding. */
+const CLOSED = 0;
 
 /** @type {Map<number, (response: ResponseInput) => void>} */
 const pending = new Map();
@@ -32,8 +34,16 @@ export async function fetch(resource, { method = 'GET', headers, body, signal } 
   if (method.toUpperCase() !== 'POST') unsupported(`fetch with the method ${method}`);
   signal?.throwIfAborted();
   const request = nextId++;
+  const bytes = toBytes(body);
   /** @type {Output} */
-  const post = { type: 'post', request, url, body: toText(body), idempotency_key: new Headers(headers).get('idempotency-key') };
+  const post = {
+    type: 'post',
+    request,
+    url,
+    body: bytes.toString(),
+    body_base64: isUtf8(bytes) ? null : bytes.toString('base64'),
+    idempotency_key: new Headers(headers).get('idempotency-key'),
+  };
 
   /** @type {ResponseInput} */
   const response = await new Promise((resolve, reject) => {
@@ -55,6 +65,10 @@ export async function fetch(resource, { method = 'GET', headers, body, signal } 
     // As in Node.js, the request is not sent if the program exits or aborts it immediately.
     queueIo(() => pending.has(request) && emit(post));
   });
+  if (response.status === CLOSED) {
+    const cause = Object.assign(new Error('other side closed'), { name: 'SocketError', code: 'UND_ERR_SOCKET' });
+    throw new TypeError('fetch failed', { cause });
+  }
   return toResponse(url, response);
 }
 
@@ -63,10 +77,17 @@ export function receiveResponse(input) {
   pending.get(input.request)?.(input);
 }
 
+/** @param {Uint8Array} bytes */
+export function isUtf8(bytes) {
+  // Decoding replaces every invalid sequence, so only valid text is encoded to the same bytes again.
+  const original = Buffer.from(bytes);
+  return Buffer.from(original.toString()).equals(original);
+}
+
 /** @param {unknown} body */
-function toText(body) {
-  if (ArrayBuffer.isView(body)) return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString();
-  return body instanceof ArrayBuffer ? Buffer.from(body).toString() : String(body ?? '');
+function toBytes(body) {
+  if (ArrayBuffer.isView(body)) return Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  return body instanceof ArrayBuffer ? Buffer.from(body) : Buffer.from(String(body ?? ''));
 }
 
 /**

@@ -2,6 +2,7 @@
 // not the security boundary: that is the frame's origin and Content Security Policy (host/sandbox.js).
 
 import { Buffer } from 'buffer';
+import { EXPLAINED, RETAINED } from '../globals.js';
 import { builtins } from './builtins.js';
 import { console } from './console.js';
 import { fetch } from './fetch.js';
@@ -10,21 +11,6 @@ import { process } from './process.js';
 import { random } from './random.js';
 import { unsupported } from './subset.js';
 import { SimulatedDate, performance, timeoutSignal } from './time.js';
-
-/** The globals that stay. None of them does I/O or schedules a task in real time. */
-const RETAINED = new Set(
-  `globalThis undefined NaN Infinity eval isFinite isNaN parseFloat parseInt escape unescape decodeURI encodeURI
-  decodeURIComponent encodeURIComponent Object Function Boolean Symbol Number BigInt Math String RegExp Array Map Set
-  WeakMap WeakSet WeakRef Iterator Promise Proxy Reflect JSON Intl Error AggregateError EvalError RangeError
-  ReferenceError SyntaxError TypeError URIError ArrayBuffer DataView Int8Array Uint8Array Uint8ClampedArray Int16Array
-  Uint16Array Int32Array Uint32Array BigInt64Array BigUint64Array Float32Array Float64Array AbortController AbortSignal
-  DOMException Event EventTarget Headers TextDecoder TextEncoder URL URLSearchParams atob btoa queueMicrotask
-  structuredClone`.split(/\s+/),
-);
-
-/** The removed globals that a program is likely to try. */
-const EXPLAINED = `Atomics Blob BroadcastChannel EventSource FormData MessageChannel ReadableStream Request Response
-  WebAssembly WebSocket Worker XMLHttpRequest importScripts __dirname __filename`.split(/\s+/);
 
 /** @type {(name: string, descriptor: PropertyDescriptor) => void} */
 const define = (name, descriptor) => void Object.defineProperty(globalThis, name, { configurable: true, ...descriptor });

@@ -3,9 +3,10 @@
 import library from 'kafkajs';
 import './idle.js';
 import { builtins } from './builtins.js';
+import { watched } from './errors.js';
 import { unsupported } from './subset.js';
 
-/** KafkaJS's client, without the options that need a real network. */
+/** KafkaJS's client, without the options that need a real network. It reports the errors of a consumer's handlers. */
 class Kafka extends library.Kafka {
   /** @param {import('kafkajs').KafkaConfig} config */
   constructor(config) {
@@ -13,6 +14,14 @@ class Kafka extends library.Kafka {
       if (config?.[option]) unsupported(`The KafkaJS option ${option}`);
     }
     super(config);
+  }
+
+  /** @param {import('kafkajs').ConsumerConfig} config */
+  consumer(config) {
+    const consumer = super.consumer(config);
+    const { run } = consumer;
+    consumer.run = (options) => run({ ...options, eachMessage: watched(options?.eachMessage), eachBatch: watched(options?.eachBatch) });
+    return consumer;
   }
 }
 

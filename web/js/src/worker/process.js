@@ -3,6 +3,7 @@
 import { EventEmitter } from 'events';
 import { inspect } from 'node-inspect-extracted';
 import { outputStream } from './console.js';
+import { reportError, reportLogged } from './errors.js';
 import { nextTick, queueIo } from './loop.js';
 import { printFatal } from './output.js';
 import { stdin } from './stdin.js';
@@ -69,7 +70,9 @@ export function exit(code) {
       crash(error);
     }
   }
-  terminate(Number(process.exitCode) & 255);
+  const status = Number(process.exitCode) & 255;
+  if (status !== 0) reportLogged();
+  terminate(status);
 }
 
 /**
@@ -124,6 +127,7 @@ function terminate(code) {
  * @param {unknown} error
  */
 function crash(error) {
+  reportError(error);
   let text = inspect(error, { depth: 1 });
   // Only V8 includes the message in the stack.
   if (error instanceof Error && !text.includes(error.message)) text = `${error}\n${text}`;

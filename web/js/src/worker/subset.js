@@ -1,6 +1,7 @@
 // The errors for features that the browser does not support.
 
 import { outsideSubset } from '../limits.js';
+import { reportError } from './errors.js';
 import { notice } from './output.js';
 
 /** Properties that `await`, `JSON.stringify`, `util.inspect` and module loaders look for on any object. */
@@ -13,8 +14,10 @@ const PROBES = new Set(['then', 'toJSON', 'inspect', 'href', '__esModule']);
  */
 export function unsupported(feature) {
   const message = outsideSubset(feature);
+  const error = new Error(message);
   notice(message);
-  throw new Error(message);
+  reportError(error);
+  throw error;
 }
 
 /**
