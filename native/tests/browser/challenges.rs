@@ -8,7 +8,7 @@ use crate::{page::Page, server::Server};
 
 const NONE: Vec<String> = Vec::new();
 const RIGHT: &str = include_str!("../../../xtask/challenges/at-least-once/right-each-message.js");
-const FOCUSED: &str = "document.activeElement.textContent";
+const STATUS: &str = "document.querySelector('.ch-status').textContent";
 const SOLVED: &str = "JSON.parse(localStorage['kafka-lab.learner'] ?? '{}').challenges ?? []";
 const SCRIPTS: &str = "performance.getEntriesByType('resource').map(it => /challenge-(editor|runtime)/.exec(it.name)?.[1]).filter(Boolean)";
 
@@ -27,6 +27,12 @@ for (const [name, probe] of Object.entries(probes)) {
 fetch('URL', { method: 'POST', body: 'probe' }).catch(() => {}).then(() => process.exit(1));
 ";
 
+const TYPO: &str = "const { Kafka } = require('kafkajs');
+const consumer = new Kafka({ brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(',') }).consumer({ groupId: 'shipping' });
+await consumer.connect();
+await consumer.subscribe({ topics: ['orders'], fromBeginning: true });
+await consumer.run({ eachMessage: async ({ message }) => console.log(mesage.value) });";
+
 async fn until_text(page: &Page, selector: &str, text: &str) {
     let all = format!("[...document.querySelectorAll({})].map(it => it.textContent).join()", json!(selector));
     page.until(text, &all, |shown| shown.as_str().is_some_and(|shown| shown.contains(text))).await;
@@ -39,10 +45,17 @@ async fn load_code(page: &Page, code: &str) {
     page.find("textbox", "Code").await;
 }
 
-/// Runs the editor's program, and returns the heading of its verdict.
-async fn run(page: &Page) -> Value {
+/// Runs the editor's program, and returns the result that screen readers announce.
+async fn run(page: &Page) -> String {
     page.press_button("Run").await;
-    page.until("the verdict", FOCUSED, |text| text.as_str().is_some_and(|text| text.contains(" of 3 rounds"))).await
+    let has_ended = |text: &Value| text.as_str().is_some_and(|text| !text.is_empty() && !text.starts_with("Running"));
+    page.until("the result", STATUS, has_ended).await.as_str().unwrap_or_default().into()
+}
+
+/// Types `text` into the editor, at its cursor.
+async fn type_code(page: &Page, text: &str) {
+    page.find("textbox", "Code").await.focus().await;
+    page.eval(&format!("document.execCommand('insertText', false, {})", json!(text))).await;
 }
 
 #[tokio::test]
@@ -55,14 +68,25 @@ async fn the_starter_fails_and_a_right_program_is_recorded() {
     page.press("Enter").await;
     page.find("textbox", "Code").await;
     assert_eq!(page.eval(SCRIPTS).await, json!(["editor"]));
-    page.press_button("Show a hint").await;
+    page.press_button("Hint").await;
     assert_eq!(page.text(".ch-hint h3").await, "Hint 1 of 3");
-    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
-    assert!(run(&page).await.to_string().contains("failed"));
-    let (banner, result) = (page.text(".vd-banner").await, page.text(".vd-result").await);
-    let record = result.lines().next().unwrap_or_default();
-    assert!(record.starts_with("order-") && banner.contains(record) && result.ends_with("Lost"), "{banner}: {result}");
+    type_code(&page, "kafka.producer({ acks: 'all' }));").await;
+    assert_eq!(run(&page).await, "Nothing was run. Line 1 has a syntax error.");
+    until_text(&page, ".ch-callout.is-error", "SyntaxError").await;
+    until_text(&page, ".ch-callout.is-note", "Write acks: -1 in send()").await;
+    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
+    page.press_button("Reset").await;
+    assert_eq!(page.eval("localStorage.getItem('kafka-lab.code at-least-once')").await, Value::Null);
+
+    page.press_button("Run").await;
+    until_text(&page, ".vd-headline", "rounds failed").await;
+    let headline = page.text(".vd-headline").await;
+    let result = page.text(".dr-note.is-bad").await;
+    let record = result.strip_suffix(" was lost").unwrap_or_default();
+    assert!(record.starts_with("order-") && headline.contains(record), "{headline}: {result}");
+    assert!(page.is_fully_visible(".ch-editor").await && page.is_fully_visible(".dr-picture").await);
+    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
     assert_eq!(page.eval(SOLVED).await, json!([]));
     page.press_button("Why? Step 2").await;
     page.find("list", "Causes, latest first").await;
@@ -82,7 +106,9 @@ async fn the_starter_fails_and_a_right_program_is_recorded() {
     // A reload discards the round, so its address leads back to the challenge.
     page.press_button("Inspect").await;
     load_code(&page, RIGHT).await;
-    assert_eq!(run(&page).await, "Passed: 3 of 3 rounds passed");
+    let result = run(&page).await;
+    assert!(result.contains("rounds passed"), "{result}");
+    assert!(page.text(".ch-actions .is-primary").await.starts_with("Next"));
     assert_eq!(page.eval(SOLVED).await, json!(["at-least-once"]));
     assert_eq!(page.console_errors().await, NONE);
     page.close().await;
@@ -95,7 +121,7 @@ async fn a_program_is_isolated_and_cannot_run_forever() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     listener.set_nonblocking(true).expect("it is a socket");
     load_code(&page, &PROBE.replace("URL", &format!("http://{}/", listener.local_addr().expect("an address")))).await;
-    run(&page).await;
+    assert!(run(&page).await.starts_with("Your program has an error."));
     let output = page.eval("document.querySelector('.vd-output pre').textContent").await.to_string();
     for probe in ["page", "storage", "database", "script", "request"] {
         assert!(output.contains(&format!("{probe} blocked")), "{output}");
@@ -106,13 +132,15 @@ async fn a_program_is_isolated_and_cannot_run_forever() {
     page.press_button("Run").await;
     page.press_button("Stop").await;
     page.until("the end of the runtime", "document.querySelectorAll('iframe').length", |count| count == 0).await;
-    assert_eq!(run(&page).await, "Failed: 1 of 3 rounds failed");
-    until_text(&page, ".vd-banner", "endless loop").await;
+    let result = run(&page).await;
+    assert!(result.starts_with("1 of ") && result.contains("endless loop"), "{result}");
 
-    page.press_button("Edit the code").await;
-    page.press_button("Reset").await;
-    until_text(&page, ".ch-editor", "require('kafkajs')").await;
-    assert_eq!(page.eval("localStorage.getItem('kafka-lab.code at-least-once')").await, Value::Null);
+    // KafkaJS catches the error of a handler, and would only log it.
+    page.find("textbox", "Code").await.call("function() { this.focus(); document.execCommand('selectAll'); }").await;
+    type_code(&page, TYPO).await;
+    page.press_button("Run").await;
+    until_text(&page, ".ch-halt", "Line 5 threw ReferenceError: mesage is not defined").await;
+    assert_eq!(page.text(".ch-mark.is-error").await, "mesage");
     page.close().await;
 }
 
@@ -150,13 +178,14 @@ async fn reports_open_on_a_phone_unless_they_are_damaged() {
     assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
     open(report("chaos", "failed", 2).to_string()).await;
-    until_text(&page, ".vd-banner", "<b>lost</b>").await;
-    assert_eq!(page.text(".vd-state, .vd-committed").await, "Committed offset 8\nLost");
+    until_text(&page, ".vd-headline", "<b>lost</b>").await;
+    assert_eq!(page.text(".dr-flag, .dr-note.is-bad").await, "Committed 8 at the crash\norder-1 was lost");
     assert_eq!(page.eval("document.documentElement.scrollWidth").await, 390);
     assert_eq!(page.axe_violations_in_both_themes().await, NONE);
+    page.press_button("Output").await;
     page.find("slider", "Time").await.focus().await;
     page.press("Home").await;
-    assert_eq!(page.text(".vd-state, .vd-committed").await, "Fetched");
+    assert_eq!(page.text(".vd-event[aria-current] .vd-label").await, "Fetch");
 
     let mut partial = report("rebalance", "passed", 0);
     partial["complete"] = false.into();
@@ -167,7 +196,7 @@ async fn reports_open_on_a_phone_unless_they_are_damaged() {
     let file = format!("new File([{}], 'dropped.json')", json!(report("rebalance", "passed", 0).to_string()));
     let drop = "document.querySelector('main').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }))";
     page.eval(&format!("{{ const dataTransfer = new DataTransfer(); dataTransfer.items.add({file}); {drop} }}")).await;
-    until_text(&page, ".ch-pane", "The pass is recorded").await;
+    until_text(&page, ".ch-pass", "The pass is recorded").await;
     page.goto(&server.url("/#challenges")).await;
     until_text(&page, "a[href='#challenge=rebalance']", "Solved").await;
     assert_eq!(page.console_errors().await, NONE);
@@ -182,11 +211,11 @@ async fn reports_of_releases_open() {
     // Chromium does not read a file whose path contains `..`.
     let fixtures = std::fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).expect("it exists");
     page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-failed.json")).await;
-    until_text(&page, ".vd-banner", "order-1175 and 119 other records are not in the topic").await;
+    until_text(&page, ".vd-headline", "order-1175 and 119 other records are not in the topic").await;
     assert_eq!(page.eval(SOLVED).await, json!([]));
 
     page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-passed.json")).await;
-    until_text(&page, ".ch-pane", "The pass is recorded").await;
+    until_text(&page, ".ch-pass", "The pass is recorded").await;
     assert_eq!(page.eval(SOLVED).await, json!(["durable-producer"]));
     assert_eq!(page.console_errors().await, NONE);
     page.close().await;

@@ -8,18 +8,24 @@ use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::{
-    base::{icon::Glyph, script::Script},
+    base::script::Script,
     state::{challenge::Content, library},
 };
 
-const SAVED: &str = "Your code is saved in this browser.";
 const UNSAVED: &str = "This browser's storage is blocked or full. Copy your code before you leave.";
 
-#[derive(Properties, PartialEq)]
+/// The page's access to its editor, which is loaded later than the page.
+#[derive(Clone, Default)]
+pub(super) struct EditorHandle(Rc<RefCell<Option<Mounted>>>);
+
+#[derive(Clone, Properties, PartialEq)]
 pub(super) struct EditorProps {
     pub content: Rc<Content>,
+    pub handle: EditorHandle,
     /// Called for Ctrl+Enter.
     pub on_run: Callback<()>,
+    /// Called when the learner has changed the code.
+    pub on_edit: Callback<()>,
 }
 
 /// An editor in the document, with the functions that it calls.
@@ -34,48 +40,49 @@ impl Drop for Mounted {
     }
 }
 
+impl PartialEq for EditorHandle {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl EditorHandle {
+    /// Calls a method of the editor if that has loaded, and returns its result if that is a string.
+    pub(super) fn call(&self, method: &str, arguments: &[JsValue]) -> Option<String> {
+        let editor = self.0.borrow().as_ref()?.editor.clone();
+        editor.call(method, arguments).ok()?.0.as_string()
+    }
+}
+
 #[component]
-pub(super) fn Editor(EditorProps { content, on_run }: &EditorProps) -> Html {
-    let (parent, mounted) = (use_node_ref(), use_mut_ref(|| None::<Mounted>));
+pub(super) fn Editor(props: &EditorProps) -> Html {
+    let parent = use_node_ref();
     let status = use_state_eq(|| "Loading the editor…".to_owned());
-    let latest_run = use_mut_ref(Callback::noop);
-    latest_run.replace(on_run.clone());
-    {
-        let (parent, content, status, slot) =
-            (parent.clone(), Rc::clone(content), status.setter(), Rc::downgrade(&mounted));
-        use_effect_with((), move |()| {
+    let latest = use_mut_ref(|| props.clone());
+    latest.replace(props.clone());
+    use_effect_with((), {
+        let parent = parent.clone();
+        let status = status.setter();
+        let handle = props.handle.clone();
+        move |()| {
+            let slot = handle.clone();
             spawn_local(async move {
                 let module = library::import("challenge/editor.js").await;
-                let (Some(slot), Some(parent)) = (slot.upgrade(), parent.get()) else { return };
-                match module.and_then(|module| mount(&module, parent.into(), content, status.clone(), latest_run)) {
+                let Some(parent) = parent.get().filter(|parent| parent.is_connected()) else { return };
+                match module.and_then(|module| mount(&module, parent.into(), latest, status.clone())) {
                     Ok(editor) => {
-                        slot.replace(Some(editor));
-                        status.set("Ctrl+Enter runs it.".into());
+                        slot.0.replace(Some(editor));
+                        status.set(String::new());
                     }
                     Err(why) => status.set(format!("The editor is unavailable: {why}.")),
                 }
             });
-        });
-    }
-    let reset = {
-        let (content, status) = (Rc::clone(content), status.setter());
-        move |_| {
-            let starter = content.starter.clone().unwrap_or_default();
-            if let Some(Mounted { editor, .. }) = &*mounted.borrow() {
-                let _ = editor.call("setCode", &[starter.as_str().into()]);
-                let _ = editor.call("focus", &[]);
-                content.save_code(starter);
-                status.set("This is the starter again. Ctrl+Z restores your code.".into());
-            }
+            move || drop(handle.0.take())
         }
-    };
+    });
     html! {
         <section class="ch-code" aria-label="Your program">
-            <header>
-                <h2><code>{ "main.js" }</code></h2>
-                <small role="status">{ &*status }</small>
-                <button class="ui-quiet" onclick={reset}><Glyph name="replay" />{ "Reset" }</button>
-            </header>
+            <p role="status">if !status.is_empty() { <span>{ &*status }</span> }</p>
             <div class="ch-editor" ref={parent} />
         </section>
     }
@@ -84,18 +91,23 @@ pub(super) fn Editor(EditorProps { content, on_run }: &EditorProps) -> Html {
 fn mount(
     module: &Script,
     parent: JsValue,
-    content: Rc<Content>,
+    latest: Rc<RefCell<EditorProps>>,
     status: UseStateSetter<String>,
-    run: Rc<RefCell<Callback<()>>>,
 ) -> Result<Mounted, String> {
-    let (code, label) = (content.code().into(), "Code".into());
-    let on_change = Closure::<dyn Fn(JsValue)>::new(move |code: JsValue| {
-        let is_saved = content.save_code(code.as_string().unwrap_or_default());
-        status.set(if is_saved { SAVED } else { UNSAVED }.into());
+    let code = latest.borrow().content.code().into();
+    let label = "Code".into();
+    // Both callbacks render the editor's component, which replaces the properties.
+    let on_change = Closure::<dyn Fn(JsValue)>::new({
+        let latest = Rc::clone(&latest);
+        move |code: JsValue| {
+            let props = latest.borrow().clone();
+            let is_saved = props.content.save_code(code.as_string().unwrap_or_default());
+            status.set(if is_saved { "" } else { UNSAVED }.into());
+            props.on_edit.emit(());
+        }
     });
     let on_run = Closure::<dyn Fn(JsValue)>::new(move |_| {
-        // Running renders the editor's component, which replaces the callback.
-        let run = run.borrow().clone();
+        let run = latest.borrow().on_run.clone();
         run.emit(());
     });
     let options = Object::new();

@@ -5,6 +5,7 @@ mod list;
 mod prose;
 mod reports;
 mod run;
+mod tabs;
 mod task;
 mod verdict;
 mod workbench;
@@ -16,12 +17,12 @@ use yew::prelude::*;
 
 use self::{list::List, reports::use_reports};
 use crate::{
-    base::icon::Glyph,
+    base::{hooks::use_heading, icon::Glyph},
     state::challenge::{
         Content, listing,
         outcome::{OTHER, Outcome},
     },
-    views::verdict::RoundView,
+    views::verdict::{RoundView, Rounds, result, round_icon},
 };
 
 #[derive(Properties, PartialEq)]
@@ -69,20 +70,22 @@ pub(crate) fn ReportPage() -> Html {
 
 #[component]
 fn OtherReport() -> Html {
+    let heading = use_heading();
     let redraw = use_redraw();
     let reports = use_reports(redraw.clone());
     let Some(outcome) = Outcome::latest(OTHER) else { return Html::default() };
     let props = verdict::props(&outcome, &redraw);
     let title = if outcome.report.challenge == "chaos" { "Chaos run" } else { &outcome.report.challenge };
     html! {
-        <main class="ch-frame has-verdict">
-            <section class="ch-pane" aria-label="Report">
-                { place(verdict::run_label(&outcome)) }
-                <h1>{ title }</h1>
-                <verdict::Summary key={outcome.number} ..props.clone() />
+        <main class="ch-frame is-report">
+            { header(title, &heading, Html::default()) }
+            <section class="ch-side" aria-label="Report">
+                <h2 class="ch-result"><span role="status">{ round_icon(outcome.report.verdict) }{ result(&outcome.report) }</span></h2>
+                <p class="ch-summary">{ verdict::run_label(&outcome) }</p>
+                <Rounds ..props.clone() />
             </section>
             <div class="ch-stage"><RoundView key={outcome.number} ..props /></div>
-            <div class="ch-actions">{ reports.error() }{ reports.picker(true) }</div>
+            <div class="ch-actions">{ reports.error() }{ reports.picker(true) }{ verdict::output_button(&outcome, &redraw) }</div>
         </main>
     }
 }
@@ -94,11 +97,13 @@ fn use_redraw() -> Callback<()> {
     use_callback((), move |(), ()| redraw.force_update())
 }
 
-/// Renders the link to the list, with a short `label` beside it.
-fn place(label: String) -> Html {
+/// Renders the link to the list and the page's `title`, followed by `tools`.
+fn header(title: &str, heading: &NodeRef, tools: Html) -> Html {
     html! {
-        <nav class="ch-place" aria-label="Challenges">
-            <a class="ui-quiet" href="#challenges"><Glyph name="left" />{ "Challenges" }</a><span>{ label }</span>
-        </nav>
+        <div class="ch-header">
+            <a class="ui-icon" href="#challenges" aria-label="Challenges" title="All challenges"><Glyph name="left" /></a>
+            <h1 ref={heading} tabindex="-1">{ title }</h1>
+            { tools }
+        </div>
     }
 }

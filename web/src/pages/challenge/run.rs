@@ -1,20 +1,17 @@
-//! A run of the editor's program, and the list of rounds that shows its progress.
+//! A run of the editor's program.
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_grader::{Challenge, Report, Round, report::Verdict};
+use lab_grader::{Challenge, Report, report::Verdict};
 use yew::prelude::*;
 
-use crate::{
-    base::icon::Glyph,
-    state::{
-        backend::grading::{GradedRound, Grading},
-        challenge::{
-            Content,
-            outcome::{Origin, Outcome},
-        },
+use super::editor::EditorHandle;
+use crate::state::{
+    backend::grading::{GradedRound, Grading},
+    challenge::{
+        Content,
+        outcome::{Origin, Outcome},
     },
-    views::verdict::round_icon,
 };
 
 #[derive(Clone, PartialEq)]
@@ -22,8 +19,13 @@ pub(super) enum Status {
     Idle,
     /// The verdicts of the rounds that have ended.
     Running(Vec<Verdict>),
-    /// The run could not be finished, for this reason.
-    Failed(String),
+    /// The run has no verdict, because of an error in the JavaScript or in the page.
+    Halted {
+        title: &'static str,
+        reason: String,
+        /// What the program printed, if it ran.
+        output: Option<String>,
+    },
 }
 
 pub(super) struct Runner {
@@ -33,68 +35,91 @@ pub(super) struct Runner {
     pub stop: Callback<()>,
 }
 
+/// Gathers the rounds of a run into its outcome.
+struct Collector {
+    challenge: Rc<Challenge>,
+    seed: u64,
+    editor: EditorHandle,
+    /// Changes the status, and stops the program unless it is still to be running.
+    set_status: Callback<Status>,
+    graded: RefCell<Vec<GradedRound>>,
+}
+
 /// A hook that grades the learner's code on request, and publishes the outcome. Leaving the page stops the run.
 #[hook]
-pub(super) fn use_runner(content: &Rc<Content>) -> Runner {
-    let (status, grading) = (use_state(|| Status::Idle), use_mut_ref(|| None::<Grading>));
-    let start = Callback::from({
-        let (content, status, grading) = (Rc::clone(content), status.setter(), Rc::clone(&grading));
-        move |seed| {
-            let on_round = collector(Rc::clone(&content.challenge), seed, status.clone());
-            grading.replace(Some(Grading::begin(Rc::clone(&content.challenge), content.code(), seed, on_round)));
-            status.set(Status::Running(Vec::new()));
+pub(super) fn use_runner(content: &Rc<Content>, editor: &EditorHandle) -> Runner {
+    let status = use_state(|| Status::Idle);
+    let grading = use_mut_ref(|| None::<Grading>);
+    let set_status = Callback::from({
+        let status = status.setter();
+        let grading = Rc::clone(&grading);
+        move |next: Status| {
+            if !matches!(next, Status::Running(_)) {
+                grading.take();
+            }
+            status.set(next);
         }
     });
-    let stop = Callback::from({
-        let (status, grading) = (status.setter(), Rc::clone(&grading));
-        move |()| {
-            grading.take();
-            status.set(Status::Idle);
+    let stop = use_callback((), {
+        let set_status = set_status.clone();
+        move |(), ()| set_status.emit(Status::Idle)
+    });
+    let start = Callback::from({
+        let content = Rc::clone(content);
+        let editor = editor.clone();
+        let grading = Rc::clone(&grading);
+        move |seed| {
+            let challenge = &content.challenge;
+            if let Some(previous) = Outcome::latest(&challenge.name) {
+                previous.is_shown.set(false);
+            }
+            if let Some(reason) = editor.call("beginRun", &[]) {
+                return set_status.emit(Status::Halted { title: "Nothing was run.", reason, output: None });
+            }
+            let collector = Collector {
+                challenge: Rc::clone(challenge),
+                seed,
+                editor: editor.clone(),
+                set_status: set_status.clone(),
+                graded: RefCell::default(),
+            };
+            let on_round = move |result| collector.set_status.emit(collector.add(result));
+            grading.replace(Some(Grading::begin(Rc::clone(challenge), content.code(), seed, on_round)));
+            set_status.emit(Status::Running(Vec::new()));
         }
     });
     use_effect_with((), move |()| move || drop(grading.take()));
     Runner { status: (*status).clone(), start, stop }
 }
 
-/// Returns the function that gathers the rounds of a run into its outcome.
-fn collector(
-    challenge: Rc<Challenge>,
-    seed: u64,
-    status: UseStateSetter<Status>,
-) -> impl Fn(Result<GradedRound, String>) {
-    let graded = RefCell::new(Vec::<GradedRound>::new());
-    move |result| {
-        match result {
-            Ok(round) => graded.borrow_mut().push(round),
-            Err(why) => return status.set(Status::Failed(why)),
-        }
-        let verdicts: Vec<Verdict> = graded.borrow().iter().map(|(round, _)| round.verdict).collect();
-        if verdicts.len() < challenge.rounds.len() {
-            return status.set(Status::Running(verdicts));
-        }
-        let (rounds, sessions) = graded.take().into_iter().unzip();
-        Outcome::publish(Report::new(&challenge.name, seed, true, String::new(), rounds), Origin::Browser(sessions));
-        status.set(Status::Idle);
-    }
-}
-
-/// Renders the rounds of a challenge. During a run, `verdicts` has those of the rounds that have ended.
-pub(super) fn rounds(challenge: &Challenge, verdicts: Option<&[Verdict]>) -> Html {
-    let row = |(index, round): (usize, &Round)| {
-        let icon = match verdicts.and_then(|verdicts| verdicts.get(index)) {
-            Some(verdict) => round_icon(*verdict),
-            None if verdicts.is_some_and(|verdicts| verdicts.len() == index) => {
-                html! { <Glyph name="half" class="co-half" /> }
+impl Collector {
+    /// Takes the result of the next round, and returns the status of the run.
+    fn add(&self, result: Result<GradedRound, String>) -> Status {
+        let (round, session) = match result {
+            Ok(graded) => graded,
+            Err(why) => {
+                return Status::Halted {
+                    title: "The program could not be run:",
+                    reason: format!("{why}."),
+                    output: None,
+                };
             }
-            None => html! { <Glyph name="todo" class="vd-open" /> },
         };
-        html! { <li><div class="vd-row">{ icon }<span class="vd-title">{ &round.title }</span><small><code>{ &round.name }</code></small></div></li> }
-    };
-    html! { <ul class="vd-rounds" aria-label="Rounds">{ for challenge.rounds.iter().enumerate().map(row) }</ul> }
-}
-
-/// Renders the progress of a run beside its Stop button, because a phone may not show the rounds.
-pub(super) fn bar(challenge: &Challenge, ended: usize) -> Html {
-    let class = |index: usize| if index < ended { Some("is-done") } else { (index == ended).then_some("is-current") };
-    html! { <div class="ui-steps" aria-hidden="true">{ for (0..challenge.rounds.len()).map(|index| html! { <i class={class(index)} /> }) }</div> }
+        let mut graded = self.graded.borrow_mut();
+        let has_passed = round.verdict == Verdict::Passed;
+        // Every challenge begins with its round without faults.
+        let has_faults = !graded.is_empty();
+        let arguments = [round.name.as_str().into(), has_passed.into(), has_faults.into()];
+        if let Some(reason) = self.editor.call("endRound", &arguments) {
+            return Status::Halted { title: "Your program has an error.", reason, output: Some(round.output) };
+        }
+        graded.push((round, session));
+        if graded.len() < self.challenge.rounds.len() {
+            return Status::Running(graded.iter().map(|(round, _)| round.verdict).collect());
+        }
+        let (rounds, sessions) = graded.drain(..).unzip();
+        let report = Report::new(&self.challenge.name, self.seed, true, String::new(), rounds);
+        Outcome::publish(report, Origin::Browser(sessions));
+        Status::Idle
+    }
 }

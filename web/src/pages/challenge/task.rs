@@ -1,9 +1,8 @@
-//! The text of a challenge: its task, rounds, hints and solution, and the commands that grade a program locally.
+//! The text of a challenge: its task, hints and solution, and the commands that grade a program locally.
 
 use std::rc::Rc;
 
 use lab_lessons::LIST;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::prose::prose;
@@ -13,6 +12,12 @@ use crate::{
     views::widgets::{command::Command, text::filled},
 };
 
+const CLIENT_NOTE: &str = "The editor uses KafkaJS, because it runs in a browser. KafkaJS is no longer maintained, so at work use \
+    Confluent's JavaScript client, `@confluentinc/kafka-javascript`. Its API is similar, but its defaults differ: it commits \
+    offsets every 5 s instead of after each batch, for example.";
+const INSTALL: &str = "Install `kafka-lab`, on Linux, macOS or WSL. With Rust from rustup.rs, run this in the top directory of \
+    Kafka Lab's source code.";
+
 #[derive(Properties, PartialEq)]
 pub(super) struct ContentProps {
     pub content: Rc<Content>,
@@ -20,35 +25,17 @@ pub(super) struct ContentProps {
 
 pub(super) fn statement(content: &Content) -> Html {
     let challenge = &content.challenge;
-    html! {
-        <>
-            <p class="ch-summary">{ filled(&challenge.summary) }</p>
-            <h2>{ "Task" }</h2>
-            { prose(&challenge.task) }
-        </>
-    }
+    html! { <section class="vd-card ch-task"><h2>{ filled(&challenge.summary) }</h2>{ prose(&challenge.task) }</section> }
 }
 
-/// Renders the hints that have been revealed, the link to the lesson, and the solution behind a click.
-#[component]
-pub(super) fn Help(ContentProps { content }: &ContentProps) -> Html {
-    let (challenge, revealed, newest) = (&content.challenge, use_state_eq(|| content.revealed_hints()), use_node_ref());
-    let before = use_mut_ref(|| *revealed);
-    use_effect_with((*revealed, newest.clone()), move |(revealed, newest)| {
-        if let Some(hint) = newest.cast::<HtmlElement>().filter(|_| before.replace(*revealed) != *revealed) {
-            let _ = hint.focus();
-        }
-    });
-    let onclick = {
-        let (content, revealed) = (Rc::clone(content), revealed.setter());
-        move |_| {
-            content.reveal_hint();
-            revealed.set(content.revealed_hints());
-        }
-    };
+/// Renders the hints that have been revealed, the link to the lesson, and the solution behind a click. The last of
+/// those hints gets the ref `newest`.
+pub(super) fn help(content: &Content, newest: &NodeRef) -> Html {
+    let challenge = &content.challenge;
+    let revealed = content.revealed_hints();
     let hint = |(number, text): (usize, &String)| {
         html! {
-            <div class="ch-hint" tabindex="-1" ref={if number == *revealed { newest.clone() } else { NodeRef::default() }}>
+            <div class="ch-hint" tabindex="-1" ref={if number == revealed { newest.clone() } else { NodeRef::default() }}>
                 <h3 class="ui-label"><Glyph name="bulb" />{ format!("Hint {number} of {}", challenge.hints.len()) }</h3>
                 { prose(text) }
             </div>
@@ -56,10 +43,7 @@ pub(super) fn Help(ContentProps { content }: &ContentProps) -> Html {
     };
     html! {
         <section class="ch-help" aria-label="Help">
-            <>{ for (1..).zip(&challenge.hints).take(*revealed).map(hint) }</>
-            if *revealed < challenge.hints.len() {
-                <button class="ui-quiet" {onclick}><Glyph name="bulb" />{ if *revealed == 0 { "Show a hint" } else { "Next hint" } }</button>
-            }
+            <>{ for (1..).zip(&challenge.hints).take(revealed).map(hint) }</>
             if let Some(lesson) = LIST.iter().find(|lesson| lesson.name == challenge.lesson) {
                 <a class="ui-quiet" href={format!("#lesson={}", lesson.name)}><Glyph name="book" />{ format!("Lesson: {}", lesson.title) }</a>
             }
@@ -68,7 +52,12 @@ pub(super) fn Help(ContentProps { content }: &ContentProps) -> Html {
     }
 }
 
-/// Renders the commands that write a starter project and grade it.
+/// Renders what the learner should know about the editor's client library.
+pub(super) fn client_note() -> Html {
+    html! { <p class="ch-client">{ filled(CLIENT_NOTE) }</p> }
+}
+
+/// Renders the commands that install `kafka-lab`, write a starter project and grade it.
 #[component]
 pub(super) fn Commands(ContentProps { content }: &ContentProps) -> Html {
     let (name, chosen) = (&content.challenge.name, use_state_eq(|| 0));
@@ -79,6 +68,7 @@ pub(super) fn Commands(ContentProps { content }: &ContentProps) -> Html {
     };
     html! {
         <ol class="ch-commands">
+            <li><p>{ filled(INSTALL) }</p><Command text="cargo install --locked --path native" label="Copy the install command" /></li>
             <li>
                 <p>{ "Write a starter project. It runs, but it has a typical mistake. Its README says how to install the client." }</p>
                 <div class="ch-languages" role="group" aria-label="Language">{ for content.languages.iter().enumerate().map(choice) }</div>

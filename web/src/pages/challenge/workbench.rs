@@ -1,153 +1,268 @@
-//! The page of one challenge. It shows either the task with the editor or the commands, or the latest verdict.
+//! The page of one challenge. The editor or the commands stand beside the task or the latest verdict.
 
 use std::rc::Rc;
 
+use lab_grader::report::Verdict;
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
-    editor::Editor,
-    place,
+    editor::{Editor, EditorHandle},
+    header,
     reports::{Reports, use_reports},
-    run::{self, Runner, Status, use_runner},
-    task::{self, Commands, ContentProps, Help},
+    run::{Runner, Status, use_runner},
+    tabs::tabs,
+    task::{self, Commands, ContentProps},
     use_redraw, verdict,
 };
 use crate::{
     base::{hooks::use_heading, icon::Glyph, luck},
     state::{
-        challenge::{
-            Content,
-            outcome::{Origin, Outcome},
-        },
+        challenge::{Content, listings, outcome::Outcome},
         memory::Memory,
         path,
     },
-    views::verdict::RoundView,
+    views::verdict::{RoundView, VerdictProps, headline, output},
 };
 
 /// New seeds are below this, so that they are easy to type after `--seed`.
 const SEEDS: usize = 10_000;
 
+/// The label and the address of a link.
+type Link = (String, String);
+
 struct Page<'a> {
     content: &'a Rc<Content>,
+    /// The latest outcome, unless a newer run is in progress or was halted.
     outcome: Option<Rc<Outcome>>,
+    /// The seed of the latest outcome, so that a fix is tested against the same faults.
+    seed: u64,
+    /// What follows on the learner's path, whether or not the challenge is solved.
+    next: Option<Link>,
     runner: Runner,
     reports: Reports,
     redraw: Callback<()>,
+    editor: EditorHandle,
+    /// Whether the code has changed since its last run.
+    is_edited: UseStateHandle<bool>,
+    /// Whether the editor fills a phone's screen.
+    is_expanded: UseStateHandle<bool>,
+    hint_presses: UseStateHandle<u32>,
+    newest_hint: NodeRef,
 }
 
 #[component]
 pub(super) fn Workbench(ContentProps { content }: &ContentProps) -> Html {
-    let (challenge, heading, redraw) = (&content.challenge, use_heading(), use_redraw());
-    let (runner, reports) = (use_runner(content), use_reports(redraw.clone()));
-    let page = Page { content, outcome: Outcome::latest(&challenge.name), runner, reports, redraw };
-    let shown = page.shown().map(|outcome| verdict::props(outcome, &page.redraw));
-    let is_solved = use_memo(page.outcome.clone(), |_| Memory::load().challenges.contains(&challenge.name));
-    let label = if *is_solved { "Solved" } else { "" };
+    let challenge = &content.challenge;
+    let heading = use_heading();
+    let redraw = use_redraw();
+    let editor = (*use_memo((), |()| EditorHandle::default())).clone();
+    let runner = use_runner(content, &editor);
+    let reports = use_reports(runner.stop.clone());
+    let is_edited = use_state_eq(|| false);
+    let is_expanded = use_state_eq(|| false);
+    let hint_presses = use_state_eq(|| 0);
+    let newest_hint = use_node_ref();
+    use_effect_with((*hint_presses, newest_hint.clone()), |(presses, hint)| {
+        if let Some(hint) = hint.cast::<HtmlElement>().filter(|_| *presses > 0) {
+            let _ = hint.focus();
+        }
+    });
+    let latest = Outcome::latest(&challenge.name);
+    let is_solved = use_memo(latest.clone(), |_| Memory::load().challenges.contains(&challenge.name));
     let next = use_memo(*is_solved, |_| path::after_challenge(&Memory::load(), &challenge.name));
-    let is_verdict = shown.is_some();
+    let page = Page {
+        content,
+        seed: latest.as_ref().map_or(1, |outcome| outcome.report.seed),
+        outcome: latest.filter(|_| runner.status == Status::Idle),
+        next: (*next).clone(),
+        runner,
+        reports,
+        redraw,
+        editor,
+        is_edited,
+        is_expanded,
+        hint_presses,
+        newest_hint,
+    };
+    let shown = page.outcome.as_ref().filter(|outcome| outcome.is_shown.get());
+    let class = classes!(
+        "ch-frame",
+        (!page.has_editor()).then_some("is-local"),
+        shown.map(|_| "has-verdict"),
+        page.is_expanded.then_some("is-expanded"),
+    );
     html! {
-        <main class={classes!("ch-frame", is_verdict.then_some("has-verdict"))}>
-            <section class="ch-pane" aria-label="Challenge">
-                { place(page.shown().map_or_else(|| label.into(), |outcome| verdict::run_label(outcome))) }
-                <h1 ref={heading} tabindex="-1">{ &challenge.title }</h1>
-                if let Status::Running(verdicts) = &page.runner.status {
-                    <h2 class="ch-headline"><span role="status">{ format!("Running round {} of {}", verdicts.len() + 1, challenge.rounds.len()) }</span></h2>
-                    { run::rounds(challenge, Some(verdicts)) }
-                } else if let Some(props) = &shown {
-                    <verdict::Summary key={props.outcome.number} ..props.clone() />
-                } else {
-                    { task::statement(content) }
-                }
-                <Help content={Rc::clone(content)} />
-            </section>
+        <main {class}>
+            { header(&challenge.title, &heading, page.tools(*is_solved)) }
+            { page.work() }
+            { page.actions() }
             <div class="ch-stage">
-                // The editor stays in the document, so that it keeps its undo history.
-                <div class="ch-work" hidden={is_verdict}>{ page.work() }</div>
-                if let Some(props) = shown { <RoundView key={props.outcome.number} ..props.clone() /> }
+                { tabs(challenge, page.outcome.as_ref(), &page.runner.status, &page.redraw) }
+                { shown.map_or_else(|| page.task(), |outcome| page.verdict(outcome)) }
             </div>
-            { page.actions((*next).clone()) }
+            <p class="hide ch-status" role="status">{ page.announcement() }</p>
         </main>
     }
 }
 
 impl Page<'_> {
-    /// Returns the outcome if its verdict is on screen.
-    fn shown(&self) -> Option<&Rc<Outcome>> {
-        self.outcome.as_ref().filter(|outcome| outcome.is_shown.get())
+    fn has_editor(&self) -> bool {
+        self.content.starter.is_some()
     }
 
-    /// Returns the seed of the latest outcome, so that a fix is tested against the same faults.
-    fn seed(&self) -> u64 {
-        self.outcome.as_ref().map_or(1, |outcome| outcome.report.seed)
+    /// Returns a callback that runs the code with a seed.
+    fn run(&self) -> Callback<u64> {
+        let is_edited = self.is_edited.setter();
+        let is_expanded = self.is_expanded.setter();
+        self.runner.start.reform(move |seed| {
+            is_edited.set(false);
+            is_expanded.set(false);
+            seed
+        })
     }
 
-    fn work(&self) -> Html {
-        let (content, seed) = (Rc::clone(self.content), self.seed());
-        if content.starter.is_none() {
-            return html! {
-                <>
-                    <section class="vd-card ch-local"><h2>{ "Solve it on your machine" }</h2><Commands {content} /></section>
-                    <section class="vd-card ch-local"><h2>{ "Rounds" }</h2>{ run::rounds(&self.content.challenge, None) }</section>
-                </>
-            };
+    /// Returns the state of the run for screen readers, because the focus stays in the editor or on the button.
+    fn announcement(&self) -> Html {
+        match &self.runner.status {
+            Status::Running(ended) => {
+                format!("Running round {} of {}", ended.len() + 1, self.content.challenge.rounds.len()).into()
+            }
+            Status::Halted { title, reason, .. } => format!("{title} {reason}").into(),
+            Status::Idle => self.outcome.as_deref().map(headline).unwrap_or_default(),
         }
+    }
+
+    fn tools(&self, is_solved: bool) -> Html {
+        let reset = {
+            let editor = self.editor.clone();
+            let starter = self.content.starter.clone().unwrap_or_default();
+            move |_| drop(editor.call("reset", &[starter.as_str().into()]))
+        };
+        let is_expanded = self.is_expanded.clone();
         html! {
             <>
-                <Editor content={Rc::clone(&content)} on_run={self.runner.start.reform(move |()| seed)} />
-                <details class="vd-card ch-local">
-                    <summary>{ "Solve it on your machine, in any language" }</summary>
-                    <Commands {content} />
-                    { self.reports.picker(false) }
-                </details>
+                if is_solved { <b class="ch-solved"><Glyph name="done" /><span>{ "Solved" }</span></b> }
+                if self.has_editor() {
+                    <small>{ "main.js · KafkaJS" }</small>
+                    <button class="ui-icon" aria-label="Reset" title="Reset to the starter. Ctrl+Z restores your code." onclick={reset}>
+                        <Glyph name="replay" />
+                    </button>
+                    <button class="ui-icon ch-expand" aria-label="Expand the editor" aria-pressed={self.is_expanded.to_string()}
+                        onclick={move |_| is_expanded.set(!*is_expanded)}><Glyph name="down" /></button>
+                }
             </>
         }
     }
 
-    /// Renders the buttons. `next` is the label and address of what follows on the learner's path, solved or not.
-    fn actions(&self, next: Option<(String, String)>) -> Html {
-        let (runner, seed, has_editor) = (&self.runner, self.seed(), self.content.starter.is_some());
-        let is_running = matches!(runner.status, Status::Running(_));
-        let is_from_file = self.shown().is_some_and(|outcome| matches!(outcome.origin, Origin::File(_)));
-        let (glyph, label, onclick) = match self.shown() {
-            _ if is_running => ("x", "Stop", runner.stop.reform(|_| ())),
-            Some(_) => ("replay", "Run again with the same faults", runner.start.reform(move |_| seed)),
-            None => ("play", "Run", runner.start.reform(move |_| seed)),
+    fn work(&self) -> Html {
+        let content = Rc::clone(self.content);
+        let seed = self.seed;
+        if !self.has_editor() {
+            return html! { <section class="ch-side"><h2>{ "Solve it on your machine" }</h2><Commands {content} /></section> };
+        }
+        let is_edited = self.is_edited.setter();
+        html! { <Editor {content} handle={self.editor.clone()} on_run={self.run().reform(move |()| seed)} on_edit={move |()| is_edited.set(true)} /> }
+    }
+
+    fn task(&self) -> Html {
+        let halt = match &self.runner.status {
+            // Once the code has been edited, only the editor knows whether it can run.
+            Status::Halted { title, reason, output: printed } if printed.is_some() || !*self.is_edited => html! {
+                <>
+                    <div class="ui-health is-outage ch-halt"><Glyph name="alert" /><p><b>{ *title }</b>{ " " }{ reason }</p></div>
+                    if let Some(text) = printed { <details class="ch-more"><summary>{ "Show the output" }</summary>{ output(text) }</details> }
+                </>
+            },
+            Status::Running(_) => {
+                html! { <div class="ui-health is-degraded" aria-hidden="true"><p>{ self.announcement() }{ "…" }</p></div> }
+            }
+            _ => Html::default(),
         };
-        let can_run = is_running || has_editor && !is_from_file;
-        let new_seed = runner.start.reform(|_| luck::random_index(SEEDS) as u64);
+        // A new key scrolls the pane back to the top, where the status of a run is shown.
         html! {
-            <div class="ch-actions">
-                { self.reports.error() }
-                if let Status::Failed(why) = &runner.status {
-                    <p class="ch-error" role="alert">{ format!("The program could not be run: {why}.") }</p>
+            <div key={u8::from(self.runner.status == Status::Idle)} class="vd-scroll" tabindex="0" role="group" aria-label="Task">
+                { halt }
+                { task::statement(self.content) }
+                { task::help(self.content, &self.newest_hint) }
+                if self.has_editor() {
+                    <details class="ch-more">
+                        <summary>{ "Solve it on your machine, in any language" }</summary>
+                        <Commands content={Rc::clone(self.content)} />
+                        { self.reports.picker(false) }
+                    </details>
+                    { task::client_note() }
                 }
-                if let Status::Running(verdicts) = &runner.status { { run::bar(&self.content.challenge, verdicts.len()) } }
-                if can_run {
-                    <button class="ui-button is-primary" {onclick}><Glyph name={glyph} />{ label }</button>
-                } else {
-                    { self.reports.picker(true) }
-                }
-                if let Some(outcome) = &self.outcome {
-                    <div class="ch-more">
-                        { self.switch(outcome) }
-                        if can_run { <button class="ui-quiet" onclick={new_seed} disabled={is_running}><Glyph name="bolt" />{ "Run with a new seed" }</button> }
-                    </div>
-                }
-                if let Some((label, href)) = next { <a class="ui-quiet ch-next" {href}>{ label }<Glyph name="arrow" /></a> }
+                if let Some((label, href)) = self.next.clone() { <a class="ui-quiet ch-next" {href}>{ label }<Glyph name="arrow" /></a> }
             </div>
         }
     }
 
-    /// Renders the button that changes between the task and the verdict.
-    fn switch(&self, outcome: &Rc<Outcome>) -> Html {
-        let (glyph, label) = match (outcome.is_shown.get(), self.content.starter.is_some()) {
-            (true, true) => ("app", "Edit the code"),
-            (true, false) => ("app", "Show the task"),
-            (false, _) => ("pulse", "Show the verdict"),
+    fn verdict(&self, outcome: &Rc<Outcome>) -> Html {
+        let new_seed = self.run().reform(|_| luck::random_index(SEEDS) as u64);
+        let children = html! {
+            <p class="ch-run">
+                <span>{ verdict::run_label(outcome) }</span>
+                if self.has_editor() { <button class="ui-quiet" onclick={new_seed}><Glyph name="bolt" />{ "Run with a new seed" }</button> }
+            </p>
         };
-        let outcome = Rc::clone(outcome);
-        let onclick = self.redraw.reform(move |_| outcome.is_shown.set(!outcome.is_shown.get()));
-        html! { <button class="ui-quiet" {onclick}><Glyph name={glyph} />{ label }</button> }
+        let props = VerdictProps { children, ..verdict::props(outcome, &self.redraw) };
+        html! {
+            <>
+                if let Some(note) = verdict::pass_note(&outcome.report) { <p class="ch-pass">{ note }</p> }
+                <RoundView key={outcome.number} ..props />
+            </>
+        }
+    }
+
+    /// Returns where to go after a pass: along the learner's path, or else to the next challenge.
+    fn onward(&self) -> Link {
+        let following = listings().iter().skip_while(|it| it.name != self.content.challenge.name).nth(1);
+        let following = following.map(|it| (format!("Next challenge: {}", it.title), it.address()));
+        self.next.clone().or(following).unwrap_or_else(|| ("All challenges".into(), "#challenges".into()))
+    }
+
+    fn actions(&self) -> Html {
+        let seed = self.seed;
+        let has_passed =
+            self.outcome.as_ref().is_some_and(|it| it.report.complete && it.report.verdict == Verdict::Passed);
+        let onward = (has_passed && !*self.is_edited).then(|| self.onward());
+        let is_done = onward.is_some();
+        let (glyph, label, onclick) = match self.runner.status {
+            Status::Running(_) => ("stop", "Stop", self.runner.stop.reform(|_| ())),
+            _ => ("play", "Run", self.run().reform(move |_| seed)),
+        };
+        html! {
+            <div class="ch-actions">
+                { self.reports.error() }
+                if let Some((label, href)) = onward { <a class="ui-button is-primary ch-onward" {href}><span>{ label }</span><Glyph name="arrow" /></a> }
+                if self.has_editor() {
+                    <button class={if is_done { "ui-quiet" } else { "ui-button is-primary" }} title="Ctrl+Enter runs the code" {onclick}>
+                        <Glyph name={glyph} />{ label }
+                    </button>
+                } else {
+                    { self.reports.picker(!is_done) }
+                }
+                if !is_done { { self.hint_button() } }
+                if let Some(outcome) = &self.outcome { { verdict::output_button(outcome, &self.redraw) } }
+            </div>
+        }
+    }
+
+    /// Renders the button that reveals the next hint, and shows it with the task.
+    fn hint_button(&self) -> Html {
+        let content = Rc::clone(self.content);
+        let outcome = self.outcome.clone();
+        let presses = self.hint_presses.clone();
+        let is_expanded = self.is_expanded.setter();
+        let onclick = move |_| {
+            content.reveal_hint();
+            if let Some(outcome) = &outcome {
+                outcome.is_shown.set(false);
+            }
+            is_expanded.set(false);
+            presses.set(*presses + 1);
+        };
+        html! { <button class="ui-quiet" {onclick}><Glyph name="bulb" />{ "Hint" }</button> }
     }
 }

@@ -7,8 +7,6 @@ use lab_grader::report::{Event, EventKind, Lane, Place, RoundReport, Step, Viola
 
 const MAX_STEPS: usize = 40;
 const MAX_CAUSES: usize = 20;
-/// The number of records of a partition that are shown around the explained one.
-const STRIP_RECORDS: usize = 5;
 
 pub(crate) struct Explanation<'a> {
     pub round: &'a RoundReport,
@@ -27,20 +25,6 @@ pub(crate) enum Outage {
     Killed,
     Paused,
     Exited,
-}
-
-/// How far a record has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Progress {
-    Absent,
-    Stored,
-    Fetched,
-    /// The transaction with its output was aborted.
-    Aborted,
-    /// The program has written it to Kafka. Writes are not counted, because a broker may discard a retry.
-    Written,
-    /// The endpoint has recorded it this many times.
-    Processed(usize),
 }
 
 pub(crate) fn is_fault(event: &Event) -> bool {
@@ -72,7 +56,7 @@ impl<'a> Explanation<'a> {
         self.round.records[self.record?].at.as_ref().or_else(|| self.lost_write?.at.as_ref())
     }
 
-    fn is_in_partition(&self, at: Option<&Place>) -> bool {
+    pub(super) fn is_in_partition(&self, at: Option<&Place>) -> bool {
         self.place().zip(at).is_some_and(|(a, b)| a.partition == b.partition && a.topic == b.topic)
     }
 
@@ -143,46 +127,10 @@ impl<'a> Explanation<'a> {
             _ => outage,
         })
     }
-
-    pub(crate) fn progress(&self, record: usize, position: usize) -> Progress {
-        let own: Vec<&Event> = self.until(position).filter(|event| event.records.contains(&record)).collect();
-        let count = |kind| own.iter().filter(|event| event.kind == kind).count();
-        let last_write = own.iter().rfind(|event| matches!(event.kind, EventKind::Produced | EventKind::Aborted));
-        match (count(EventKind::Effect), last_write) {
-            (0, Some(event)) if event.kind == EventKind::Aborted => Progress::Aborted,
-            (0, Some(_)) => Progress::Written,
-            (0, None) if count(EventKind::Fetched) > 0 => Progress::Fetched,
-            (0, None) if count(EventKind::Input) > 0 => Progress::Stored,
-            (0, None) => Progress::Absent,
-            (effects, _) => Progress::Processed(effects),
-        }
-    }
-
-    /// Returns the followed record and its neighbours in the partition, as (offset, index of the record).
-    pub(crate) fn strip(&self) -> Vec<(i64, usize)> {
-        let records = &self.round.records;
-        let mut rows = SortedSet::new();
-        if self.lost_write.is_some() {
-            // Other records may have these offsets by now, so the neighbours are those that were lost with it.
-            for write in self.round.events.iter().filter(|event| event.kind == EventKind::Produced) {
-                let Some(at) = write.at.as_ref().filter(|at| at.offset >= 0 && self.is_in_partition(Some(at))) else {
-                    continue;
-                };
-                let written = (at.offset..i64::MAX).zip(write.records.iter().copied());
-                rows.extend(written.filter(|(_, index)| records[*index].at.is_none()));
-            }
-        } else {
-            let stored = records.iter().enumerate().filter(|(_, row)| self.is_in_partition(row.at.as_ref()));
-            rows.extend(stored.filter_map(|(index, row)| Some((row.at.as_ref()?.offset, index))));
-        }
-        let own = rows.iter().position(|(_, index)| Some(*index) == self.record).unwrap_or_default();
-        let first = own.saturating_sub(STRIP_RECORDS / 2).min(rows.len().saturating_sub(STRIP_RECORDS));
-        rows.into_iter().skip(first).take(STRIP_RECORDS).collect()
-    }
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use lab_grader::report::RecordRow;
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
@@ -191,7 +139,7 @@ mod tests {
     const PROGRAM: Lane = Lane::Instance(1);
 
     /// Returns a round in which offset 2 is committed, and the program is killed before it processes offset 1.
-    fn round() -> RoundReport {
+    pub(crate) fn round() -> RoundReport {
         let at = |partition, offset| Some(Place { topic: "orders".into(), partition, offset });
         let event = |kind, records: &[usize], at, cause| Event {
             kind,
@@ -220,12 +168,7 @@ mod tests {
         let round = round();
         let explanation = Explanation::new(&round, round.violations.first());
         assert_eq!([0, 1, 6].map(|position| explanation.committed(position)), [None, Some(2), Some(2)]);
-        assert_eq!(
-            [2, 3].map(|position| explanation.progress(0, position)),
-            [Progress::Fetched, Progress::Processed(1)]
-        );
         assert_eq!([3, 4, 5].map(|position| explanation.outage(PROGRAM, position)), [None, Some(Outage::Killed), None]);
-        assert_eq!(explanation.strip(), [(0, 0), (1, 1)]);
         assert_eq!(explanation.causes(5), [4, 3, 0]);
     }
 
@@ -234,7 +177,7 @@ mod tests {
         let mut round = round();
         round.records[1].at = None;
         round.events[0].kind = EventKind::Produced;
-        assert_eq!(Explanation::new(&round, round.violations.first()).strip(), [(1, 1)]);
+        assert_eq!(Explanation::new(&round, round.violations.first()).place(), round.events[0].at.as_ref());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 pub(crate) mod explanation;
 pub(crate) mod outcome;
+pub(crate) mod picture;
 pub(crate) mod report;
 
 use std::{rc::Rc, sync::LazyLock};

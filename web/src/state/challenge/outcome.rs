@@ -26,12 +26,14 @@ pub(crate) enum Origin {
 }
 
 /// The part of a report that is on screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Selection {
     pub round: usize,
     pub violation: usize,
     /// The index of the selected event. `None` stands for the end of the round.
     pub event: Option<usize>,
+    /// Whether the program's output and the swimlanes are shown instead of the picture.
+    pub is_detailed: bool,
 }
 
 pub(crate) struct Outcome {
@@ -66,7 +68,7 @@ impl Outcome {
         }
         let rounds = &report.rounds;
         let worst = rounds.iter().position(|round| round.verdict == report.verdict && round.verdict != Verdict::Passed);
-        let selection = Selection { round: worst.unwrap_or(rounds.len() - 1), violation: 0, event: None };
+        let selection = Selection { round: worst.unwrap_or(rounds.len() - 1), ..Selection::default() };
         let number = Self::latest(key).map_or(1, |previous| previous.number + 1);
         let outcome = Self { report, origin, number, selection: selection.into(), is_shown: true.into() };
         LATEST.with_borrow_mut(|latest| latest.insert(key.into(), Rc::new(outcome)));

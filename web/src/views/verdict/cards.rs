@@ -1,20 +1,10 @@
-//! The cards below the swimlanes: the selected event with its causes, the steps, the partition and the program's output.
+//! The cards of a round: the selected event with its causes, the steps, the notes and the program's output.
 
 use lab_grader::report::{Report, RoundReport, Step};
 use yew::prelude::*;
 
-use super::{clipped, kind_label, seconds};
-use crate::{
-    base::icon::Glyph,
-    state::{
-        challenge::{
-            explanation::{Explanation, Progress},
-            outcome::Outcome,
-        },
-        model::key::KeyStyle,
-    },
-    views::widgets::command::Command,
-};
+use super::{clipped, seconds};
+use crate::{state::challenge::explanation::Explanation, views::widgets::command::Command};
 
 const MAX_NOTES: usize = 30;
 const MAX_OUTPUT_BYTES: usize = 64 << 10;
@@ -76,81 +66,34 @@ pub(super) fn steps(explanation: &Explanation, position: usize, why: &Callback<u
     }
 }
 
-/// Renders the records around the followed one, in the state that they had at `position`.
-pub(super) fn partition(explanation: &Explanation, position: usize) -> Html {
-    let (Some(place), round) = (explanation.place(), explanation.round) else { return Html::default() };
-    let committed = explanation.committed(position);
-    let cell = |(offset, index): (i64, usize)| {
-        let row = &round.records[index];
-        let key = KeyStyle::of(Some(&row.key));
-        // A violation is established only when the round ends.
-        let violation =
-            explanation.violation.filter(|it| position >= round.events.len() && it.affected.contains(&index));
-        let progress = explanation.progress(index, position);
-        let class = classes!(
-            key.class,
-            (explanation.record == Some(index)).then_some("is-followed"),
-            violation.map(|_| "is-wrong"),
-            matches!(progress, Progress::Processed(_) | Progress::Written).then_some("is-done"),
-            committed.is_some_and(|committed| offset < committed).then_some("is-committed"),
-        );
-        html! {
-            <li {class}>
-                <span class="vd-cell" title={clipped(&format!("{}, key {}", row.name, row.key))}>
-                    <i aria-hidden="true">{ key.letter }</i><span>{ clipped(row.name.strip_prefix("order-").unwrap_or(&row.name)) }</span>
-                </span>
-                <span class="vd-offset"><span class="hide">{ "offset " }</span>{ offset }</span>
-                <span class="vd-state">{ violation.map_or_else(|| progress_label(progress), |it| kind_label(&it.kind)) }</span>
-            </li>
-        }
-    };
+pub(super) fn notes(round: &RoundReport) -> Html {
     html! {
-        <section class="vd-card vd-partition">
-            <header>
-                <h3><Glyph name="log" />{ format!("{}-{}", clipped(&place.topic), place.partition) }</h3>
-                if let Some(offset) = committed { <span class="vd-committed"><Glyph name="mark" />{ format!("Committed offset {offset}") }</span> }
-            </header>
-            <ol>{ for explanation.strip().into_iter().map(cell) }</ol>
+        if !round.notes.is_empty() {
+            <section class="vd-card vd-notes">
+                <h3>{ "Notes" }</h3>
+                <ul>{ for round.notes.iter().take(MAX_NOTES).map(|note| html! { <li>{ clipped(note) }</li> }) }</ul>
+            </section>
+        }
+    }
+}
+
+/// Renders the end of what a program printed.
+pub(crate) fn output(text: &str) -> Html {
+    let text = &text[text.ceil_char_boundary(text.len().saturating_sub(MAX_OUTPUT_BYTES))..];
+    html! {
+        <section class="vd-card vd-output">
+            <h3>{ "Program output" }</h3>
+            if text.trim().is_empty() {
+                <p class="dim">{ "The program printed nothing." }</p>
+            } else {
+                <div tabindex="0" role="group" aria-label="Program output"><pre>{ text }</pre></div>
+            }
         </section>
     }
 }
 
-fn progress_label(progress: Progress) -> String {
-    match progress {
-        Progress::Absent => "Not yet".into(),
-        Progress::Stored => "Waiting".into(),
-        Progress::Fetched => "Fetched".into(),
-        Progress::Aborted => "Aborted".into(),
-        Progress::Written => "Written".into(),
-        Progress::Processed(1) => "Processed".into(),
-        Progress::Processed(count) => format!("Processed ×{count}"),
-    }
-}
-
-/// Renders the round's notes, the program's output, and the command that repeats the round.
-pub(super) fn details(outcome: &Outcome) -> Html {
-    let round = outcome.round();
-    let output = &round.output[round.output.ceil_char_boundary(round.output.len().saturating_sub(MAX_OUTPUT_BYTES))..];
-    // If the program is broken, its output is the explanation.
-    let is_open = round.stops_run() || outcome.violation().is_some_and(|it| it.record.is_none() && !output.is_empty());
-    html! {
-        <>
-            if !round.notes.is_empty() {
-                <section class="vd-card vd-notes">
-                    <h3>{ "Notes" }</h3>
-                    <ul>{ for round.notes.iter().take(MAX_NOTES).map(|note| html! { <li>{ clipped(note) }</li> }) }</ul>
-                </section>
-            }
-            <details class="vd-card vd-output" open={is_open}>
-                <summary>{ "Program output" }</summary>
-                if output.trim().is_empty() { <p class="dim">{ "The program printed nothing." }</p> } else { <pre>{ output }</pre> }
-            </details>
-            { repeat(&outcome.report, round) }
-        </>
-    }
-}
-
-fn repeat(report: &Report, round: &RoundReport) -> Html {
+/// Renders the command that repeats a round of a report file.
+pub(super) fn repeat(report: &Report, round: &RoundReport) -> Html {
     let Report { challenge, seed, command, options, .. } = report;
     if command.is_empty() || command.len() + options.len() > MAX_COMMAND_BYTES {
         return Html::default();

@@ -7,14 +7,21 @@ mod timeline;
 
 use std::rc::Rc;
 
-use lab_grader::report::Verdict;
+use lab_grader::report::{Report, Verdict};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-pub(crate) use self::rounds::{Rounds, round_icon};
+pub(crate) use self::{
+    cards::output,
+    rounds::{Rounds, round_icon},
+};
 use crate::{
-    base::{hooks::use_size, icon::Glyph},
-    state::challenge::outcome::{Outcome, Selection},
+    base::hooks::use_size,
+    state::challenge::{
+        outcome::{Outcome, Selection},
+        picture::{event_at, picture},
+    },
+    views::directed::PictureView,
 };
 
 /// The length at which a report's text is cut. The grader writes single sentences, but a file may hold anything.
@@ -26,6 +33,9 @@ pub(crate) struct VerdictProps {
     /// The outcome's current selection, so that a change renders again.
     pub selection: Selection,
     pub on_select: Callback<Selection>,
+    /// What follows the explanation.
+    #[prop_or_default]
+    pub children: Html,
 }
 
 impl VerdictProps {
@@ -34,59 +44,106 @@ impl VerdictProps {
         self.selection.event.unwrap_or(self.outcome.round().events.len())
     }
 
-    /// Returns a callback that moves to a position in the round.
+    /// Returns a callback that shows the swimlanes at a position in the round.
     fn seek(&self) -> Callback<usize> {
         let (selection, count) = (self.selection, self.outcome.round().events.len());
-        self.on_select.reform(move |event: usize| Selection { event: (event < count).then_some(event), ..selection })
+        self.on_select.reform(move |event: usize| Selection {
+            event: (event < count).then_some(event),
+            is_detailed: true,
+            ..selection
+        })
     }
 }
 
-/// Renders the selected round: its banner, swimlanes, explanation and timeline.
+/// Renders the selected round: its picture and explanation or, in detail, its output, swimlanes and timeline.
 #[component]
 pub(crate) fn RoundView(props: &VerdictProps) -> Html {
-    let (scroller, moment, is_why_open) = (use_node_ref(), use_node_ref(), use_state_eq(|| false));
+    let scroller = use_node_ref();
+    let moment = use_node_ref();
+    let is_why_open = use_state_eq(|| false);
+    let why_presses = use_state_eq(|| 0_u32);
     let (width, _) = use_size(&scroller);
-    let (explanation, position, seek) = (props.outcome.explanation(), props.position(), props.seek());
-    let (round, violation) = (explanation.round, explanation.violation);
-    let (class, glyph) = match round.verdict {
-        Verdict::Passed => ("is-passed", "done"),
-        Verdict::Failed => ("is-outage", "alert"),
-        Verdict::Inconclusive => ("is-degraded", "info"),
-    };
+    // The causes may be out of view, and the pressed button may be replaced.
+    use_effect_with((*why_presses, moment.clone()), |(presses, moment)| {
+        if let Some(moment) = moment.cast::<HtmlElement>().filter(|_| *presses > 0) {
+            let _ = moment.focus();
+        }
+    });
+    let explanation = props.outcome.explanation();
+    let round = explanation.round;
+    let position = props.position();
+    let seek = props.seek();
     let toggle_why = Callback::from({
         let is_why_open = is_why_open.clone();
         move |_: MouseEvent| is_why_open.set(!*is_why_open)
     });
     let why = Callback::from({
-        let (seek, is_why_open, moment) = (seek.clone(), is_why_open.setter(), moment.clone());
+        let seek = seek.clone();
+        let is_why_open = is_why_open.setter();
         move |event: usize| {
             is_why_open.set(true);
             seek.emit(event);
-            // The causes may be out of view, and the pressed button may be replaced.
-            moment.cast::<HtmlElement>().iter().for_each(|moment| drop(moment.focus()));
+            why_presses.set(*why_presses + 1);
         }
     });
+    let is_detailed = props.selection.is_detailed;
+    let has_swimlanes = is_detailed && !round.events.is_empty();
+    // If the program is broken, its output is the explanation.
+    let is_broken = round.stops_run() || explanation.violation.is_some_and(|it| it.record.is_none());
     html! {
         <section class="vd-round" aria-label={format!("Round {}", round.name)}>
             <div class="vd-scroll" ref={scroller} tabindex="0" role="group" aria-label="Explanation">
-                <div class={classes!("ui-health", "vd-banner", class)}>
-                    <Glyph name={glyph} /><p>{ clipped(violation.map_or(&round.summary, |it| &it.summary)) }</p>
-                </div>
-                if !round.events.is_empty() {
+                <h2 class="vd-headline">{ headline(&props.outcome) }</h2>
+                { rounds::violations(props) }
+                if is_detailed { { output(&round.output) } }
+                if has_swimlanes {
                     { lanes::lanes(&explanation, position, width, &seek) }
                     <div class="vd-moment" ref={moment} tabindex="-1" role="group" aria-label="Selected event">
                         { cards::moment(&explanation, position, *is_why_open, toggle_why, &why) }
                     </div>
+                } else if let Some(picture) = picture(&explanation).map(Rc::new) {
+                    <PictureView picture={(*picture).clone()} extremes={[Rc::clone(&picture), Rc::clone(&picture)]}
+                        onseek={why.reform(event_at)} />
                 }
-                <div class="vd-cards">
-                    { cards::steps(&explanation, position, &why) }
-                    { cards::partition(&explanation, position) }
-                </div>
-                { cards::details(&props.outcome) }
+                { cards::steps(&explanation, position, &why) }
+                if is_broken && !is_detailed && !round.output.is_empty() { { output(&round.output) } }
+                { cards::notes(round) }
+                { cards::repeat(&props.outcome.report, round) }
+                { props.children.clone() }
             </div>
-            if !round.events.is_empty() { <timeline::Timeline ..props.clone() /> }
+            if has_swimlanes { <timeline::Timeline ..props.clone() /> }
         </section>
     }
+}
+
+/// Returns the result of a whole run, such as "1 of 3 rounds failed".
+pub(crate) fn result(report: &Report) -> String {
+    let count = report.rounds.iter().filter(|round| round.verdict == report.verdict).count();
+    let word = verdict_word(report.verdict);
+    match (report.rounds.len(), report.verdict) {
+        (1, Verdict::Inconclusive) => "The round is inconclusive".into(),
+        (1, _) => format!("The round {word}"),
+        (all, _) => format!("{count} of {all} rounds {word}"),
+    }
+}
+
+fn verdict_word(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Passed => "passed",
+        Verdict::Failed => "failed",
+        Verdict::Inconclusive => "inconclusive",
+    }
+}
+
+/// Renders the summary of the selected round, after the run's result if the round is one of those that decided it.
+pub(crate) fn headline(outcome: &Outcome) -> Html {
+    let round = outcome.round();
+    let lead = match round.verdict == outcome.report.verdict {
+        true => result(&outcome.report),
+        false => format!("Round {}", verdict_word(round.verdict)),
+    };
+    let summary = clipped(outcome.violation().map_or(&round.summary, |it| &it.summary));
+    html! { <><b class={format!("is-{}", verdict_word(round.verdict))}>{ lead }{ ": " }</b>{ summary }</> }
 }
 
 fn clipped(text: &str) -> String {
@@ -101,8 +158,8 @@ fn seconds(ms: u64) -> String {
     format!("{}.{:03} s", ms / 1000, ms % 1000)
 }
 
-/// Formats a kind of violation as a label: `crash-loop` becomes "Crash loop".
-fn kind_label(kind: &str) -> String {
+/// Formats a kind of violation or a round's name as a label: `crash-loop` becomes "Crash loop".
+pub(crate) fn kind_label(kind: &str) -> String {
     let mut letters = kind.chars().take(40).map(|letter| if letter == '-' { ' ' } else { letter });
     letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
 }

@@ -19,29 +19,37 @@ pub(crate) fn round_icon(verdict: Verdict) -> Html {
 
 #[component]
 pub(crate) fn Rounds(props: &VerdictProps) -> Html {
-    let select = |round, violation| props.on_select.reform(move |_| Selection { round, violation, event: None });
+    let selection = props.selection;
     let row = |(index, round): (usize, &RoundReport)| {
-        let is_current = index == props.selection.round;
-        let choice = |(number, violation): (usize, &Violation)| {
-            let is_pressed = number == props.selection.violation;
-            let record = violation.record.as_deref().map(|name| format!(": {}", clipped(name)));
-            html! { <button aria-pressed={is_pressed.to_string()} onclick={select(index, number)}>{ kind_label(&violation.kind) }{ record }</button> }
-        };
+        let onclick =
+            props.on_select.reform(move |_| Selection { round: index, violation: 0, event: None, ..selection });
         html! {
             <li class={(round.verdict == Verdict::Failed).then_some("is-failed")}>
-                <button class="vd-row" aria-current={is_current.then_some("true")} onclick={select(index, 0)}>
+                <button class="vd-row" aria-current={(index == selection.round).then_some("true")} {onclick}>
                     { round_icon(round.verdict) }
                     <span class="vd-title">{ clipped(if round.title.is_empty() { &round.name } else { &round.title }) }</span>
                     <small>{ clipped(&round.summary) }</small>
                     <Glyph name="right" class="vd-more" />
                 </button>
-                if is_current && round.violations.len() > 1 {
-                    <div class="vd-kinds" role="group" aria-label="Violations">
-                        { for round.violations.iter().take(MAX_VIOLATIONS).enumerate().map(choice) }
-                    </div>
-                }
             </li>
         }
     };
     html! { <ul class="vd-rounds" aria-label="Rounds">{ for props.outcome.report.rounds.iter().enumerate().map(row) }</ul> }
+}
+
+/// Renders the choice between the violations of the selected round, if it has several.
+pub(super) fn violations(props: &VerdictProps) -> Html {
+    let selection = props.selection;
+    let violations = &props.outcome.round().violations;
+    let choice = |(index, violation): (usize, &Violation)| {
+        let is_pressed = index == selection.violation;
+        let record = violation.record.as_deref().map(|name| format!(": {}", clipped(name)));
+        let onclick = props.on_select.reform(move |_| Selection { violation: index, event: None, ..selection });
+        html! { <button aria-pressed={is_pressed.to_string()} {onclick}>{ kind_label(&violation.kind) }{ record }</button> }
+    };
+    html! {
+        if violations.len() > 1 {
+            <div class="vd-kinds" role="group" aria-label="Violations">{ for violations.iter().take(MAX_VIOLATIONS).enumerate().map(choice) }</div>
+        }
+    }
 }
