@@ -9,7 +9,7 @@ const consumer = kafka.consumer({ groupId: 'shipping' });
 async function ship(body) {
   const url = String(process.env.KAFKA_LAB_EFFECT_URL);
   const response = await fetch(url, { method: 'POST', body });
-  if (!response.ok) throw new Error(`status ${response.status}`);
+  if (!response.ok) throw new Error(`HTTP ${response.status}`);
 }
 
 /** @returns {Promise<void>} */

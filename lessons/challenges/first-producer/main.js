@@ -14,9 +14,11 @@ async function main() {
   await producer.connect();
 
   const input = process.stdin;
-  for await (const line of readline.createInterface({ input })) {
+  const lines = readline.createInterface({ input });
+  for await (const line of lines) {
     const [key, value] = line.split(' ');
-    producer.send({ topic: 'orders', messages: [{ key, value }] });
+    const messages = [{ key, value }];
+    producer.send({ topic: 'orders', messages });
   }
 
   // Give the producer a moment.

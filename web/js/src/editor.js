@@ -28,7 +28,7 @@ const theme = EditorView.theme({
   '&.cm-focused .cm-matchingBracket': { backgroundColor: 'var(--leader-soft)', outline: '1px solid var(--rule-2)' },
   '&.cm-focused .cm-nonmatchingBracket': { backgroundColor: 'var(--warn-soft)', outline: '1px solid var(--warn)' },
   '.cm-tooltip': { overflow: 'hidden', border: '1px solid var(--rule-2)', borderRadius: '8px', backgroundColor: 'var(--panel)', boxShadow: 'var(--float)' },
-  '.cm-tooltip.cm-tooltip-autocomplete > ul': { maxWidth: 'min(560px, 92vw)', maxHeight: '15em', fontFamily: 'var(--mono)' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul': { maxWidth: 'min(560px, 92vw)', maxHeight: 'none', fontFamily: 'var(--mono)' },
   '.cm-tooltip.cm-tooltip-autocomplete > ul > li': { padding: '4px 10px' },
   '.cm-tooltip.cm-tooltip-autocomplete > ul > li[aria-selected]': { color: 'var(--leader-ink)', backgroundColor: 'var(--leader-soft)' },
   '.cm-completionMatchedText': { fontWeight: '700', textDecoration: 'none' },
@@ -69,7 +69,8 @@ export function createEditor(parent, { code, label, onChange, onRun }) {
     extensions: [
       keymap.of([{ key: 'Ctrl-Enter', run }, { key: 'Meta-Enter', run }, ...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap]),
       javascriptLanguage,
-      autocompletion({ override: [completeApi, localCompletionSource], icons: false }),
+      // The list pages instead of scrolling, because it never has the keyboard focus.
+      autocompletion({ override: [completeApi, localCompletionSource], icons: false, maxRenderedOptions: 8 }),
       marks,
       EditorView.lineWrapping,
       lineNumbers(),

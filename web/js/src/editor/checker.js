@@ -28,6 +28,8 @@ export class Checker {
   #errors = [];
   /** The code of the current run, which the learner may edit meanwhile. */
   #running;
+  /** Whether a round of the current run has not passed. */
+  #hasFailed = false;
   #listening = new AbortController();
 
   /** @param {EditorView} view */
@@ -53,6 +55,7 @@ export class Checker {
   /** Prepares for a run. Returns why the code cannot run, or undefined. */
   beginRun() {
     this.#errors = [];
+    this.#hasFailed = false;
     this.#running = this.#view.state.doc;
     this.#view.dispatch({ effects: setMarks.of({ thrown: null }) });
     const [first] = this.#check(false);
@@ -68,14 +71,17 @@ export class Checker {
    */
   endRound(name, hasPassed, hasFaults) {
     const errors = this.#errors.splice(0).filter(({ line }) => line >= 1 && line <= this.#running.lines);
+    const isFirstFailure = !hasPassed && !this.#hasFailed;
+    this.#hasFailed ||= !hasPassed;
     if (hasPassed || errors.length === 0) return undefined;
     const mistake = errors.find(isCodingMistake) ?? (hasFaults ? undefined : errors[0]);
     if (mistake) {
       this.#mark(mistake, { kind: 'error', title: mistake.name, message: mistake.message });
       return `Line ${mistake.line} threw ${mistake.name}: ${mistake.message}`;
     }
-    // Throwing may be the right reaction to a fault, so the verdict stands and this is only a note.
-    if (!this.#view.state.field(marks).thrown) {
+    // Throwing may be the right reaction to a fault, so the verdict stands and this is only a note. The page opens
+    // the first failed round, and a note on a later one would distract from it.
+    if (isFirstFailure) {
       this.#mark(errors[0], { kind: 'note', title: `Thrown in the round ${name}`, message: `${errors[0].name}: ${errors[0].message}` });
     }
     return undefined;

@@ -68,7 +68,7 @@ impl Outcome {
         }
         let rounds = &report.rounds;
         let worst = rounds.iter().position(|round| round.verdict == report.verdict && round.verdict != Verdict::Passed);
-        let selection = Selection { round: worst.unwrap_or(rounds.len() - 1), ..Selection::default() };
+        let selection = Selection { round: worst.unwrap_or(0), ..Selection::default() };
         let number = Self::latest(key).map_or(1, |previous| previous.number + 1);
         let outcome = Self { report, origin, number, selection: selection.into(), is_shown: true.into() };
         LATEST.with_borrow_mut(|latest| latest.insert(key.into(), Rc::new(outcome)));

@@ -48,7 +48,8 @@ pub(crate) fn picture(explanation: &Explanation) -> Option<Picture> {
         Some(window) => window.rows(),
         None => exchange(explanation)?,
     };
-    let last = rows.last_mut()?;
+    // A lane has its own callout, which the result would overlap.
+    let last = rows.iter_mut().rfind(|row| !matches!(row.body, Body::Lane(_)))?;
     let offset = last.axis.and(explanation.place()).map(|at| at.offset);
     let result = explanation.violation.filter(|it| ["lost", "duplicated", "reordered"].contains(&it.kind.as_str()));
     if let Some((violation, record)) = result.and_then(|it| Some((it, it.record.as_deref()?))) {
