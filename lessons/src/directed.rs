@@ -34,6 +34,8 @@ pub struct Direction {
     pub(crate) subject: Vec<String>,
     /// The `[row.NAME]` tables that the subject names.
     pub(crate) rows: Vec<DeclaredRow>,
+    /// The `[live]` values that the plots and bands among those rows depend on.
+    pub(crate) sampled: Vec<String>,
     pub(crate) pins: Vec<String>,
     pub(crate) stamp: Option<String>,
     /// The first and last offset of the subject, if they are not those that the step's events name.

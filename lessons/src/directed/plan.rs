@@ -111,9 +111,14 @@ impl Opening {
         if !self.needs_samples(lesson) {
             return;
         }
-        let variables = progress.variables(lesson);
+        let direction = self.direction(lesson);
+        // A step has many samples, and evaluating every value for each would delay the result of a try.
+        let mut variables = progress.facts.clone();
+        for definition in lesson.live.iter().filter(|(name, _)| direction.sampled.contains(name)) {
+            let _ = variables.define(std::slice::from_ref(definition), &progress.evidence);
+        }
         let scope = variables.scope(&progress.evidence);
-        let series = self.direction(lesson).rows.iter().flat_map(|row| draw::series(&row.kind));
+        let series = direction.rows.iter().flat_map(|row| draw::series(&row.kind));
         let values = series.map(|value| value.eval(&scope).unwrap_or_default()).collect();
         self.samples.push((progress.evidence.view().at, values));
     }

@@ -58,6 +58,28 @@ pub(crate) fn sections(lesson: &RawLesson) -> Vec<String> {
     after.chain(lesson.rows.keys().map(|name| format!("row.{name}"))).chain([PICTURE.to_owned()]).collect()
 }
 
+/// Returns the `[live]` values whose names occur in the values of the rows in `subject`, directly or through each other.
+fn sampled_values(lesson: &RawLesson, subject: &[String]) -> Vec<String> {
+    let mut unread: Vec<&Text> = Vec::new();
+    for (name, row) in &lesson.rows {
+        if subject.contains(name) {
+            unread.extend(&row.values);
+            unread.extend(row.items.iter().filter_map(|item| item.value.as_ref()));
+        }
+    }
+    let mut found: Vec<String> = Vec::new();
+    while let Some(text) = unread.pop() {
+        for (name, definition) in &lesson.live {
+            let mut words = text.get_ref().split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+            if !found.contains(name) && words.any(|word| word == name.as_str()) {
+                found.push(name.clone());
+                unread.push(definition);
+            }
+        }
+    }
+    found
+}
+
 fn texts(texts: &[Text]) -> Vec<String> {
     texts.iter().map(|text| text.get_ref().clone()).collect()
 }
@@ -174,6 +196,7 @@ impl Reader<'_> {
         self.check_step_words(step);
         Direction {
             rows: rows.iter().filter(|row| subject.contains(&row.name)).cloned().collect(),
+            sampled: sampled_values(lesson, &subject),
             subject,
             pins: texts(&step.pins),
             stamp: step.stamp.as_ref().map(|stamp| stamp.get_ref().clone()),
