@@ -1,11 +1,11 @@
-"""Assigns itself all partitions with a transactional ID per instance, so nothing fences a zombie.
+"""Uses transactions correctly, but reads with read_uncommitted, the default of Java and franz-go.
 
-Fails: zombie duplicated
+Fails: baseline unexpected
 """
 
 import os
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer
 
 
 def main() -> None:
@@ -19,11 +19,10 @@ def main() -> None:
             "group.id": "billing",
             "auto.offset.reset": "earliest",
             "enable.auto.commit": False,
-            "isolation.level": "read_committed",
+            "isolation.level": "read_uncommitted",
         }
     )
-    partitions = consumer.list_topics("orders").topics["orders"].partitions
-    consumer.assign([TopicPartition("orders", partition) for partition in partitions])
+    consumer.subscribe(["orders"])
 
     while True:
         orders = consumer.consume(num_messages=10, timeout=0.2)

@@ -1,8 +1,11 @@
-"""Commits each batch and its offsets in one transaction, as a static member with cooperative rebalancing."""
+"""Aborts a failed transaction and keeps polling, so its orders never get an invoice (KAFKA-17582).
+
+Fails: aborted-transaction lost
+"""
 
 import os
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 
 def main() -> None:
@@ -14,8 +17,6 @@ def main() -> None:
         {
             "bootstrap.servers": servers,
             "group.id": "billing",
-            "group.instance.id": f"billing-{instance}",
-            "partition.assignment.strategy": "cooperative-sticky",
             "auto.offset.reset": "earliest",
             "enable.auto.commit": False,
             "isolation.level": "read_committed",
@@ -24,18 +25,22 @@ def main() -> None:
     consumer.subscribe(["orders"])
 
     while True:
-        orders = consumer.consume(num_messages=10, timeout=0.2)
-        if not orders:
+        order = consumer.poll(0.2)
+        if order is None:
             continue
+        if order.error():
+            raise KafkaException(order.error())
         group = consumer.consumer_group_metadata()
-        offsets = consumer.position(consumer.assignment())
+        offsets = [TopicPartition("orders", order.partition() or 0, (order.offset() or 0) + 1)]
         producer.begin_transaction()
-        for order in orders:
-            if order.error():
-                raise KafkaException(order.error())
+        try:
             producer.produce("invoices", key=order.key(), value=b"invoice-" + (order.value() or b""))
-        producer.send_offsets_to_transaction(offsets, group)
-        producer.commit_transaction()
+            producer.send_offsets_to_transaction(offsets, group)
+            producer.commit_transaction()
+        except KafkaException as exception:
+            if not exception.args[0].txn_requires_abort():
+                raise
+            producer.abort_transaction()
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
-"""Commits the invoices in one transaction, and the offsets in a second.
+"""Avoids duplicates by committing the offsets before it writes the invoices.
 
-Fails: crash-after-publish duplicated
+Fails: crash-in-transaction lost
 """
 
 import os
@@ -10,9 +10,7 @@ from confluent_kafka import Consumer, KafkaException, Producer
 
 def main() -> None:
     servers = os.environ["KAFKA_BOOTSTRAP_SERVERS"]
-    instance = os.environ["KAFKA_LAB_INSTANCE"]
-    producer = Producer({"bootstrap.servers": servers, "transactional.id": f"billing-{instance}"})
-    producer.init_transactions()
+    producer = Producer({"bootstrap.servers": servers, "enable.idempotence": True})
     consumer = Consumer(
         {
             "bootstrap.servers": servers,
@@ -28,17 +26,12 @@ def main() -> None:
         orders = consumer.consume(num_messages=10, timeout=0.2)
         if not orders:
             continue
-        group = consumer.consumer_group_metadata()
-        offsets = consumer.position(consumer.assignment())
-        producer.begin_transaction()
+        consumer.commit(asynchronous=False)
         for order in orders:
             if order.error():
                 raise KafkaException(order.error())
             producer.produce("invoices", key=order.key(), value=b"invoice-" + (order.value() or b""))
-        producer.commit_transaction()
-        producer.begin_transaction()
-        producer.send_offsets_to_transaction(offsets, group)
-        producer.commit_transaction()
+        producer.flush()
 
 
 if __name__ == "__main__":
