@@ -5,25 +5,26 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 public class Main {
     private static final URI ENDPOINT = URI.create(System.getenv("KAFKA_LAB_EFFECT_URL"));
     private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final Pattern ORDER = Pattern.compile("\\{\"order\":\"([^\"]+)\",\"quantity\":\\d+}");
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws Exception {
         var config = new Properties();
         config.put("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
         config.put("group.id", "shipping");
         config.put("auto.offset.reset", "earliest");
         config.put("enable.auto.commit", "false");
-        var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+        var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         consumer.subscribe(List.of("orders"));
 
         try (consumer) {
@@ -41,7 +42,8 @@ public class Main {
     }
 
     /** Returns the order's ID. A real application would use a JSON library. */
-    private static String parseOrderId(String json) {
+    private static String parseOrderId(byte[] value) {
+        var json = value == null ? "" : new String(value, StandardCharsets.UTF_8);
         var matcher = ORDER.matcher(json);
         if (!matcher.matches()) {
             throw new IllegalArgumentException("not a valid order: " + json);
@@ -49,8 +51,8 @@ public class Main {
         return matcher.group(1);
     }
 
-    private static void ship(String order) {
-        var request = HttpRequest.newBuilder(ENDPOINT).POST(HttpRequest.BodyPublishers.ofString(order)).build();
+    private static void ship(byte[] order) {
+        var request = HttpRequest.newBuilder(ENDPOINT).POST(HttpRequest.BodyPublishers.ofByteArray(order)).build();
         try {
             int status = HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
             if (status != 200) {

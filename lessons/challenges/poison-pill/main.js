@@ -5,7 +5,7 @@ const { Kafka } = require('kafkajs');
 const kafka = new Kafka({ brokers: String(process.env.KAFKA_BOOTSTRAP_SERVERS).split(',') });
 const consumer = kafka.consumer({ groupId: 'shipping' });
 
-/** @param {string} order */
+/** @param {Buffer} order */
 async function ship(order) {
   const response = await fetch(String(process.env.KAFKA_LAB_EFFECT_URL), { method: 'POST', body: order });
   if (!response.ok) throw new Error(`the endpoint responded with status ${response.status}`);
@@ -16,8 +16,8 @@ async function main() {
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ message }) => {
-      const value = String(message.value);
-      console.log(`Shipping ${JSON.parse(value).order}`);
+      const value = message.value ?? Buffer.alloc(0);
+      console.log(`Shipping ${JSON.parse(value.toString()).order}`);
       await ship(value);
     },
   });

@@ -7,7 +7,8 @@ import urllib.request
 from confluent_kafka import Consumer
 
 
-def ship(value: bytes | None) -> None:
+def ship(value: bytes) -> None:
+    """Raises an OSError if the POST fails or gets an error status."""
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
 
 
@@ -25,7 +26,8 @@ while True:
     record = consumer.poll(1.0)
     if record is None or record.error():
         continue
-    order = json.loads(record.value() or b"")
+    value = record.value() or b""
+    order = json.loads(value)
     print(f"Shipping {order['order']}")
-    ship(record.value())
+    ship(value)
     consumer.commit(message=record, asynchronous=False)

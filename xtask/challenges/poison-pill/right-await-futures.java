@@ -6,6 +6,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +17,8 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 class Main {
     private static final URI ENDPOINT = URI.create(System.getenv("KAFKA_LAB_EFFECT_URL"));
@@ -31,20 +32,22 @@ class Main {
         config.put("auto.offset.reset", "earliest");
         config.put("group.protocol", "consumer");
         config.put("enable.auto.commit", "false");
-        var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+        var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         consumer.subscribe(List.of("orders"));
         Map<String, Object> servers = Map.of("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
-        var producer = new KafkaProducer<>(servers, new StringSerializer(), new StringSerializer());
+        var producer = new KafkaProducer<>(servers, new ByteArraySerializer(), new ByteArraySerializer());
 
         while (true) {
             var records = consumer.poll(Duration.ofSeconds(1));
             var sends = new ArrayList<Future<?>>();
             for (var record : records) {
-                if (ORDER.matcher(record.value()).matches()) {
-                    ship(record.value());
-                } else {
+                try {
+                    parseOrderId(record.value());
+                } catch (IllegalArgumentException e) {
                     sends.add(producer.send(new ProducerRecord<>("orders.dlt", record.key(), record.value())));
+                    continue;
                 }
+                ship(record.value());
             }
             for (var send : sends) {
                 send.get();
@@ -55,8 +58,18 @@ class Main {
         }
     }
 
-    private static void ship(String order) {
-        var request = HttpRequest.newBuilder(ENDPOINT).POST(HttpRequest.BodyPublishers.ofString(order)).build();
+    /** Returns the order's ID. A real application would use a JSON library. */
+    private static String parseOrderId(byte[] value) {
+        var json = value == null ? "" : new String(value, StandardCharsets.UTF_8);
+        var matcher = ORDER.matcher(json);
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException("not a valid order: " + json);
+        }
+        return matcher.group(1);
+    }
+
+    private static void ship(byte[] order) {
+        var request = HttpRequest.newBuilder(ENDPOINT).POST(HttpRequest.BodyPublishers.ofByteArray(order)).build();
         try {
             int status = HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
             if (status != 200) {

@@ -7,7 +7,7 @@ import urllib.request
 from confluent_kafka import Consumer, KafkaError, Message, Producer
 
 
-def ship(value: bytes | None) -> None:
+def ship(value: bytes) -> None:
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
 
 
@@ -38,10 +38,11 @@ while True:
     record = consumer.poll(1.0)
     if record is None or record.error():
         continue
+    value = record.value() or b""
     try:
-        json.loads(record.value() or b"")
+        json.loads(value)
     except ValueError:
         dead_letter(record)
     else:
-        ship(record.value())
+        ship(value)
     consumer.commit(message=record, asynchronous=False)

@@ -25,7 +25,7 @@ while True:
     for partition, records in consumer.poll(timeout_ms=1000).items():
         try:
             for record in records:
-                json.loads(record.value)
+                json.loads(record.value or b"")
         except ValueError:
             for record in records:
                 producer.send("orders.dlt", key=record.key, value=record.value).get()

@@ -1,5 +1,5 @@
-// Does not await the dead letter, so KafkaJS commits the offset before the broker has stored it.
-// Fails: crash-in-dead-letter lost
+// Ignores the consumer's crash after a non-retriable error, while its producer keeps the process alive.
+// Fails: dead-letter-fails stalled
 
 const { Kafka } = require('kafkajs');
 
@@ -7,24 +7,24 @@ const kafka = new Kafka({ brokers: String(process.env.KAFKA_BOOTSTRAP_SERVERS).s
 const consumer = kafka.consumer({ groupId: 'shipping' });
 const producer = kafka.producer();
 
-/** @param {string} order */
+/** @param {Buffer} order */
 async function ship(order) {
   const response = await fetch(String(process.env.KAFKA_LAB_EFFECT_URL), { method: 'POST', body: order });
   if (!response.ok) throw new Error(`the endpoint responded with status ${response.status}`);
 }
 
+/** @returns {Promise<void>} */
 async function main() {
   await producer.connect();
   await consumer.connect();
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ message }) => {
-      const value = String(message.value);
+      const value = message.value ?? Buffer.alloc(0);
       try {
-        JSON.parse(value);
+        JSON.parse(value.toString());
       } catch {
-        const messages = [{ key: message.key, value: message.value }];
-        producer.send({ topic: 'orders.dlt', messages }).catch(console.error);
+        await producer.send({ topic: 'orders.dlt', messages: [{ key: message.key, value: message.value }] });
         return;
       }
       await ship(value);

@@ -1,0 +1,48 @@
+# Dead-letters a record after any error, also a valid order whose POST has failed.
+# Fails: endpoint-fails unexpected
+
+import json
+import os
+import urllib.request
+
+from confluent_kafka import Consumer, KafkaError, Message, Producer
+
+
+def ship(value: bytes) -> None:
+    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+
+
+producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]})
+
+
+def dead_letter(record: Message) -> None:
+    results: list[KafkaError | None] = []
+    producer.produce(
+        "orders.dlt", record.value(), record.key(), on_delivery=lambda error, _: results.append(error)
+    )
+    producer.flush()
+    if results != [None]:
+        raise RuntimeError(f"could not write to orders.dlt: {results}")
+
+
+consumer = Consumer(
+    {
+        "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+        "group.id": "shipping",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+    }
+)
+consumer.subscribe(["orders"])
+
+while True:
+    record = consumer.poll(1.0)
+    if record is None or record.error():
+        continue
+    value = record.value() or b""
+    try:
+        json.loads(value)
+        ship(value)
+    except Exception:
+        dead_letter(record)
+    consumer.commit(message=record, asynchronous=False)

@@ -1,0 +1,47 @@
+# Decodes each value to text and dead-letters that text, which replaces the bytes that are not UTF-8.
+# Fails: poison altered
+
+import json
+import os
+import urllib.request
+
+from confluent_kafka import Consumer, KafkaError, Message, Producer
+
+
+def ship(value: bytes) -> None:
+    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+
+
+producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]})
+
+
+def dead_letter(record: Message, text: str) -> None:
+    results: list[KafkaError | None] = []
+    producer.produce("orders.dlt", text, record.key(), on_delivery=lambda error, _: results.append(error))
+    producer.flush()
+    if results != [None]:
+        raise RuntimeError(f"could not write to orders.dlt: {results}")
+
+
+consumer = Consumer(
+    {
+        "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+        "group.id": "shipping",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+    }
+)
+consumer.subscribe(["orders"])
+
+while True:
+    record = consumer.poll(1.0)
+    if record is None or record.error():
+        continue
+    text = (record.value() or b"").decode(errors="replace")
+    try:
+        json.loads(text)
+    except ValueError:
+        dead_letter(record, text)
+    else:
+        ship(text.encode())
+    consumer.commit(message=record, asynchronous=False)
