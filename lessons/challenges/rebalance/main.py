@@ -13,6 +13,7 @@ FLUSH_INTERVAL_S = 2.0
 
 
 def reserve(values: list[bytes]) -> None:
+    """Raises an OSError if the POST fails or gets an error status."""
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=b"\n".join(values)).close()
 
 
