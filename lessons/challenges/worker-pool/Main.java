@@ -16,7 +16,7 @@ public class Main {
     private static final URI ENDPOINT = URI.create(System.getenv("KAFKA_LAB_EFFECT_URL"));
     private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws Exception {
         var config = new Properties();
         config.put("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
         config.put("group.id", "shipping");
@@ -25,10 +25,15 @@ public class Main {
         consumer.subscribe(List.of("orders"));
         var pool = Executors.newFixedThreadPool(4);
 
-        while (true) {
-            for (var record : consumer.poll(Duration.ofSeconds(1))) {
-                pool.execute(() -> ship(record.value()));
+        try (consumer) {
+            while (true) {
+                for (var record : consumer.poll(Duration.ofSeconds(1))) {
+                    pool.execute(() -> ship(record.value()));
+                }
             }
+        } finally {
+            // After an exception, the pool's threads would keep the process alive.
+            pool.shutdownNow();
         }
     }
 

@@ -8,6 +8,7 @@ from confluent_kafka import Consumer
 
 
 def ship(value: bytes | None) -> None:
+    """Raises an OSError if the POST fails or gets an error status."""
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
 
 
