@@ -7,6 +7,7 @@ from confluent_kafka import Consumer, KafkaException
 
 
 def publish(table: dict[bytes, bytes]) -> None:
+    """Raises an OSError if the POST fails or gets an error status."""
     body = b"\n".join(key + b" " + value for key, value in table.items())
     with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=body):
         pass

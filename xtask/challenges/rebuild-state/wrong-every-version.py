@@ -1,0 +1,57 @@
+"""Keeps a row for each record instead of each key, so the table has the old values too.
+
+Fails: baseline stale
+"""
+
+import os
+import urllib.request
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message, TopicPartition
+
+
+def publish(table: list[tuple[bytes, bytes]]) -> None:
+    body = b"\n".join(key + b" " + value for key, value in table)
+    with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=body):
+        pass
+
+
+def apply(table: list[tuple[bytes, bytes]], record: Message) -> None:
+    if record.error():
+        raise KafkaException(record.error())
+    key = record.key() or b""
+    value = record.value()
+    if value is None:
+        table[:] = [row for row in table if row[0] != key]
+    else:
+        table.append((key, value))
+
+
+def main() -> None:
+    consumer = Consumer(
+        {
+            "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+            "group.id": "price-cache",
+            "auto.offset.reset": "earliest",
+        }
+    )
+    ends: dict[int, int] = {}
+    for number in consumer.list_topics("prices").topics["prices"].partitions:
+        start, end = consumer.get_watermark_offsets(TopicPartition("prices", number))
+        # librdkafka reports no position for an empty partition.
+        if start < end:
+            ends[number] = end
+    partitions = [TopicPartition("prices", number, OFFSET_BEGINNING) for number in ends]
+    consumer.assign(partitions)
+
+    table: list[tuple[bytes, bytes]] = []
+    while any(it.offset < ends[it.partition] for it in consumer.position(partitions)):
+        record = consumer.poll(0.2)
+        if record is not None:
+            apply(table, record)
+
+    publish(table)
+    consumer.close()
+
+
+if __name__ == "__main__":
+    main()
