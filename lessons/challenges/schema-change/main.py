@@ -24,6 +24,7 @@ def decode(value: bytes) -> Any:
 
 
 def bill(text: str) -> None:
+    """Raises an OSError if the POST fails or gets an error status."""
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=text.encode()).close()
 
 

@@ -1,33 +1,23 @@
-# Requests the latest version once, and uses it for all records.
-# Fails: new-versions undecoded|misread|lost
+# Uses the writer's schema, but still reads cents as an int.
+# Fails: new-versions undecoded
 
-import io
-import json
 import os
 import urllib.request
 
-import fastavro
 from confluent_kafka import Consumer
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroDeserializer
+from confluent_kafka.serialization import MessageField, SerializationContext
 
 READER_SCHEMA = """
 {"type": "record", "name": "Order", "namespace": "shop", "fields": [
   {"name": "id", "type": "string"},
-  {"name": "cents", "type": "long"},
+  {"name": "cents", "type": "int"},
   {"name": "currency", "type": "string", "default": "EUR"}
 ]}
 """
-writer = None
-
-
-def fetch(path):
-    with urllib.request.urlopen(os.environ["SCHEMA_REGISTRY_URL"] + path) as response:
-        return json.loads(json.load(response)["schema"])
-
-
-def decode(value):
-    global writer
-    writer = writer or fetch("/subjects/orders-value/versions/latest")
-    return fastavro.schemaless_reader(io.BytesIO(value[5:]), writer, json.loads(READER_SCHEMA))
+registry = SchemaRegistryClient({"url": os.environ["SCHEMA_REGISTRY_URL"]})
+deserialize = AvroDeserializer(registry, READER_SCHEMA)
 
 
 def bill(text: str) -> None:
@@ -48,6 +38,6 @@ while True:
     record = consumer.poll(1.0)
     if record is None or record.error():
         continue
-    order = decode(record.value() or b"")
+    order = deserialize(record.value(), SerializationContext("orders", MessageField.VALUE))
     bill(f"{order['id']} {order['cents']} {order['currency']}")
     consumer.commit(message=record, asynchronous=False)
