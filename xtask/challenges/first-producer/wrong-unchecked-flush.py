@@ -1,6 +1,6 @@
-"""Sends the whole line as the value.
+"""Takes the return of flush() for success.
 
-Fails: baseline unexpected
+Fails: too-large lost
 """
 
 import os
@@ -13,8 +13,8 @@ def main() -> None:
     producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]})
 
     for line in sys.stdin:
-        key = line.split(" ", 1)[0]
-        producer.produce("orders", key=key, value=line.rstrip("\n"))
+        key, value = line.rstrip("\n").split(" ", 1)
+        producer.produce("orders", key=key, value=value)
 
     producer.flush()
 
