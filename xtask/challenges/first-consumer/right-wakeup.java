@@ -1,4 +1,4 @@
-// Interrupts poll() from a shutdown hook, which waits for close(). Uses the consumer group protocol.
+// Interrupts poll() from a shutdown hook, which waits for close().
 
 import java.io.IOException;
 import java.net.URI;
@@ -22,7 +22,6 @@ class Main {
         config.put("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
         config.put("group.id", "shipping");
         config.put("auto.offset.reset", "earliest");
-        config.put("group.protocol", "consumer");
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of("orders"));
 
