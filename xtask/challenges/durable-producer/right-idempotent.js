@@ -1,4 +1,4 @@
-// Sends one record at a time with KafkaJS's idempotent producer.
+// Sends the records of each key as one batch with KafkaJS's idempotent producer.
 const readline = require('readline');
 const { Kafka, Partitioners, logLevel } = require('kafkajs');
 
@@ -17,10 +17,25 @@ async function main() {
   });
   await producer.connect();
 
+  /** @type {Map<string, import('kafkajs').Message[]>} */
+  const batches = new Map();
+  async function sendBatches() {
+    for (const messages of batches.values()) {
+      await producer.send({ topic: 'orders', acks: -1, messages });
+    }
+    batches.clear();
+  }
+
+  let count = 0;
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const [key, value] = line.split(' ');
-    await producer.send({ topic: 'orders', acks: -1, messages: [{ key, value }] });
+    const messages = batches.get(key) ?? [];
+    messages.push({ key, value });
+    batches.set(key, messages);
+    count += 1;
+    if (count % 10000 === 0) await sendBatches();
   }
+  await sendBatches();
 
   await producer.disconnect();
 }

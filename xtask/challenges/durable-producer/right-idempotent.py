@@ -22,7 +22,14 @@ def main() -> None:
 
     for line in sys.stdin:
         key, value = line.rstrip("\n").split(" ", 1)
-        producer.produce("orders", key=key, value=value, on_delivery=on_delivery)
+        while True:
+            try:
+                producer.produce("orders", key=key, value=value, on_delivery=on_delivery)
+                break
+            except BufferError:
+                # The buffer is full, so wait for delivery reports.
+                producer.poll(1.0)
+        producer.poll(0)
 
     producer.flush()
     if errors:
