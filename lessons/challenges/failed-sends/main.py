@@ -8,8 +8,9 @@ from confluent_kafka import KafkaException, Producer
 
 
 def report_failure(key: bytes) -> None:
-    with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=key):
-        pass
+    with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=key) as response:
+        if response.status != 200:
+            raise OSError(f"the endpoint responded with status {response.status}")
 
 
 def main() -> None:

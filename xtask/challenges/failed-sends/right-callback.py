@@ -17,15 +17,25 @@ def on_delivery(error: KafkaError | None, message: Message) -> None:
         report_failure(message.key() or b"")
 
 
+def send(producer: Producer, key: bytes, value: bytes) -> None:
+    while True:
+        try:
+            producer.produce("orders", key=key, value=value, on_delivery=on_delivery)
+            return
+        except BufferError:
+            producer.poll(1.0)
+        except KafkaException:
+            report_failure(key)
+            return
+
+
 def main() -> None:
     producer = Producer({"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]})
 
     for line in sys.stdin.buffer:
         key, value = line.rstrip(b"\n").split(b" ", 1)
-        try:
-            producer.produce("orders", key=key, value=value, on_delivery=on_delivery)
-        except KafkaException:
-            report_failure(key)
+        send(producer, key, value)
+        producer.poll(0)
 
     producer.flush()
 
