@@ -8,7 +8,7 @@ const consumer = kafka.consumer({ groupId: 'shipping' });
 /** @param {string} order */
 async function ship(order) {
   const response = await fetch(String(process.env.KAFKA_LAB_EFFECT_URL), { method: 'POST', body: order });
-  if (!response.ok) throw new Error(`the endpoint responded with status ${response.status}`);
+  if (response.status !== 200) throw new Error(`the endpoint responded with status ${response.status}`);
 }
 
 async function main() {

@@ -7,7 +7,9 @@ from confluent_kafka import Consumer
 
 
 def ship(value: bytes | None) -> None:
-    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+    with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value) as response:
+        if response.status != 200:
+            raise OSError(f"the endpoint responded with status {response.status}")
 
 
 consumer = Consumer(

@@ -1,4 +1,4 @@
-// Relies on auto-commit, and finishes every record before the next poll(). Uses the consumer group protocol.
+// Relies on auto-commit, and finishes every record before the next poll().
 
 import java.io.IOException;
 import java.net.URI;
@@ -20,7 +20,6 @@ class Main {
         config.put("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
         config.put("group.id", "shipping");
         config.put("auto.offset.reset", "earliest");
-        config.put("group.protocol", "consumer");
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of("orders"));
 

@@ -1,24 +1,30 @@
-# Closes the consumer when a POST times out, and close() auto-commits the position after the whole poll.
-# Fails: crash-in-effect lost
+# Closes the consumer when a POST fails, and close() auto-commits the failed record.
+# Fails: endpoint-fails lost
 
 import os
 import urllib.request
 
-from kafka import KafkaConsumer
+from confluent_kafka import Consumer
 
-consumer = KafkaConsumer(
-    bootstrap_servers=os.environ["KAFKA_BOOTSTRAP_SERVERS"],
-    group_id="shipping",
-    auto_offset_reset="earliest",
+
+def ship(value: bytes | None) -> None:
+    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+
+
+consumer = Consumer(
+    {
+        "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
+        "group.id": "shipping",
+        "auto.offset.reset": "earliest",
+    }
 )
 consumer.subscribe(["orders"])
 
 try:
     while True:
-        for records in consumer.poll(timeout_ms=1000).values():
-            for record in records:
-                urllib.request.urlopen(
-                    os.environ["KAFKA_LAB_EFFECT_URL"], data=record.value, timeout=2
-                ).close()
+        record = consumer.poll(1.0)
+        if record is None or record.error():
+            continue
+        ship(record.value())
 finally:
     consumer.close()

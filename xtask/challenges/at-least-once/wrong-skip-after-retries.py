@@ -1,9 +1,11 @@
-# Assigns itself every partition, and uses the group only to store offsets.
+# Tries each POST three times, and then commits its record whether or not it succeeded.
+# Fails: endpoint-fails lost
 
 import os
+import sys
 import urllib.request
 
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer
 
 
 def ship(value: bytes | None) -> None:
@@ -18,12 +20,16 @@ consumer = Consumer(
         "enable.auto.commit": False,
     }
 )
-partitions = consumer.list_topics("orders").topics["orders"].partitions
-consumer.assign([TopicPartition("orders", partition) for partition in partitions])
+consumer.subscribe(["orders"])
 
 while True:
     record = consumer.poll(1.0)
     if record is None or record.error():
         continue
-    ship(record.value())
+    for _ in range(3):
+        try:
+            ship(record.value())
+            break
+        except OSError as error:
+            print(f"could not ship {record.value()!r}: {error}", file=sys.stderr)
     consumer.commit(message=record, asynchronous=False)

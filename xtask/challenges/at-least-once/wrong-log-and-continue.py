@@ -1,18 +1,15 @@
-# Starts every assignment at the end of the log, which skips the orders that arrived while it was down.
-# Fails: baseline lost
+# Logs a failed POST without committing it, but the offset commit of the next record covers it.
+# Fails: endpoint-fails lost
 
 import os
+import sys
 import urllib.request
 
-from confluent_kafka import OFFSET_END, Consumer, TopicPartition
+from confluent_kafka import Consumer
 
 
 def ship(value: bytes | None) -> None:
     urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
-
-
-def skip_backlog(consumer: Consumer, partitions: list[TopicPartition]) -> None:
-    consumer.assign([TopicPartition(it.topic, it.partition, OFFSET_END) for it in partitions])
 
 
 consumer = Consumer(
@@ -23,11 +20,15 @@ consumer = Consumer(
         "enable.auto.commit": False,
     }
 )
-consumer.subscribe(["orders"], on_assign=skip_backlog)
+consumer.subscribe(["orders"])
 
 while True:
     record = consumer.poll(1.0)
     if record is None or record.error():
         continue
-    ship(record.value())
+    try:
+        ship(record.value())
+    except OSError as error:
+        print(f"could not ship {record.value()!r}: {error}", file=sys.stderr)
+        continue
     consumer.commit(message=record, asynchronous=False)

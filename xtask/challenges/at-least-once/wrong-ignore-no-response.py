@@ -1,11 +1,16 @@
-# Commits after each POST, even if the POST has timed out.
-# Fails: crash-in-effect lost
+# Exits at an error status, but assumes that a POST without a response was processed.
+# Fails: endpoint-fails lost
 
 import os
 import sys
 import urllib.request
 
 from confluent_kafka import Consumer
+
+
+def ship(value: bytes | None) -> None:
+    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+
 
 consumer = Consumer(
     {
@@ -22,7 +27,7 @@ while True:
     if record is None or record.error():
         continue
     try:
-        urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=record.value(), timeout=2).close()
-    except OSError as error:
-        print(f"could not ship {record.value()!r}: {error}", file=sys.stderr)
+        ship(record.value())
+    except ConnectionError as error:
+        print(f"no response for {record.value()!r}: {error}", file=sys.stderr)
     consumer.commit(message=record, asynchronous=False)
