@@ -10,7 +10,9 @@ from confluent_kafka import Consumer
 def charge(value: bytes | None, idempotency_key: str) -> None:
     headers = {"Idempotency-Key": idempotency_key}
     request = urllib.request.Request(os.environ["KAFKA_LAB_EFFECT_URL"], data=value, headers=headers)
-    urllib.request.urlopen(request).close()
+    with urllib.request.urlopen(request) as response:
+        if response.status != 200:
+            raise OSError(f"the endpoint responded with status {response.status}")
 
 
 consumer = Consumer(

@@ -1,4 +1,4 @@
-// Uses the order's ID as the idempotency key, and commits after each poll. Uses the consumer group protocol.
+// Uses the order's ID as the idempotency key, and commits after each poll.
 
 import java.io.IOException;
 import java.net.URI;
@@ -20,7 +20,6 @@ class Main {
         config.put("bootstrap.servers", System.getenv("KAFKA_BOOTSTRAP_SERVERS"));
         config.put("group.id", "billing");
         config.put("auto.offset.reset", "earliest");
-        config.put("group.protocol", "consumer");
         config.put("enable.auto.commit", "false");
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of("orders"));
