@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 public class Main {
@@ -37,7 +38,7 @@ public class Main {
             if (!records.isEmpty()) {
                 try {
                     consumer.commitSync();
-                } catch (CommitFailedException e) {
+                } catch (CommitFailedException | RebalanceInProgressException e) {
                     System.err.println("The offset commit failed: " + e.getMessage());
                 }
             }

@@ -8,7 +8,9 @@ from confluent_kafka import Consumer, KafkaException
 
 
 def ship(value: bytes | None) -> None:
-    urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value).close()
+    with urllib.request.urlopen(os.environ["KAFKA_LAB_EFFECT_URL"], data=value) as response:
+        if response.status != 200:
+            raise OSError(f"the endpoint responded with status {response.status}")
 
 
 # The timeouts are short, so that the group replaces a stuck instance within 10 s.
