@@ -3,6 +3,9 @@
 mod build;
 mod chaos;
 mod grade;
+mod million;
+#[cfg(test)]
+mod mistakes;
 mod programs;
 mod projects;
 mod samples;
@@ -15,11 +18,14 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 
-pub(crate) use self::build::{QUICK_JVM, client_jars, go_module, own_jars};
 use self::{
     build::Builder,
     grade::Job,
     programs::{Language, Program},
+};
+pub(crate) use self::{
+    build::{QUICK_JVM, client_jars, go_module, own_jars},
+    chaos::postgres_python,
 };
 use crate::{
     interrupt,
@@ -40,9 +46,9 @@ cargo xtask challenges [NAME[/PROGRAM]]... [OPTIONS]
   --jobs N        the number of runs at a time (default: three for each core)
   --quick         grade a wrong program only in the round that it must fail
   --sample        the programs in xtask/challenges/stage-list.txt and one chaos trial, as the test stage runs them
-  --short-list    two or three right and three wrong programs of each challenge, from xtask/challenges/short-list.txt
   --init          check a `challenge init` project of each language instead, with its own commands
   --chaos         run `kafka-lab chaos` on the example applications instead; NAME is an example
+  --million       pipe a million records through the printed solutions of the producer challenges instead
   --keep          keep the report of every run, not only of the unexpected ones
   --list          prepare the programs and print their commands, without grading them
   --record        write the table to docs/results/challenges.md
@@ -56,6 +62,7 @@ enum Suite {
     Challenges,
     Projects,
     Chaos,
+    Million,
 }
 
 #[derive(Default)]
@@ -86,9 +93,9 @@ impl Options {
                 "--jobs" => options.jobs = number()?.try_into()?,
                 "--quick" => options.is_quick = true,
                 "--sample" => options.is_sample = true,
-                "--short-list" => options.filters.extend(programs::short_list()?),
                 "--init" => options.suite = Suite::Projects,
                 "--chaos" => options.suite = Suite::Chaos,
+                "--million" => options.suite = Suite::Million,
                 "--keep" => options.keeps_reports = true,
                 "--list" => options.only_lists = true,
                 "--record" => options.records = true,
@@ -119,6 +126,7 @@ pub(crate) fn challenges(args: &[String]) -> Result<()> {
             Suite::Challenges => "Challenges",
             Suite::Projects => "Starter projects",
             Suite::Chaos => "Chaos",
+            Suite::Million => "A million records",
         };
         origin.record("challenges", title, &format!("challenges {}", args.join(" ")), &summary::table(&outcomes))?;
     }
@@ -141,8 +149,11 @@ pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Coverage> {
     if languages.is_empty() {
         return Ok(Coverage { has_run: false, missing_tools });
     }
-    let suites: &[Suite] =
-        if is_full { &[Suite::Challenges, Suite::Projects, Suite::Chaos] } else { &[Suite::Challenges] };
+    let suites: &[Suite] = if is_full {
+        &[Suite::Challenges, Suite::Projects, Suite::Chaos, Suite::Million]
+    } else {
+        &[Suite::Challenges]
+    };
     for &suite in suites.iter().filter(|suite| **suite != Suite::Chaos || languages.contains(&Language::Java)) {
         let options = Options { suite, is_sample: !is_full, ..Options::parse(&[])? };
         summary::ensure_expected(&run(&options, binary, &languages)?)?;
@@ -151,11 +162,12 @@ pub(crate) fn stage(binary: &Path, is_full: bool) -> Result<Coverage> {
 }
 
 /// Returns the checks that the test stage leaves to `--full`, as (number, kind).
-pub(crate) fn left_to_full() -> Result<[(usize, &'static str); 3]> {
+pub(crate) fn left_to_full() -> Result<[(usize, &'static str); 4]> {
     Ok([
         (programs::all()?.len() - programs::stage_list()?.len(), "other programs"),
         (chaos::trials(&[])?.len() - 1, "other chaos trials"),
         (Language::ALL.len(), "starter projects"),
+        (million::printed_solutions(&programs::all()?)?.len(), "runs with a million records"),
     ])
 }
 
@@ -163,7 +175,11 @@ fn run(options: &Options, binary: &Path, languages: &[Language]) -> Result<Vec<g
     let is_stage = options.is_sample && options.filters.is_empty();
     let selected = || -> Result<Vec<Program>> {
         let filters = if is_stage { programs::stage_list()? } else { options.filters.clone() };
-        let mut programs = programs::select(programs::all()?, &filters)?;
+        let mut programs = programs::all()?;
+        if options.suite == Suite::Million {
+            programs = million::printed_solutions(&programs)?;
+        }
+        programs = programs::select(programs, &filters)?;
         programs.retain(|program| languages.contains(&program.language));
         Ok(programs)
     };
@@ -183,13 +199,18 @@ fn run(options: &Options, binary: &Path, languages: &[Language]) -> Result<Vec<g
         }
         Suite::Projects => projects::jobs(binary, &selected()?, scratch.path())?,
         Suite::Chaos => chaos::jobs(chaos::trials(&options.filters)?)?,
+        Suite::Million => prepare(binary, selected()?)?,
     };
     if options.only_lists {
         jobs.iter().for_each(|job| println!("{}\n  {}", job.name(), job.command.join(" ")));
         return Ok(Vec::new());
     }
     let start = options.start.unwrap_or(1);
-    let outcomes = grade::Campaign::new(binary.into(), options)?.run(&jobs, start..start + options.seeds)?;
+    let outcomes = if options.suite == Suite::Million {
+        million::run(binary, &jobs, scratch.path())?
+    } else {
+        grade::Campaign::new(binary.into(), options)?.run(&jobs, start..start + options.seeds)?
+    };
     println!("\n{}", summary::table(&outcomes));
     Ok(outcomes)
 }

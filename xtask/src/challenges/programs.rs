@@ -182,19 +182,10 @@ pub(super) fn select(mut programs: Vec<Program>, filters: &[String]) -> Result<V
     Ok(programs)
 }
 
-/// Returns the filters for two or three right and three wrong programs of each challenge.
-pub(super) fn short_list() -> Result<Vec<String>> {
-    read_list("short-list.txt")
-}
-
 /// Returns the filters for the programs that the test stage grades without `--full`: one right and one wrong program of
-/// each challenge. Clients have races of their own, so all are from the short list, whose verdicts held over many seeds.
+/// each challenge.
 pub(super) fn stage_list() -> Result<Vec<String>> {
-    read_list("stage-list.txt")
-}
-
-fn read_list(name: &str) -> Result<Vec<String>> {
-    let list = fs::read_to_string(crate::root().join("xtask/challenges").join(name))?;
+    let list = fs::read_to_string(crate::root().join("xtask/challenges/stage-list.txt"))?;
     Ok(list.split_whitespace().map(String::from).collect())
 }
 
@@ -230,10 +221,9 @@ mod tests {
     }
 
     #[test]
-    fn the_stage_grades_a_right_and_a_wrong_program_of_every_challenge_from_the_short_list() {
+    fn the_stage_grades_a_right_and_a_wrong_program_of_every_challenge() {
         let class = |program: &Program| (program.challenge.clone(), program.expected == Expected::Passes);
-        let short = select(all().unwrap(), &short_list().unwrap()).unwrap();
-        let stage = select(short, &stage_list().unwrap()).unwrap();
+        let stage = select(all().unwrap(), &stage_list().unwrap()).unwrap();
         assert_eq!(stage.len(), stage_list().unwrap().len());
         let classes = |programs: &[Program]| programs.iter().map(class).collect::<BTreeSet<_>>();
         assert_eq!(classes(&stage), classes(&all().unwrap()));
