@@ -131,7 +131,7 @@ impl State {
             own(&[Exited]),
             own(&[Terminated]),
             fetched,
-            own(&[Rejected]),
+            own(&[Rejected, Lookup]),
             fault,
             own(&[Effect, Produced]).or(known.started),
         ];
@@ -197,10 +197,13 @@ impl State {
                     .or_else(|| self.arrivals.iter().map(|it| it.record).find(|it| is_same_key(*it)));
                 let arrival = self.arrivals.iter().find(|it| Some(it.record) == other).and_then(|it| it.event);
                 let fault = self
-                    .last(0..self.events.len(), &[Fault], |it| other.is_some_and(|other| it.records.contains(&other)));
+                    .first(0..self.events.len(), &[Fault], |it| other.is_some_and(|other| it.records.contains(&other)));
                 vec![arrivals.first().copied(), arrival, fault]
             }
-            _ => vec![arrivals.first().copied(), arrivals.get(1).copied(), with_it(&[Fetched]), with_it(&[Input])],
+            _ => {
+                let [first, second] = [0, 1].map(|copy| arrivals.get(copy).copied());
+                vec![first, second, with_it(&[Fault]), with_it(&[Fetched]), with_it(&[Input])]
+            }
         };
         self.violation(kind, summary, records, &candidates)
     }
@@ -249,6 +252,18 @@ impl State {
         let fetched = with_it(&[Fetched]);
         let commit = self.first(0..end, &[Committed], |it| is_past(it, at));
         let resumed = self.first(commit.unwrap_or_default()..end, &[Position], |it| is_past(it, at));
+        if let Some(jump) = self.first(0..commit.unwrap_or(end), &[Position], |it| is_past(it, at)) {
+            // The program began after the record by itself, before any commit had passed it.
+            let committed = self.last(0..jump, &[Committed], |it| it.at.as_ref().is_some_and(|it| it.is_beside(at)));
+            let origin = fetched.or(with_it(&[Input]));
+            return vec![
+                Some(jump),
+                committed.or(origin),
+                with_it(&[Fault]),
+                self.last(0..jump, ENDS, |_| true),
+                commit,
+            ];
+        }
         if fetched.is_none() {
             return vec![with_it(&[Input]), resumed, commit, with_it(&[Fault])];
         }

@@ -183,12 +183,21 @@ impl State {
             }
             return;
         };
+        if self.is_dead_lettered_wrongly(arrival) {
+            return found.add(ViolationKind::Unexpected, record);
+        }
         // Kafka orders records only within a partition.
         let is_same_key = |it: &&Arrival| self.records[it.record].key == self.records[record].key;
         let first = output.ordered.then(|| self.arrivals.iter().find(is_same_key)?.at.as_ref()).flatten();
         if self.records[record].is_expected() && first.is_some_and(|first: &Place| !first.is_beside(at)) {
             found.add(ViolationKind::Reordered, record);
         }
+    }
+
+    /// Whether a valid record went to a topic that takes only the malformed ones.
+    fn is_dead_lettered_wrongly(&self, arrival: &Arrival) -> bool {
+        let has_dead_letters = self.challenge.output.endpoint == Some(Endpoint::Each);
+        has_dead_letters && arrival.at.is_some() && self.records[arrival.record].role == Role::Valid
     }
 
     fn may_repeat(&self, record: usize) -> bool {
@@ -300,6 +309,7 @@ impl State {
             ViolationKind::FalseAlarm => {
                 format!("{names} {was} reported as failed, although Kafka did not reject the write.")
             }
+            _ if first.role == Role::Valid => format!("{names} {is} valid, but {was} written to {topic}."),
             _ if first.role == Role::Aborted => {
                 format!("{names} {was} processed, although the transaction was aborted.")
             }

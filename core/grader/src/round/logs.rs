@@ -13,13 +13,10 @@ use lab_protocol::wire::{
 use super::{
     admin::check,
     call::MAX_BATCH_BYTES,
-    state::{Arrival, Partition, Role, State, excerpt},
+    state::{Arrival, Partition, State, excerpt},
     tasks::Lab,
 };
-use crate::{
-    challenge::Endpoint,
-    report::{Event, EventKind, Place},
-};
+use crate::report::{Event, EventKind, Place};
 
 /// The part of one partition that the grader has read.
 #[derive(Default)]
@@ -173,8 +170,7 @@ impl State {
     }
 
     fn receive_record(&mut self, at: Place, record: &Record) {
-        let takes_invalid = self.challenge.output.endpoint == Some(Endpoint::Each);
-        let source = self.source_of(record).filter(|it| (self.records[*it].role == Role::Invalid) == takes_invalid);
+        let source = self.source_of(record);
         let value = record.value.as_deref().unwrap_or_default();
         let index = match source {
             Some(index) => index,

@@ -120,20 +120,6 @@ impl Trigger {
     }
 }
 
-impl State {
-    /// Returns the inputs that an offset commit would pass.
-    fn records_passed_by(&self, request: &Request) -> Vec<usize> {
-        let Call::Commit { group, offsets, .. } = &request.call else { return Vec::new() };
-        let mut records = Vec::new();
-        for at in offsets {
-            let committed = self.observed.committed.get(&(group.clone(), at.partition())).copied().unwrap_or_default();
-            let passed = self.by_place.get(&at.partition()).map(|it| it.range(committed.min(at.offset)..at.offset));
-            records.extend(passed.into_iter().flatten().map(|(_, record)| *record));
-        }
-        records
-    }
-}
-
 impl Held {
     /// Returns the inputs that the fault hits.
     pub(super) fn records(&self, state: &State) -> Vec<usize> {

@@ -87,7 +87,7 @@ impl State {
         }
     }
 
-    pub(in crate::round) fn published_by(&self, request: &Request) -> Vec<usize> {
+    fn published_by(&self, request: &Request) -> Vec<usize> {
         let open = request.transaction().and_then(|id| self.observed.transactions.get(id));
         open.map_or_else(|| self.records_in(request.writes()), |open| open.records.clone())
     }

@@ -100,6 +100,18 @@ impl State {
         self.challenge.output.topic.iter().any(|topic| request.writes_to(topic))
     }
 
+    /// Returns the inputs that an offset commit would pass.
+    pub(in crate::round) fn records_passed_by(&self, request: &Request) -> Vec<usize> {
+        let Call::Commit { group, offsets, .. } = &request.call else { return Vec::new() };
+        let mut records = Vec::new();
+        for at in offsets {
+            let committed = self.observed.committed.get(&(group.clone(), at.partition())).copied().unwrap_or_default();
+            let passed = self.by_place.get(&at.partition()).map(|it| it.range(committed.min(at.offset)..at.offset));
+            records.extend(passed.into_iter().flatten().map(|(_, record)| *record));
+        }
+        records
+    }
+
     /// Rejects a held Produce request as a broker does when the client has lost its permission to write.
     pub(in crate::round) fn fail_send(&mut self, request: &Request) {
         let records = self.records_in(request.writes());
@@ -117,7 +129,12 @@ impl State {
             _ => (ErrorCode::GroupAuthorizationFailed, "when a permission is missing"),
         };
         let text = format!("The offsets of a transaction were rejected with {}, as they are {when}.", error.name());
-        self.fault(Lane::Kafka, "Transaction failed", text, self.published_by(request));
+        // A client may send the offsets before the records, so they say what the transaction is about.
+        let records = self.records_passed_by(request);
+        if let Some(open) = request.transaction().and_then(|id| self.observed.transactions.get_mut(id)) {
+            open.records.clone_from(&records);
+        }
+        self.fault(Lane::Kafka, "Transaction failed", text, records);
         self.reject(request.conn, error);
     }
 }
