@@ -35,6 +35,8 @@ const PROGRAMS: [(&str, &str); 14] = [
     ("unshare", "util-linux"),
 ];
 
+const HEADLESS_SHELL: &str = "chromium-headless-shell";
+
 /// The outcome of installing the external tools that tests need. It lists those that are still unavailable.
 pub struct Tools {
     /// The tools that are missing and could not be installed, for lack of privileges, an installer or its registry.
@@ -73,6 +75,12 @@ pub fn ensure_all() -> Result<Tools> {
     let (missing, packages): (Vec<_>, Vec<_>) = PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
     if !missing.is_empty() {
         tools.record(&missing, apt_install(&sh, &packages));
+    }
+    // It only makes the browser tests quicker, so nothing is skipped without it.
+    if which(HEADLESS_SHELL).is_none()
+        && let Err(error) = apt_install(&sh, &[HEADLESS_SHELL])
+    {
+        print_status(&format!("the browser tests will take longer without {HEADLESS_SHELL}: {error:#}"));
     }
     if tools.is_unavailable("java") || tools.is_unavailable("mvn") {
         tools.unavailable.push(KAFKA_JARS);

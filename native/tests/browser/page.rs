@@ -7,6 +7,7 @@
 use std::{
     io::{Read, Write},
     net::TcpStream,
+    path::Path,
     process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
@@ -60,6 +61,10 @@ const NO_SERVICE_WORKER: &str = "delete Navigator.prototype.serviceWorker";
 const UNUSED_FEATURES: &str = "--disable-features=InitialWebUI,PreloadTopChromeWebUI,SpareRendererForSitePerProcess,\
     WebUIOmniboxAimPopup,WebUIOmniboxPopup,WebUIReloadButton";
 
+/// Debian's build of Chromium without the browser around the page, which needs half the CPU time for a short test. Its
+/// script in `/usr/bin` would keep chromedriver from ending it.
+const HEADLESS_SHELL: &str = "/usr/lib/chromium/chromium-headless-shell";
+
 pub struct Page {
     client: Client,
     _driver: Driver,
@@ -82,7 +87,7 @@ pub struct Element<'a> {
 impl Page {
     /// Opens `url` in a new Chromium, without the page's service worker.
     pub async fn open(url: &str, width: u32, height: u32) -> Self {
-        let page = Self::start(width, height, json!({})).await;
+        let page = Self::start(width, height, None).await;
         page.before_each_load(NO_SERVICE_WORKER).await;
         page.goto(url).await;
         page
@@ -90,12 +95,13 @@ impl Page {
 
     /// Opens `url` with the page's service worker, in a new Chromium with the given browser `preferences`.
     pub async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
-        let page = Self::start(width, height, preferences).await;
+        let page = Self::start(width, height, Some(preferences)).await;
         page.goto(url).await;
         page
     }
 
-    async fn start(width: u32, height: u32, preferences: Value) -> Self {
+    /// Only the whole browser has `preferences`, and can install an app.
+    async fn start(width: u32, height: u32, preferences: Option<Value>) -> Self {
         let port = free_ports();
         let process = Command::new("chromedriver")
             .arg(format!("--port={port}"))
@@ -105,9 +111,9 @@ impl Page {
             .expect("chromedriver starts");
         let driver = Driver { process, port };
         let profile = tempfile::tempdir().expect("a folder for the profile");
-        let capabilities = json!({
+        let mut capabilities = json!({
             "goog:loggingPrefs": { "browser": "ALL" },
-            "goog:chromeOptions": { "prefs": preferences, "args": [
+            "goog:chromeOptions": { "args": [
                 // A host name for the test's own server that is not a secure context, like a remote host.
                 "--host-resolver-rules=MAP lab.test 127.0.0.1", "--no-proxy-server",
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
@@ -117,6 +123,12 @@ impl Page {
                 format!("--user-data-dir={}", profile.path().display()),
             ]}
         });
+        if let Some(preferences) = preferences {
+            capabilities["goog:chromeOptions"]["prefs"] = preferences;
+        } else if Path::new(HEADLESS_SHELL).exists() {
+            capabilities["browserName"] = "chrome-headless-shell".into();
+            capabilities["goog:chromeOptions"]["binary"] = HEADLESS_SHELL.into();
+        }
         let Value::Object(capabilities) = capabilities else { unreachable!("an object was written above") };
         let begun = Instant::now();
         let client = loop {
@@ -409,7 +421,7 @@ impl Page {
     }
 
     /// Selects a file in a file input, as the browser's file dialog would.
-    pub async fn choose_file(&self, selector: &str, file: &std::path::Path) {
+    pub async fn choose_file(&self, selector: &str, file: &Path) {
         let input = json!({ "expression": format!("document.querySelector({})", json!(selector)) });
         let object = self.cdp("Runtime.evaluate", input).await["result"]["objectId"].clone();
         self.cdp("DOM.setFileInputFiles", json!({ "objectId": object, "files": [file] })).await;
@@ -437,7 +449,7 @@ impl Page {
 
     pub async fn save_screenshot(&self, name: &str) -> std::path::PathBuf {
         let picture = self.png().await;
-        let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("screenshots");
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("screenshots");
         std::fs::create_dir_all(&folder).expect("a folder for screenshots");
         let file = folder.join(format!("{name}.png"));
         std::fs::write(&file, picture).expect("the screenshot is written");
