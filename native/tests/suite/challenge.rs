@@ -49,7 +49,7 @@ fn a_producer_needs_acks_all_and_idempotence() {
 #[test]
 fn chaos_finds_only_what_the_frames_prove() {
     let producer =
-        |acks| format!(r#"for i in $(seq 40); do echo "$i"; sleep 0.2; done | "$LAB" produce clicks --acks {acks}"#);
+        |acks| format!(r#"for i in $(seq 40); do echo "$$-$i"; sleep 0.2; done | "$LAB" produce clicks --acks {acks}"#);
     let args = ["chaos", "--for", "20s", "--topic", "clicks:1", "--no-shrink"];
     std::thread::scope(|scope| {
         scope.spawn(|| assert_eq!(verdict(&args, &producer("all")), (0, vec!["chaos passed".into()])));

@@ -8,6 +8,8 @@ use super::state::seconds;
 const MAX_LINES: usize = 50_000;
 const MAX_LINE_BYTES: usize = 2000;
 const MAX_KEPT_BYTES: usize = 16 << 20;
+/// Of a burst, only the last lines are kept, so that a program which floods its output cannot slow the grader down.
+const MAX_LINES_AT_ONCE: usize = 200;
 /// The number of lines in a report.
 const REPORTED_LINES: usize = 40;
 /// The number of those that precede the moment in question.
@@ -29,7 +31,10 @@ struct Line {
 
 impl Printed {
     pub fn push(&mut self, at_ms: u64, run: usize, text: &[u8]) {
-        for piece in text.split_inclusive(|byte| *byte == b'\n') {
+        let mut pieces: Vec<&[u8]> =
+            text.split_inclusive(|byte| *byte == b'\n').rev().take(MAX_LINES_AT_ONCE).collect();
+        pieces.reverse();
+        for piece in pieces {
             if self.lines.back().is_none_or(|line| line.is_complete || line.run != run) {
                 self.lines.push_back(Line { at_ms, run, bytes: Vec::new(), is_complete: false });
             }

@@ -105,7 +105,10 @@ impl State {
     /// Reports the records that were sent by `at_ms` and never stored, except those of the `interrupted` runs.
     pub(super) fn judge_sends(&mut self, at_ms: u64, interrupted: &[usize]) {
         let open = self.frames().sends.open.values().filter(|send| send.at_ms <= at_ms).cloned();
-        let (excused, lost): (Vec<Send>, Vec<Send>) = open.partition(|send| interrupted.contains(&send.run));
+        // With acks=0, the client reported success at once, so a later failure of the program does not cover the record.
+        let is_excused =
+            |send: &Send| interrupted.contains(&send.run) && (send.acks != 0 || self.programs.runs[send.run].is_killed);
+        let (excused, lost): (Vec<Send>, Vec<Send>) = open.partition(is_excused);
         if !excused.is_empty() {
             let records = count(excused.len(), "record");
             self.notes

@@ -54,6 +54,8 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
             lab.seek_in_step(Time(start.0 + ((end.0 - start.0) as f64 * share) as u64));
         }
     });
+    // Rounded as the picture's time axis is, so that both end at the same figure.
+    let elapsed = format!("{:.1} s", now.ms_since(start) as f64 / 1000.0);
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let is_still = view.phase == StepPhase::Ready || start == end;
     let toggle = Callback::from({
@@ -67,7 +69,7 @@ pub(super) fn Scrubber(props: &ScrubberProps) -> Html {
                 { for moments }
                 <input type="range" aria-label="Time" aria-valuetext={pace::seconds(now)} min="0" max="100" value={format!("{:.0}", percent(now))} disabled={is_still} {oninput} />
             </div>
-            <span class="ls-clock" title="Simulated time since the step began. It slows down where much happens.">{ pace::tenths(now.ms_since(start)) }</span>
+            <span class="ls-clock" title="Simulated time since the step began. It slows down where much happens.">{ elapsed }</span>
             { speed_menu(&lab, snapshot) }
             <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
         </section>
