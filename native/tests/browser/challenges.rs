@@ -214,6 +214,8 @@ async fn reports_of_releases_open() {
     until_text(&page, ".vd-headline", "order-1175 and 119 other records are not in the topic").await;
     assert_eq!(page.eval(SOLVED).await, json!([]));
 
+    page.goto(&server.url("/#challenges")).await;
+    page.until("the list", "!!document.querySelector('input[type=file]')", |it| it == true).await;
     page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-passed.json")).await;
     until_text(&page, ".ch-pass", "The pass is recorded").await;
     assert_eq!(page.eval(SOLVED).await, json!(["durable-producer"]));
