@@ -1,4 +1,4 @@
-"""Stores each order in PostgreSQL exactly once: it inserts first, commits the offset afterwards, and ignores repeats."""
+"""Stores each order in PostgreSQL once: it inserts first, commits the offset afterwards, and ignores repeats."""
 
 import json
 import os

@@ -52,10 +52,13 @@ pub struct RoundReport {
     /// The last lines that the program printed.
     pub output: String,
     /// The lines that the program printed around the first violation, each after its time.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub output_at_violation: String,
     /// The faults that `chaos` injected, in order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FiredFault>,
     /// The fewest faults with which `chaos` saw the same violation again, if it looked for them.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub shrunk: Option<Vec<String>>,
 }
 
@@ -81,6 +84,7 @@ pub struct Violation {
     /// The few events that explain the violation, in order of time.
     pub steps: Vec<Step>,
     /// Whether only a time limit was missed, which an overloaded machine can cause too.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_time_limit: bool,
 }
 
