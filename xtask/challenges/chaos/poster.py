@@ -25,7 +25,7 @@ def ship(record):
 
 def ship_and_commit(record):
     ship(record)
-    consumer.commit(message=record, asynchronous=mistake == "highest-finished")
+    consumer.commit(message=record, asynchronous=False)
 
 
 def on_assign(_, partitions):
@@ -37,14 +37,19 @@ def on_assign(_, partitions):
 
 consumer.subscribe(["orders"], on_assign=on_assign)
 pool = ThreadPoolExecutor(4)
+shipping = []
 while True:
-    record = consumer.poll(1.0)
+    for future, shipped in [it for it in shipping if it[0].done()]:
+        shipping.remove((future, shipped))
+        future.result()
+        consumer.commit(message=shipped, asynchronous=False)
+    record = consumer.poll(0.1)
     if record is None or record.error():
         continue
     if mistake == "background-commit":
         ship(record)
     elif mistake == "highest-finished":
-        pool.submit(ship_and_commit, record)
+        shipping.append((pool.submit(ship, record), record))
     elif mistake == "log-and-continue":
         try:
             ship_and_commit(record)
