@@ -24,6 +24,8 @@ use crate::{
 const PERHAPS_MS: u64 = 8000;
 /// How long it waits for one that a fed program has sent before. Kafka Streams commits every 30 s by default.
 const AGAIN_MS: u64 = 35_000;
+/// The time in a run by which a fed program should have fetched. A stream processor on a busy machine needs most of it.
+const FIRST_FETCH_MS: u64 = 90_000;
 /// How long a program must have been at work before it counts as one that neither produces nor posts.
 const AT_WORK_MS: u64 = 1000;
 /// How long input keeps coming after the last fault, so that a later commit can pass what that fault hit.
@@ -224,7 +226,11 @@ impl Injector<'_> {
                 (Outlook::Never, _) => began,
                 (_, Some(at)) if trigger == Trigger::Nothing => at + AT_WORK_MS,
                 // It has not begun its work, unless it has been reading for a while.
-                (_, None) => state.frames().first_fetched_at.unwrap_or(self.end).max(began) + PERHAPS_MS,
+                (_, None) => match state.frames().first_fetched_at {
+                    Some(at) => (at + STALL_MS).max(began + PERHAPS_MS),
+                    None if self.chaos.feeds() => self.end.max(FIRST_FETCH_MS).max(began) + PERHAPS_MS,
+                    None => self.end.max(began) + PERHAPS_MS,
+                },
                 (Outlook::Seen, _) if self.chaos.feeds() => began + AGAIN_MS,
                 (Outlook::Seen | Outlook::Perhaps, Some(at)) => began.max(at) + PERHAPS_MS,
             };
