@@ -55,7 +55,7 @@ pub enum Input {
     Acted(Result<(), String>),
     /// The schema ID for an [`Output::Register`], or the registry's error.
     Registered(Result<i32, String>),
-    /// What the command of an [`Output::Check`] printed, or why it failed.
+    /// The standard output of an [`Output::Check`], or its error.
     Checked(Result<Bytes, String>),
     /// The registry is responding to a request of the program. `path` has no query.
     Lookup {

@@ -46,7 +46,7 @@ struct Rule {
     is_spent: bool,
 }
 
-/// What a rule does to the request on which it fires.
+/// The effect of a rule on one request.
 enum Firing {
     Fail(Plan),
     Delay { rule_id: usize, ms: u64 },

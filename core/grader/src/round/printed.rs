@@ -1,4 +1,4 @@
-//! What the program printed, with the time of each line, so that a verdict can show the lines around a violation.
+//! The output of the program, with the time of each line, so that a verdict can show the lines around a violation.
 
 use std::collections::VecDeque;
 

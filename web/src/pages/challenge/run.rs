@@ -23,7 +23,7 @@ pub(super) enum Status {
     Halted {
         title: &'static str,
         reason: String,
-        /// What the program printed, if it ran.
+        /// The output of the program, if it ran.
         output: Option<String>,
     },
 }

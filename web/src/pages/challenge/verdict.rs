@@ -1,4 +1,4 @@
-//! What the pages put around the view of a round: its properties, its origin and the button for its details.
+//! The parts that the pages add to the view of a round: its properties, its origin and the button for its details.
 
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! The faults of `chaos`: what each needs from the application, and what it does.
+//! The faults of `chaos`: the triggers and the effect of each.
 
 use std::rc::Rc;
 
@@ -48,7 +48,7 @@ pub enum ChaosFault {
     NewPartitions,
 }
 
-/// What a fault waits for.
+/// The kind of request or POST that triggers a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trigger {
     Produce,
@@ -63,7 +63,7 @@ pub(super) enum Trigger {
     Nothing,
 }
 
-/// What has triggered a fault, and is being held.
+/// The held request or POST that triggered a fault.
 pub(super) enum Held {
     Request(Box<Request>),
     Post(Post),
