@@ -165,9 +165,11 @@ pub(crate) enum Fault {
     SlowFetch,
     LiveUpdates,
     RebuildAgain,
+    TwoInstances,
     NewSchemas,
     MixedSchemas,
     SchemaBacklog,
+    RegistryFails,
 }
 
 impl Fault {

@@ -116,6 +116,8 @@ pub enum Output {
         subject: String,
         schema: String,
     },
+    /// Begin or end an outage, in which the registry responds to the program's requests with status 503.
+    RegistryOutage(bool),
     /// Run the shell command that lists what the application's sink holds.
     Check {
         command: String,

@@ -241,6 +241,8 @@ impl Simulation {
                 self.inputs.push_back(Input::Acted(result));
             }
             Output::Check { .. } => self.inputs.push_back(Input::Checked(Err("the browser has no shell".into()))),
+            // The browser has no registry, so the round ends at its first schema.
+            Output::RegistryOutage(_) => {}
             Output::Register { .. } => {
                 self.inputs.push_back(Input::Registered(Err("the browser has no Schema Registry".into())));
             }

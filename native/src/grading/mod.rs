@@ -141,6 +141,9 @@ impl Driver<'_> {
                 let registry = self.registry.as_ref().expect("a round that registers schemas has a registry");
                 registry.register(subject, schema, self.inbox.clone(), &mut self.tasks);
             }
+            Output::RegistryOutage(is_down) => {
+                self.registry.as_ref().expect("a round with a registry outage has a registry").set_down(is_down);
+            }
             Output::Check { command } => {
                 let inbox = self.inbox.clone();
                 self.tasks.spawn(async move {

@@ -9,8 +9,9 @@ use std::sync::{
 use axum::{
     Router,
     extract::{Request, State},
+    http::{StatusCode, header::CONTENT_TYPE},
     middleware::{Next, from_fn_with_state},
-    response::Response,
+    response::{IntoResponse, Response},
 };
 use lab_formats::Format;
 use lab_grader::Input;
@@ -33,6 +34,8 @@ pub(super) struct Registry {
     client: Arc<Client>,
     /// Whether the schema with [`FIRST_ID`] has been imported.
     has_ids: Arc<AtomicBool>,
+    /// Whether the program's requests get status 503.
+    is_down: Arc<AtomicBool>,
 }
 
 impl Registry {
@@ -40,7 +43,12 @@ impl Registry {
         let handle = cluster.handle().clone();
         let api = registry::router(move || handle.target(), Vec::new())?;
         let client = Arc::new(Client::new(&listen(api.clone(), tasks).await?, None)?);
-        Ok(Self { client, api, has_ids: Arc::default() })
+        Ok(Self { client, api, has_ids: Arc::default(), is_down: Arc::default() })
+    }
+
+    /// Begins or ends an outage, which does not affect the grader's own client.
+    pub(super) fn set_down(&self, is_down: bool) {
+        self.is_down.store(is_down, Relaxed);
     }
 
     pub(super) fn register(&self, subject: String, schema: String, inbox: Inbox, tasks: &mut JoinSet<()>) {
@@ -61,8 +69,17 @@ impl Registry {
 
     /// Serves the registry for `run`, and returns its URL.
     pub(super) async fn serve(&self, run: usize, inbox: Inbox, tasks: &mut JoinSet<()>) -> Outcome<String> {
-        listen(self.api.clone().layer(from_fn_with_state((run, inbox), observe)), tasks).await
+        let api = self.api.clone().layer(from_fn_with_state(self.is_down.clone(), reject_if_down));
+        listen(api.layer(from_fn_with_state((run, inbox), observe)), tasks).await
     }
+}
+
+async fn reject_if_down(State(is_down): State<Arc<AtomicBool>>, request: Request, next: Next) -> Response {
+    if !is_down.load(Relaxed) {
+        return next.run(request).await;
+    }
+    let body = r#"{"error_code":503,"message":"Service Unavailable"}"#;
+    (StatusCode::SERVICE_UNAVAILABLE, [(CONTENT_TYPE, "application/json")], body).into_response()
 }
 
 async fn observe(State((run, inbox)): State<(usize, Inbox)>, request: Request, next: Next) -> Response {

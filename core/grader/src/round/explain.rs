@@ -131,6 +131,7 @@ impl State {
             own(&[Exited]),
             own(&[Terminated]),
             fetched,
+            self.shared_assignment(run),
             own(&[Rejected, Lookup]),
             fault,
             own(&[Effect, Produced]).or(known.started),
@@ -152,16 +153,24 @@ impl State {
         let since = self.programs.runs[run].started.unwrap_or_default()..all.end;
         let at = self.records[record].places.first();
         let is_past = |event: &Event| at.is_some_and(|at| is_past(event, at));
+        let is_restart = (0..run).any(|earlier| self.lane(earlier) == self.lane(run));
         let candidates = [
             post,
+            self.shared_assignment(run).filter(|event| all.contains(event)),
             self.last(since.clone(), &[Position], is_past),
             self.last(all.clone(), &[Committed], is_past),
-            self.programs.runs[run].started.filter(|_| run > 0),
+            self.programs.runs[run].started.filter(|_| is_restart),
             self.last(all.clone(), &[Input], |it| it.records.contains(&record)),
             self.last(all, &[Fault], |_| true),
             self.last(since, &[Fetched], |it| it.at.as_ref().zip(at).is_some_and(|(a, b)| a.is_beside(b))),
         ];
         self.violation(kind, summary, records, &candidates)
+    }
+
+    /// Returns the assignment that gave `run` only a share of the partitions, if the round has noted that as a mistake.
+    fn shared_assignment(&self, run: usize) -> Option<usize> {
+        let is_own = |event: &Event| event.kind == Assigned && event.to == Some(self.lane(run));
+        self.event_notes.keys().copied().find(|event| is_own(&self.events[*event]))
     }
 
     pub fn about_records(&self, kind: ViolationKind, summary: String, records: Vec<usize>) -> Violation {

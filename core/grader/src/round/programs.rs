@@ -265,8 +265,9 @@ impl State {
                 run,
             );
         }
-        // A restart empties a cache of schemas, so it would hide the mistake.
-        if let Some(record) = self.undecoded(run).filter(|_| restarts) {
+        // A restart empties a cache of schemas, so it would hide the mistake. In an outage, exiting is a way to retry.
+        let saw_outage = self.failed_lookups().any(|it| it == run);
+        if let Some(record) = self.undecoded(run).filter(|_| restarts && !saw_outage) {
             let summary = format!("The program {}.", exit.describe());
             let ended = self.programs.runs[run].ended;
             let violation = self.about_schema(ViolationKind::Undecoded, &summary, &[record], run, &[ended]);

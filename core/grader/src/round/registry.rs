@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::{
     avro::{Change, Schema, record_text},
-    state::{Role, State, excerpt},
+    state::{Arrival, Role, State, excerpt},
     tasks::Lab,
     violation::ViolationKind,
 };
@@ -48,6 +48,8 @@ enum Found {
     Exact(usize),
     Latest(usize),
     Nothing,
+    /// The request failed in an outage.
+    Unavailable,
     /// The response may have had any schema.
     Unknown,
 }
@@ -119,12 +121,18 @@ impl State {
         if self.programs.runs[run].is_killed {
             return;
         }
-        let found = if status == 200 { self.found_at(path) } else { Found::Nothing };
+        let found = match status {
+            200 => self.found_at(path),
+            503 => Found::Unavailable,
+            _ => Found::Nothing,
+        };
         let version = |index: usize| format!("version {} (ID {})", index + 1, self.registry.versions[index].id);
         let (label, result) = match found {
             Found::Exact(index) => (format!("Get ID {}", self.registry.versions[index].id), version(index)),
             Found::Latest(index) => ("Get latest".into(), version(index)),
-            Found::Nothing | Found::Unknown => (format!("Status {status}"), format!("status {status}")),
+            Found::Nothing | Found::Unavailable | Found::Unknown => {
+                (format!("Status {status}"), format!("status {status}"))
+            }
         };
         let request = excerpt(format!("{method} {path}").as_bytes());
         let text = format!("{} sent {request}, and got {result}.", self.instance(run));
@@ -150,6 +158,11 @@ impl State {
             }
             _ => Found::Unknown,
         }
+    }
+
+    /// Returns the run of each request that failed in an outage.
+    pub fn failed_lookups(&self) -> impl Iterator<Item = usize> {
+        self.registry.lookups.iter().filter(|it| it.found == Found::Unavailable).map(|it| it.run)
     }
 
     pub fn has_schema_changed(&self) -> bool {
@@ -214,7 +227,16 @@ impl State {
     fn diagnose(&self, run: usize, writer: usize, end: usize) -> (Cause, Option<&Lookup>) {
         let own: Vec<&Lookup> = self.registry.lookups.iter().filter(|it| it.run == run && it.event < end).collect();
         let last = own.last().copied();
-        if let Some(exact) = own.iter().rfind(|it| it.found == Found::Exact(writer)) {
+        let exact = own.iter().rfind(|it| it.found == Found::Exact(writer));
+        // An outage is not the cause if the program cannot decode the version even with its schema.
+        let is_decoded =
+            |it: &Arrival| it.wrong_value.is_none() && self.registry.writers.get(&it.record) == Some(&writer);
+        if let Some(failed) = own.iter().rfind(|it| it.found == Found::Unavailable)
+            && (exact.is_none() || self.arrivals.iter().any(is_decoded))
+        {
+            return (UNAVAILABLE, Some(*failed));
+        }
+        if let Some(exact) = exact {
             return (RETRIEVED, Some(*exact));
         }
         match last.map(|it| it.found) {
@@ -248,5 +270,9 @@ const OTHER: Cause = Cause {
 const RETRIEVED: Cause = Cause {
     clause: ", which the program had retrieved",
     rule: "A consumer decodes with this writer's schema, and resolves the result to a reader's schema that accepts it.",
+};
+const UNAVAILABLE: Cause = Cause {
+    clause: ", and the registry was unavailable when the program needed that schema",
+    rule: "The record is valid and the failure is transient, so retry, or exit without committing its offset.",
 };
 const UNKNOWN: Cause = Cause { clause: "", rule: "" };

@@ -14,8 +14,8 @@ use crate::{
     },
 };
 
-/// The most POSTs that one outage fails. Spring Kafka's `DefaultErrorHandler` skips a record after ten attempts.
-const MAX_ATTEMPTS: usize = 12;
+/// The most requests that one outage fails. Spring Kafka's `DefaultErrorHandler` skips a record after ten attempts.
+pub(super) const MAX_ATTEMPTS: usize = 12;
 
 /// Responds to one record's POSTs with 503 for a while, and later closes the connection of another record's POST.
 pub(super) async fn endpoint(lab: &Lab) -> Result<(), String> {

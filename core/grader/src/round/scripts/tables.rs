@@ -11,7 +11,8 @@ use crate::{
     round::{
         call::Call,
         input::Writing,
-        state::{Role, seconds},
+        programs::Run,
+        state::{Role, State, seconds},
         tasks::Lab,
         violation::ViolationKind,
     },
@@ -36,6 +37,10 @@ pub(super) async fn run(lab: &Lab, number: usize) -> Result<(), String> {
     }
     if fault == Some(Fault::Compacted) {
         end_with_markers(lab).await?;
+    }
+    if fault == Some(Fault::TwoInstances) {
+        two_instances(lab, hold_ms).await;
+        return Ok(());
     }
     let run = lab.start(1, Bytes::new());
     if fault == Some(Fault::LiveUpdates) {
@@ -126,9 +131,7 @@ async fn delete_keys(lab: &Lab) -> Result<(), String> {
 async fn slow_fetch(lab: &Lab, hold_ms: u64) {
     lab.state().hold(|_, request| matches!(request.call, Call::Fetch { .. }));
     while lab.state().observed.deliveries.is_empty() {
-        let find = |state: &mut crate::round::State| {
-            state.held().map(Some).or((!state.endpoint.tables.is_empty()).then_some(None))
-        };
+        let find = |state: &mut State| state.held().map(Some).or((!state.endpoint.tables.is_empty()).then_some(None));
         let Some(request) = lab.trigger("the program never fetched", find).await.flatten() else { return };
         // A broker returns the first batch even if it is larger than the limit (KIP-74).
         let small = decode_body(request.head.api_version, &request.body).map(|it| FetchRequest { max_bytes: 1, ..it });
@@ -147,11 +150,52 @@ async fn slow_fetch(lab: &Lab, hold_ms: u64) {
     state.progress_at = state.now;
 }
 
-/// Waits for the table of `first` or of a later run, and judges it. Returns the run that posted it.
+/// Starts two instances, and judges the table of each. The fetches of a group member are held until both instances have
+/// partitions, because the first could otherwise read the whole topic before the second joins.
+async fn two_instances(lab: &Lab, hold_ms: u64) {
+    lab.state().hold(|state, request| {
+        matches!(request.call, Call::Fetch { .. }) && !state.programs.runs[request.run].members.is_empty()
+    });
+    let runs = [1, 2].map(|instance| lab.start(instance, Bytes::new()));
+    let text = "Two instances ran at the same time.".into();
+    let fault = lab.state().fault(Lane::Kafka, "Two instances", text, Vec::new());
+    lab.state().note(fault, "Each has a table of its own, so each has to read every partition.");
+    lab.expect(|state| runs.iter().all(|run| state.programs.runs[*run].has_connected).then_some(())).await;
+    let has_partitions = |run: &Run| !run.positions.is_empty() || run.partitions.values().any(|it| !it.is_empty());
+    lab.until(hold_ms, |state| {
+        state.programs.is_broken
+            || state.programs.current().iter().all(|run| has_partitions(&state.programs.runs[*run]))
+    })
+    .await;
+    lab.state().note_shared_group();
+    lab.state().release();
+    lab.state().progress_at = lab.now();
+    for run in runs {
+        if judge_table(lab, run).await.is_none() || !lab.state().violations.is_empty() {
+            break;
+        }
+    }
+}
+
+impl State {
+    /// Explains the assignments of instances 1 and 2, if they are members of the same group.
+    fn note_shared_group(&mut self) {
+        let [first, second] = [1, 2].map(|instance| &self.programs.runs[self.programs.run_of(instance)]);
+        if first.members.iter().any(|member| second.members.iter().any(|other| other.group == member.group)) {
+            for event in [first.assigned, second.assigned] {
+                self.note(event, "Both instances were in this group, which gives each partition to only one member.");
+            }
+        }
+    }
+}
+
+/// Waits for the table of `first` or of a later run of its instance, and judges it. Returns the run that posted it.
 async fn judge_table(lab: &Lab, first: usize) -> Option<usize> {
+    let instance = lab.state().programs.runs[first].instance;
     let table = lab.wait(|state| {
-        let table = state.endpoint.tables.iter().find(|(post, _)| post.run >= first).cloned();
-        let is_starting = state.programs.runs.last().is_some_and(|run| !run.has_connected);
+        let is_own = |run: usize| run >= first && state.programs.runs[run].instance == instance;
+        let table = state.endpoint.tables.iter().find(|(post, _)| is_own(post.run)).cloned();
+        let is_starting = !state.programs.runs[state.programs.run_of(instance)].has_connected;
         let is_over = state.programs.is_broken || (!is_starting && state.is_past(state.progress_at + STALL_MS));
         (table.is_some() || is_over).then_some(table)
     });
@@ -160,7 +204,7 @@ async fn judge_table(lab: &Lab, first: usize) -> Option<usize> {
     let Some((post, event)) = table else {
         if !state.programs.is_broken {
             let summary = format!("The program posted no table within {}.", seconds(STALL_MS));
-            let violation = state.about_run(ViolationKind::Stalled, summary, state.programs.runs.len() - 1);
+            let violation = state.about_run(ViolationKind::Stalled, summary, state.programs.run_of(instance));
             state.violations.push(violation);
         }
         return None;
