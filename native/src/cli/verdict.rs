@@ -3,6 +3,7 @@
 mod junit;
 
 use std::{
+    collections::BTreeSet,
     ffi::OsString,
     io::Write,
     path::{Path, PathBuf},
@@ -21,7 +22,7 @@ use tokio::{
     select,
 };
 
-use super::{print, signals::Signals};
+use super::{print, report_panic, signals::Signals};
 use crate::{
     base::{
         failure::{Failure, Outcome, While},
@@ -71,6 +72,11 @@ impl<'a> Grading<'a> {
         if args.report.is_some() && args.report == args.junit {
             return Err(Failure::usage("--report and --junit name the same file"));
         }
+        // Other commands exit with 0 when their reader has left, as `head` does. Here that would be taken for a pass.
+        std::panic::set_hook(Box::new(|panic| {
+            let status = report_panic(&panic.to_string());
+            std::process::exit(if status == 0 { INCONCLUSIVE.into() } else { status })
+        }));
         node::raise_file_limit();
         let runtime =
             Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
@@ -92,9 +98,10 @@ impl<'a> Grading<'a> {
         is_doubtful: impl Fn(&RoundReport) -> bool,
     ) -> Outcome<RoundReport> {
         match self.run(round, grader(), has_endpoint)? {
-            (report, true) if is_doubtful(&report) => {
+            (first, true) if is_doubtful(&first) => {
                 print::note(&format!("  Repeating {round}, because the machine was overloaded."));
                 let (mut report, was_overloaded) = self.run(round, grader(), has_endpoint)?;
+                report.notes.push(format!("A first try on an overloaded machine was discarded: {}", first.summary));
                 if was_overloaded {
                     report.excuse_overload();
                 }
@@ -153,6 +160,9 @@ impl<'a> Grading<'a> {
                 let shows_notes = report.challenge == "chaos" && report.rounds.len() == 1;
                 explanation(round, shows_notes, &repeat(round)).iter().for_each(|line| print::line(line));
             }
+            if report.rounds.len() > 1 {
+                omissions(&report).into_iter().for_each(print::line);
+            }
             let passed = report.rounds.iter().filter(|round| round.verdict == Verdict::Passed).count();
             match report.rounds.len() {
                 1 => println!("\n{}", word(report.verdict)),
@@ -174,6 +184,12 @@ impl<'a> Grading<'a> {
             Verdict::Inconclusive => Err(Failure::exit(INCONCLUSIVE)),
         }
     }
+}
+
+/// Returns each note on a fault that a passed run of `chaos` left out, once.
+fn omissions(report: &Report) -> BTreeSet<&str> {
+    let passed = report.rounds.iter().filter(|round| round.verdict == Verdict::Passed);
+    passed.flat_map(|round| &round.notes).map(String::as_str).filter(|note| note.starts_with("Not injected:")).collect()
 }
 
 /// Returns the lines that explain a round's verdict.

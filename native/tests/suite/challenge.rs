@@ -9,7 +9,10 @@ use std::{
 
 use serde_json::Value;
 
-use crate::lab::{alive, lab, run, signal, stderr, until};
+use crate::{
+    lab::{alive, lab, run, signal, stderr, until},
+    skip,
+};
 
 /// Builds a command that grades the shell `script`, with the temporary files of both in `tmp`.
 fn grade(tmp: &Path, args: &[&str], script: &str) -> Command {
@@ -86,6 +89,54 @@ fn chaos(options: &str, script: &str) -> (i32, String, String) {
     (output.status.code().unwrap(), printed, fs::read_to_string(tmp.path().join("junit.xml")).unwrap_or_default())
 }
 
+/// Returns the `message` and the text of the result in a JUnit report, as Python's XML parser reads them.
+fn parse_junit(junit: &str) -> Option<(String, String)> {
+    let script = "import json, sys, xml.etree.ElementTree as tree
+result = tree.parse(sys.argv[1]).find('testsuite/testcase/*')
+print(json.dumps([result.get('message', ''), result.text]))";
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(file.path(), junit).unwrap();
+    let Ok(output) = Command::new("python3").args(["-c", script]).arg(file.path()).output() else {
+        skip::missing_tool("python3");
+        return None;
+    };
+    assert!(output.status.success(), "{}\n{junit}", stderr(&output));
+    Some(serde_json::from_slice(&output.stdout).unwrap())
+}
+
+#[test]
+fn a_chaos_report_in_junit_is_xml_whatever_the_program_prints() {
+    // Markup, NUL, another control character, an ANSI escape, invalid UTF-8 and U+FFFF.
+    let print = r#"printf '<a b="c">&amp;\047]]>\000\001\033[31m\377\357\277\277end\n'"#;
+    let expected = format!(r#"<a b="c">&amp;']]>{0}{0}{0}[31m{0}{0}end"#, char::REPLACEMENT_CHARACTER);
+    let check = shlex::try_quote(&format!("{print} >&2; false")).unwrap().into_owned();
+    let script = format!(r#""$LAB" topics list; {print}"#);
+    let (status, printed, junit) = chaos(&format!("--fault delay --check {check}"), &script);
+    assert_eq!(status, 3, "{printed}");
+    let Some((message, text)) = parse_junit(&junit) else { return };
+    assert!(message.contains(&expected), "{message}");
+    assert!(text.contains(&format!("| {expected}")), "{text}");
+    assert!(text.contains("Not injected: delay, because the program had exited."), "{text}");
+}
+
+#[test]
+fn a_chaos_run_whose_reader_has_left_does_not_pass() {
+    let tmp = tempfile::tempdir().unwrap();
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    assert_eq!(grade(tmp.path(), &["chaos"], r#""$LAB" topics list"#).stdout(writer).status().unwrap().code(), Some(3));
+}
+
+#[test]
+fn a_chaos_run_names_each_fault_that_it_left_out() {
+    let (_, printed, junit) = chaos("--output out", r#""$LAB" topics list"#);
+    assert!(junit.contains("Not injected: pause, because the run lacks --instances 2 or more."), "{junit}");
+    let notes: Vec<&str> = printed.lines().filter(|line| line.starts_with("Not injected:")).collect();
+    for fault in lab_grader::ChaosFault::ALL {
+        assert!(notes.iter().any(|note| note.contains(&format!(" {},", fault.name()))), "{fault:?}: {printed}");
+    }
+}
+
 #[test]
 fn a_chaos_run_without_evidence_is_inconclusive() {
     let copy = |limit| format!(r#""$LAB" consume in --from earliest --group g {limit} | "$LAB" produce out"#);
@@ -94,6 +145,7 @@ fn a_chaos_run_without_evidence_is_inconclusive() {
         ("--output out", copy(""), "Add --match value"),
         ("--output out --match value", copy("--count 4"), "exited with status 0, and left"),
         ("--output elsewhere --check 'echo no such table >&2; false'", copy("--count 4"), "no such table"),
+        ("--output out --match value --check true", copy(""), "The --check command printed 0 lines"),
         ("--check 'echo chaos-1'", copy("--count 4"), "printed 1 line, and none had the ID of an input"),
     ];
     std::thread::scope(|scope| {
@@ -126,7 +178,8 @@ fn a_chaos_failure_in_a_sink_shrinks_to_its_fault() {
         );
         assert!(printed.contains("--seed 5 --sequence crash-before-commit -- sh"), "{printed}");
         assert!(junit.contains(r#"<failure type="duplicated""#) && junit.contains("&lt;chaos-"), "{junit}");
-        assert!(!junit.contains('\x1b'), "{junit}");
+        let Some((_, text)) = parse_junit(&junit) else { return };
+        assert!(text.contains("<chaos-") && !text.contains('\x1b'), "{text}");
     });
 }
 

@@ -24,7 +24,8 @@ pub(super) fn document(report: &Report, repeat: impl Fn(&RoundReport) -> String)
 }
 
 fn case(suite: &str, round: &RoundReport, repeat: &str) -> String {
-    let message = escape(&round.summary);
+    // A parser turns a literal line break or tab in an attribute into a space.
+    let message = escape(&round.summary).replace('\n', "&#10;").replace('\t', "&#9;");
     let details = escape(explanation(round, true, repeat).join("\n").trim_start());
     let kind = escape(round.violations.first().map_or("", |violation| &violation.kind));
     let result = match round.verdict {

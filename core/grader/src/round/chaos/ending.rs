@@ -39,8 +39,13 @@ pub(super) async fn conclude(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
 
     let mut state = lab.state();
     state.judge_sends(sent_by, &interrupted);
-    state.weigh_evidence(chaos, inputs, has_finished);
-    state.judge_traffic(chaos);
+    if chaos.input.is_some() {
+        state.weigh_evidence(chaos, inputs, has_finished);
+    }
+    let compared = state.judge_traffic(chaos);
+    if chaos.input.is_none() {
+        state.weigh_frames(compared);
+    }
     Ok(())
 }
 
@@ -73,6 +78,8 @@ async fn catch_up(lab: &Lab, chaos: &Chaos, inputs: usize, faults_ended: u64) {
     };
     if lab.until(3 * STALL_MS, is_caught_up).await {
         lab.state().judge_lag(&ends);
+    } else {
+        lab.state().doubt_lag(&ends);
     }
     if chaos.check.is_some() {
         lab.until(WRITE_MS, |state| state.has_ended()).await;
@@ -96,9 +103,18 @@ async fn check(lab: &Lab, command: &str) -> Result<(), String> {
     lab.state().outputs.push(Output::Check { command: command.into() });
     let printed = lab.wait(|state| state.checked.take()).await.map_err(|why| format!("the --check command {why}"))?;
     let mut state = lab.state();
+    let matched_before = state.frames().matched;
     for line in lines(&printed) {
         let records = state.frames().inputs_in_line(line);
         state.match_sink(&records, None, None);
+    }
+    // Another sink may have every input, and would then hide a command that does not work.
+    if state.frames().matched == matched_before {
+        let lines = count(lines(&printed).count(), "line");
+        let example = state.records.first().map_or("", |record| &record.name);
+        let doubt = format!("The --check command printed {lines}, and none had the ID of an input, such as {example}.");
+        state.notes.push("Not judged: the sink of --check, because the command printed no ID of an input.".into());
+        state.doubt = Some(doubt);
     }
     Ok(())
 }
@@ -108,8 +124,10 @@ impl State {
     /// group begins is its own choice, but skipping the start of a partition that was added later is a loss.
     fn exclude_before_start(&mut self) {
         let is_original = |at: &&Place| self.frames().first_new_partition.is_none_or(|first| at.partition < first);
-        let start =
-            |at: &Place| self.programs.runs.iter().find_map(|run| Some(run.positions.get(&at.partition())?.lowest));
+        // Any instance may have had the partition first. One that took it over began at a committed offset.
+        let start = |at: &Place| {
+            self.programs.runs.iter().filter_map(|run| Some(run.positions.get(&at.partition())?.lowest)).min()
+        };
         let is_before = |record: &usize| {
             self.records[*record].places.iter().filter(is_original).any(|at| start(at).is_some_and(|it| it > at.offset))
         };
@@ -124,17 +142,27 @@ impl State {
         }
     }
 
+    /// Makes the run inconclusive if the program is still reading the records up to `ends`.
+    fn doubt_lag(&mut self, ends: &[Place]) {
+        if let Some((_, at)) = self.lagging(ends) {
+            let unread = format!("{} unread from offset {} on", at.name(), at.offset);
+            self.doubt = Some(format!("The program did not catch up in time, and left {unread}."));
+        }
+    }
+
+    /// Decides whether a run without an input has shown enough to pass, with `compared` records found in the logs.
+    fn weigh_frames(&mut self, compared: usize) {
+        if compared == 0 && self.unfired.is_none() {
+            self.doubt =
+                Some("No record was judged, because the logs have none from the program. Give it an --input.".into());
+        }
+        self.proof = Some(format!("The frames showed no violation in {}.", count(compared, "record")));
+    }
+
     /// Decides which missing inputs count, and whether the run has shown enough to pass. `inputs` is the number that the
     /// program had when the faults stopped, and `has_finished` says that it exited by itself.
     fn weigh_evidence(&mut self, chaos: &Chaos, inputs: usize, has_finished: bool) {
         let traffic = self.frames();
-        if chaos.input.is_none() {
-            let judged = traffic.acknowledged_records.max(traffic.sends.followed);
-            self.doubt = (judged == 0 && self.unfired.is_none())
-                .then(|| "No record was judged, because the program stored none. Give it an --input.".into());
-            self.proof = Some(format!("The frames showed no violation in {}.", count(judged, "record")));
-            return;
-        }
         if traffic.matched == 0 {
             self.doubt = Some(self.explain_no_match(chaos));
             return self.exclude(&self.missing().collect::<Vec<_>>(), "without a matching output");
@@ -144,9 +172,10 @@ impl State {
         let is_judged = |record: usize| (self.has_stalled && record < inputs) || (is_final && self.is_skipped(record));
         let unfinished: Vec<usize> = self.missing().filter(|record| !is_judged(*record)).collect();
         self.exclude(&unfinished, "that the program had not finished");
-        // Only a program that writes its own input can have some that is too recent to expect.
-        let overdue = count(unfinished.iter().filter(|record| **record < inputs).count(), "input record");
-        if unfinished.first().is_some_and(|record| *record < inputs) {
+        // Only a program that writes its own input, and was stopped, can have some that is too recent to expect.
+        let due = if has_finished { self.records.len() } else { inputs };
+        let overdue = count(unfinished.iter().filter(|record| **record < due).count(), "input record");
+        if unfinished.first().is_some_and(|record| *record < due) {
             self.doubt = Some(match has_finished {
                 true => format!("The program exited with status 0, and left {overdue} unfinished."),
                 false => format!("The program did not catch up in time, and left {overdue} unfinished."),

@@ -107,6 +107,19 @@ impl ChaosFault {
 }
 
 impl Trigger {
+    /// Returns a noun phrase that completes "the lab saw no".
+    pub(super) fn describe(self) -> &'static str {
+        match self {
+            Self::Produce => "Produce request",
+            Self::ProduceOrCommit => "Produce request or offset commit",
+            Self::Output => "write to an --output topic",
+            Self::Post => "POST of an input",
+            Self::Commit => "offset commit past an input",
+            Self::CommitInTransaction => "offset commit in a transaction",
+            Self::Nothing => "running instance",
+        }
+    }
+
     pub(super) fn selects(self, state: &State, request: &Request, outputs: &[String]) -> bool {
         let is_produce = request.acks().is_some();
         match self {
@@ -135,7 +148,11 @@ impl Held {
         match self {
             Self::Request(request) => request.run,
             Self::Post(post) => post.run,
-            Self::Nothing => state.programs.run_of(1),
+            // A signal to an instance that has finished would test nothing.
+            Self::Nothing => {
+                let rank = |run: &usize| (state.has_exited(*run), state.programs.runs[*run].instance);
+                state.programs.current().into_iter().min_by_key(rank).expect("an instance was started")
+            }
         }
     }
 

@@ -141,11 +141,15 @@ async fn read(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
     // The input is read last, so that it has the source of every output.
     for (at, record) in lab.read(chaos.input.as_slice()).await? {
         let mut state = lab.state();
-        let id = chaos.identity.of(&record).filter(|_| chaos.observes && state.records.len() < MAX_INPUTS);
-        if let Some(id) = id {
+        if !chaos.observes || state.records.len() >= MAX_INPUTS {
+            continue;
+        }
+        if let Some(id) = chaos.identity.of(&record) {
             let index =
                 state.add_input(format!("{:?} (offset {} of {})", excerpt(&id), at.offset, at.name()), id, None);
             state.place(index, at);
+        } else {
+            state.traffic().unidentified += 1;
         }
     }
     for (at, record) in written.into_iter().filter(|(at, _)| chaos.outputs.contains(&at.topic)) {
@@ -229,8 +233,10 @@ impl State {
         }
         traffic.matched += 1;
         traffic.worked_at = now;
+        // An observed input beyond the limit may share the identity of an earlier one, and is then no duplicate.
+        let is_ambiguous = self.frames().observes && self.records.len() >= MAX_INPUTS;
         for &record in records {
-            if self.records.len() < MAX_INPUTS || self.records[record].arrivals == 0 {
+            if !is_ambiguous || self.records[record].arrivals == 0 {
                 self.arrive(Arrival { record, event, at: at.clone(), wrong_key: None, wrong_value: None });
             }
         }

@@ -1,5 +1,5 @@
 //! When the faults of `chaos` fire. The seed alone fixes their order: each waits for its own trigger, and is left out
-//! only if the program does not send that.
+//! if the program does not send that. The notes name every fault that was left out, with the reason.
 
 use std::rc::Rc;
 
@@ -73,6 +73,8 @@ struct Injector<'a> {
     at_work_since: Option<u64>,
     /// The triggers that were waited for in vain.
     missed: Vec<Trigger>,
+    /// Why a fault was left out, each time that it had its turn and did not fire.
+    left_out: Vec<(ChaosFault, String)>,
     /// The time that the program took to recover from each fault.
     recoveries: Vec<(u64, &'static str)>,
     /// When the duration ends. The time that the program takes to start does not count.
@@ -87,6 +89,7 @@ pub(super) async fn inject(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
         chaos,
         at_work_since: None,
         missed: Vec::new(),
+        left_out: Vec::new(),
         recoveries: Vec::new(),
         end,
         has_stalled: false,
@@ -127,8 +130,12 @@ impl Injector<'_> {
                 // Drawn for every fault, so that one which is left out does not change the later cycles.
                 let pause_ms = self.lab.state().rng.u64(100..600);
                 let deadline = if is_first { u64::MAX } else { self.end };
-                let is_due = self.lab.now() < deadline && !self.is_over() && self.is_selected(fault, is_first);
-                if is_due && self.fire(fault, deadline).await? {
+                if self.lab.now() >= deadline || self.is_over() || !self.is_selected(fault, is_first) {
+                    continue;
+                }
+                if let Some(why) = self.exemption(fault) {
+                    self.left_out.push((fault, why));
+                } else if self.fire(fault, deadline).await? {
                     self.lab.until(pause_ms, |state| state.is_pointless()).await;
                 }
             }
@@ -147,17 +154,28 @@ impl Injector<'_> {
         match &self.chaos.schedule {
             Schedule::Only(faults) | Schedule::Sequence(faults) => faults.contains(&fault),
             Schedule::All if fault.lacks(self.chaos).is_some() => false,
-            Schedule::All if fault == ChaosFault::NewPartitions => is_first_cycle && self.lab.state().may_grow(),
+            Schedule::All if fault == ChaosFault::NewPartitions => is_first_cycle,
             Schedule::All => true,
         }
     }
 
+    /// Returns why the program need not survive `fault`. A fault that the user has named is injected in any case.
+    fn exemption(&self, fault: ChaosFault) -> Option<String> {
+        if fault != ChaosFault::NewPartitions || !matches!(self.chaos.schedule, Schedule::All) {
+            return None;
+        }
+        let why = self.lab.state().why_partitions_are_fixed()?;
+        Some(format!("{why}. To inject it anyway, use --fault {}", fault.name()))
+    }
+
     /// Waits for the fault's trigger, at the latest until `deadline`, and injects it. Returns whether it fired.
     async fn fire(&mut self, fault: ChaosFault, deadline: u64) -> Result<bool, String> {
+        let mut was_triggered = false;
         for &trigger in fault.triggers() {
             // A request that the broker rejects by itself is no use to some faults, so the next one is taken.
             while let Some(held) = self.await_trigger(trigger, deadline).await {
                 let began = self.lab.now();
+                was_triggered = true;
                 let records = held.records(&self.lab.state());
                 let has_fired = faults::perform(self.lab, self.chaos, fault, &held).await?;
                 self.lab.state().release_all();
@@ -174,7 +192,50 @@ impl Injector<'_> {
                 }
             }
         }
+        let why = if was_triggered {
+            "the requests that triggered it failed by themselves".into()
+        } else if self.lab.state().is_pointless() {
+            self.why_over().into()
+        } else {
+            let awaited: Vec<&str> = fault.triggers().iter().map(|trigger| trigger.describe()).collect();
+            format!("the lab saw no {}", awaited.join(" and no "))
+        };
+        self.left_out.push((fault, why));
         Ok(false)
+    }
+
+    /// Returns why the faults ended before each had its turn.
+    fn why_over(&self) -> &'static str {
+        let state = self.lab.state();
+        if state.programs.is_broken {
+            "the program did not work"
+        } else if state.has_ended() {
+            "the program had exited"
+        } else if self.has_stalled {
+            "the program stopped working for a while"
+        } else if state.is_pointless() {
+            "no output matched an input"
+        } else {
+            "the run had ended before its turn"
+        }
+    }
+
+    /// Returns the faults of the schedule that did not fire, each with the reason.
+    fn unfired(&self) -> Vec<(ChaosFault, String)> {
+        let fired: Vec<String> = self.lab.state().faults.iter().map(|fault| fault.name.clone()).collect();
+        let is_unfired = |fault: &ChaosFault| !fired.iter().any(|name| name == fault.name());
+        let all = ChaosFault::ALL.iter().copied();
+        let faults: Vec<ChaosFault> = match &self.chaos.schedule {
+            Schedule::Sequence(faults) => faults[fired.len()..].to_vec(),
+            Schedule::Only(named) => all.filter(|fault| named.contains(fault)).filter(is_unfired).collect(),
+            Schedule::All => all.filter(is_unfired).collect(),
+        };
+        let explain = |fault: ChaosFault| {
+            let lacking = fault.lacks(self.chaos).map(|option| format!("the run lacks {option}"));
+            let noted = self.left_out.iter().find(|(it, _)| *it == fault).map(|(_, why)| why.clone());
+            (fault, lacking.or(noted).unwrap_or_else(|| self.why_over().into()))
+        };
+        faults.into_iter().map(explain).collect()
     }
 
     fn outlook(&mut self, state: &mut State, trigger: Trigger) -> Outlook {
@@ -268,8 +329,9 @@ impl Injector<'_> {
         lab.until(HOLD_MS, |state| state.is_pointless() || records.iter().all(|it| state.is_finished(*it))).await;
     }
 
-    /// Notes what fired, and makes the run inconclusive if that was too little.
+    /// Notes what fired and what did not, and makes the run inconclusive if that was too little.
     fn report(&self) {
+        let unfired = self.unfired();
         let mut state = self.lab.state();
         let fired: Vec<String> = state.faults.iter().map(|fault| fault.name.clone()).collect();
         let runs = state.programs.runs.iter().filter(|run| !run.is_killed && !run.is_stopping);
@@ -279,6 +341,7 @@ impl Injector<'_> {
         }
         let list = if fired.is_empty() { String::new() } else { format!(": {}", fired.join(", ")) };
         state.notes.push(format!("{} fired{list}.", count(fired.len(), "fault")));
+        state.notes.extend(not_injected(&unfired));
         if let Some((ms, name)) = self.recoveries.iter().max() {
             let seen = count(self.recoveries.len(), "fault");
             let time = seconds(*ms);
@@ -286,11 +349,9 @@ impl Injector<'_> {
                 .notes
                 .push(format!("The program was seen to recover from {seen}, at the latest {time} after {name}."));
         }
-        let unsent = |fault: &ChaosFault| format!("the program did not send what triggers {}", fault.name());
         state.unfired = match &self.chaos.schedule {
-            Schedule::Sequence(faults) => faults.get(fired.len()).map(unsent),
-            Schedule::Only(faults) => {
-                faults.iter().find(|fault| !fired.iter().any(|it| it == fault.name())).map(unsent)
+            Schedule::Sequence(_) | Schedule::Only(_) => {
+                unfired.first().map(|(fault, why)| format!("{why} ({})", fault.name()))
             }
             Schedule::All if fired.is_empty() => Some("the program neither produced nor committed an offset".into()),
             Schedule::All if self.has_stalled => Some("the program stopped working for a while".into()),
@@ -299,17 +360,31 @@ impl Injector<'_> {
     }
 }
 
+/// Returns one note for each reason, which names the faults that it kept from firing.
+fn not_injected(unfired: &[(ChaosFault, String)]) -> Vec<String> {
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+    for (fault, why) in unfired {
+        match groups.iter_mut().find(|(known, _)| *known == why.as_str()) {
+            Some((_, names)) => names.push(fault.name()),
+            None => groups.push((why.as_str(), vec![fault.name()])),
+        }
+    }
+    groups.iter().map(|(why, names)| format!("Not injected: {}, because {why}.", names.join(", "))).collect()
+}
+
 impl State {
     fn succeeded_at(&self, api: ApiKey) -> u64 {
         self.observed.succeeded_at.get(&api).copied().unwrap_or_default()
     }
 
-    /// Whether the program should cope with a new input partition. One that assigns its partitions itself need not, and
-    /// neither does a stream processor, whose state is divided by the number of partitions.
-    fn may_grow(&self) -> bool {
-        let is_member = self.programs.runs.iter().any(|run| !run.partitions.is_empty());
-        let has_state =
-            self.observed.topics.0.values().any(|it| it.contains("changelog") || it.contains("repartition"));
-        is_member && !has_state
+    /// Returns why the program need not cope with a new input partition. One that assigns its partitions itself need
+    /// not, and neither does a stream processor, whose state is divided by the number of partitions.
+    fn why_partitions_are_fixed(&self) -> Option<String> {
+        if self.programs.runs.iter().all(|run| run.partitions.is_empty()) {
+            return Some("no group assigned partitions to the program".into());
+        }
+        let topic =
+            self.observed.topics.0.values().find(|it| it.contains("changelog") || it.contains("repartition"))?;
+        Some(format!("the name of the topic {topic} suggests state that depends on the number of partitions"))
     }
 }

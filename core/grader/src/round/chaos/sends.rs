@@ -24,8 +24,8 @@ pub(in crate::round) struct Sends {
     matched_topics: Vec<String>,
     /// The number of records in Produce requests, retries included.
     pub seen: usize,
-    /// The number of different records that are followed.
-    pub followed: usize,
+    /// The number of records that were found in a log without an acknowledgement, as with `acks=0`.
+    pub found: usize,
     open: SortedMap<u64, Send>,
     settled: SortedSet<u64>,
 }
@@ -69,10 +69,16 @@ impl Sends {
                     let acks = request.acks().unwrap_or_default();
                     self.open
                         .insert(content, Send { run: request.run, at_ms, events, topic: topic.clone(), value, acks });
-                    self.followed += 1;
                 }
             }
         }
+    }
+
+    /// Notes that a log has `records`.
+    pub fn store(&mut self, records: &[Record]) {
+        let open_before = self.open.len();
+        self.settle(records);
+        self.found += open_before - self.open.len();
     }
 
     /// Notes that a broker has acknowledged `records`, or that a log has them.

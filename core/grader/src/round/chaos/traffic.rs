@@ -31,6 +31,10 @@ const OPEN_TRANSACTION_MS: u64 = 15_000;
 #[derive(Default)]
 pub(in crate::round) struct Traffic {
     pub identity: Identity,
+    /// Whether the program writes its input itself.
+    pub observes: bool,
+    /// The number of observed inputs that lack the key or header to match.
+    pub unidentified: usize,
     /// The input records of each identity, oldest first.
     pub inputs: SortedMap<Bytes, Vec<usize>>,
     /// The number in the ID of the first input.
@@ -60,7 +64,7 @@ pub(in crate::round) struct Traffic {
     loops: Vec<(String, Vec<Option<usize>>)>,
     /// Whether the program has fetched records since it last left a group.
     has_fetched: bool,
-    pub acknowledged_records: usize,
+    acknowledged_records: usize,
     stored_records: usize,
 }
 
@@ -98,7 +102,7 @@ impl Traffic {
         // A database outlives the run, so IDs from earlier runs must not be taken for those of this one.
         let first_number = if chaos.check.is_some() { wall_ms.unsigned_abs() * 100 + 1 } else { 1 };
         let sends = Sends::new(chaos.outputs.clone());
-        Self { identity: chaos.identity.clone(), first_number, sends, ..Self::default() }
+        Self { identity: chaos.identity.clone(), observes: chaos.observes, first_number, sends, ..Self::default() }
     }
 
     pub fn topics(&self) -> SortedSet<String> {
@@ -145,7 +149,7 @@ impl Traffic {
     }
 
     pub fn store(&mut self, partition: &Partition, records: &[Record]) {
-        self.sends.settle(records);
+        self.sends.store(records);
         if self.stored_records < 2 * MAX_TRACKED {
             self.stored_records += records.len();
             let stored = &mut self.partitions.entry(partition.clone()).or_default().stored;
@@ -240,9 +244,10 @@ impl State {
         }
     }
 
-    pub(super) fn judge_traffic(&mut self, chaos: &Chaos) {
-        let Some(traffic) = self.traffic.take() else { return };
-        self.judge_acknowledged(&traffic);
+    /// Reports what the frames prove, and returns the number of sent records that were compared with the logs.
+    pub(super) fn judge_traffic(&mut self, chaos: &Chaos) -> usize {
+        let Some(traffic) = self.traffic.take() else { return 0 };
+        let compared = self.judge_acknowledged(&traffic);
         self.judge_commits(&traffic);
         for (group, leaves) in &traffic.loops {
             let summary = format!(
@@ -251,25 +256,32 @@ impl State {
             );
             self.violations.push(self.violation(ViolationKind::RebalanceLoop, summary, Vec::new(), leaves));
         }
-        let acknowledged = traffic.partitions.values().map(|it| it.acknowledged.len()).sum();
+        let acknowledged: usize = traffic.partitions.values().map(|it| it.acknowledged.len()).sum();
+        let removed = acknowledged - compared;
         self.notes.push(format!(
             "{} compared with the logs.",
-            count(acknowledged, "acknowledged record") + if acknowledged == 1 { " was" } else { " were" }
+            count(compared, "acknowledged record") + if compared == 1 { " was" } else { " were" }
         ));
         let unjudged = [
             (chaos.input.is_none(), "whether every input is processed once, which needs --input".into()),
             (chaos.check.is_none(), "rows in a database, which needs --check".into()),
             (traffic.sends.seen > MAX_TRACKED, format!("sent records after the first {MAX_TRACKED}")),
             (self.records.len() >= super::MAX_INPUTS, format!("input records after the first {}", super::MAX_INPUTS)),
+            (removed > 0, format!("{} that deletion or compaction removed", count(removed, "acknowledged record"))),
+            (
+                traffic.unidentified > 0,
+                format!("{} without an ID to match", count(traffic.unidentified, "input record")),
+            ),
             (traffic.unmatched > 0, format!("{} that matched no input", count(traffic.unmatched, "output"))),
         ];
         self.notes.extend(
             unjudged.into_iter().filter(|it| it.0).map(|(_, what): (_, String)| format!("Not judged: {what}.")),
         );
+        compared.max(traffic.sends.found)
     }
 
-    /// Finds acknowledged records that the logs lack, and copies that a retry left.
-    fn judge_acknowledged(&mut self, traffic: &Traffic) {
+    /// Finds acknowledged records that the logs lack, and copies that a retry left. Returns how many it compared.
+    fn judge_acknowledged(&mut self, traffic: &Traffic) -> usize {
         let mut checker = Checker::default();
         let mut acks = Vec::new();
         let mut retried = SortedMap::new();
@@ -321,6 +333,7 @@ impl State {
             let Some(((at, event), first)) = found.first().map(|it| (&acks[it.source as usize], it)) else { continue };
             self.report_acknowledged(kind, found.len(), at, *event, copies.get(first));
         }
+        acks.len()
     }
 
     fn report_acknowledged(
