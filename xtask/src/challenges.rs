@@ -34,8 +34,8 @@ use crate::{
     tools::which,
 };
 
-/// The trial of `kafka-lab chaos` that the test stage runs without `--full`. Most others take minutes on a busy machine.
-const STAGE_TRIAL: &str = "spring-retry/as-it-is";
+/// The trial of `kafka-lab chaos` that the test stage runs without `--full`. The Java examples take minutes to build and run.
+const STAGE_TRIAL: &str = "scripts/no-rewind";
 
 const USAGE: &str = "\
 cargo xtask challenges [NAME[/PROGRAM]]... [OPTIONS]
@@ -185,7 +185,7 @@ fn run(options: &Options, binary: &Path, languages: &[Language]) -> Result<Vec<g
     };
     let scratch = tempfile::tempdir()?;
     let jobs = match options.suite {
-        Suite::Challenges if is_stage && languages.contains(&Language::Java) => {
+        Suite::Challenges if is_stage && languages.contains(&Language::Python) => {
             // The trial takes longest, so it starts first.
             let mut jobs = chaos::jobs(chaos::trials(&[STAGE_TRIAL.into()])?)?;
             jobs.extend(prepare(binary, selected()?)?);

@@ -91,7 +91,7 @@ fn run() -> Result<()> {
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),
         Some("animation") => test::animation(),
-        Some("tools") => tools::ensure_all().and_then(|_| tools::ensure_wasm_test_runner()),
+        Some("tools") => tools::ensure_all(),
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
         Some("lint") => lint::lint(rest),
         Some("compat") => compat::compat(rest),

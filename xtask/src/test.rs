@@ -159,12 +159,7 @@ pub fn test(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
     let origin = options.records.then(Origin::now).transpose()?;
     let started = Instant::now();
-    let needs_tools = STAGES.iter().any(|stage| options.selects(stage) && stage.set != Quick);
-    let tools = if needs_tools { tools::ensure_all()? } else { Tools { unavailable: Vec::new() } };
-    if needs_tools {
-        println!("preparing the tools took {:.1} s", started.elapsed().as_secs_f64());
-    }
-    let mut reports = Run { options: &options, tools }.all_phases();
+    let mut reports = Run { options: &options, tools: Tools::default() }.all_phases()?;
     let is_whole_set = options.names.is_empty();
     if is_whole_set && options.set == Extended {
         reports.extend(names(Full).into_iter().map(Report::left_to_full));
@@ -181,6 +176,19 @@ pub fn test(args: &[String]) -> Result<()> {
     }
 }
 
+/// Installs the missing tools of the selected stages. The quick stages have none.
+fn install_tools(options: &Options<'_>) -> Result<Tools> {
+    let selected: Vec<&Stage> = STAGES.iter().filter(|stage| options.selects(stage)).collect();
+    if selected.iter().all(|stage| stage.set == Quick) {
+        return Ok(Tools::default());
+    }
+    let mut tools = tools::ensure_common()?;
+    if selected.iter().any(|stage| stage.name == "examples") {
+        tools.add_script_linters()?;
+    }
+    Ok(tools)
+}
+
 /// Returns the names of the stages in `set`.
 fn names(set: Set) -> Vec<&'static str> {
     STAGES.iter().filter(|stage| stage.set == set).map(|stage| stage.name).collect()
@@ -188,9 +196,14 @@ fn names(set: Set) -> Vec<&'static str> {
 
 impl Run<'_> {
     /// Runs the selected stages, and returns a report for each that ran. After a failure, no further phase starts.
-    fn all_phases(&self) -> Vec<Report> {
+    fn all_phases(mut self) -> Result<Vec<Report>> {
         let has_failure = |reports: &[Report]| reports.iter().any(|report| report.result.is_err());
-        let mut reports = self.phase(First);
+        // The first phase needs only Rust, so the other tools are installed meanwhile.
+        let (mut reports, tools) = std::thread::scope(|scope| {
+            let tools = scope.spawn(|| install_tools(self.options));
+            (self.phase(First), tools.join().expect("an installation returns its errors"))
+        });
+        self.tools = tools?;
         if !has_failure(&reports) {
             std::thread::scope(|scope| {
                 let background = scope.spawn(|| self.phase(Background));
@@ -201,7 +214,7 @@ impl Run<'_> {
         if !has_failure(&reports) {
             reports.extend(self.phase(Last));
         }
-        reports
+        Ok(reports)
     }
 
     /// Runs the selected stages of `phase` in order, and stops after the first failure.
@@ -264,7 +277,7 @@ pub fn animation() -> Result<()> {
 /// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment variable `variable` set
 /// to `value`. The tests use a debug binary to serve the web page in `target/page`, so no release build is needed.
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
-    tools::ensure_all()?;
+    tools::ensure_common()?;
     let sh = tools::shell()?;
     page::build(&sh, Profile::Quick)?;
     let test = cmd!(sh, "cargo test").args(cargo::HOST).args(["--test", "pictures", "--", "--nocapture", filter]);

@@ -18,7 +18,7 @@ const AXE_VERSION: &str = "4.14.1";
 const ACTIONLINT: &str = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7";
 
 /// The programs that tests use, each with its Debian package.
-const PROGRAMS: [(&str, &str); 14] = [
+const PROGRAMS: [(&str, &str); 13] = [
     ("chromedriver", "chromium-driver"),
     ("chromium", "chromium"),
     ("curl", "curl"),
@@ -31,13 +31,16 @@ const PROGRAMS: [(&str, &str); 14] = [
     ("npm", "npm"),
     ("npx", "npm"),
     ("python3", "python3-venv"),
-    ("shellcheck", "shellcheck"),
     ("unshare", "util-linux"),
 ];
 
+/// It only makes the browser tests quicker, so nothing is skipped without it.
 const HEADLESS_SHELL: &str = "chromium-headless-shell";
+/// The fonts with which the browser tests check the page's layout.
+const FONTS: &str = "fonts-liberation";
 
 /// The outcome of installing the external tools that tests need. It lists those that are still unavailable.
+#[derive(Default)]
 pub struct Tools {
     /// The tools that are missing and could not be installed, for lack of privileges, an installer or its registry.
     pub unavailable: Vec<&'static str>,
@@ -46,6 +49,18 @@ pub struct Tools {
 impl Tools {
     pub fn is_unavailable(&self, tool: &str) -> bool {
         self.unavailable.contains(&tool)
+    }
+
+    /// Installs ShellCheck and actionlint if they are missing. Only the `examples` stage needs them.
+    pub fn add_script_linters(&mut self) -> Result<()> {
+        let sh = shell()?;
+        if which("shellcheck").is_none() {
+            self.record(&["shellcheck"], apt_install(&sh, &["shellcheck"]));
+        }
+        if which("actionlint").is_none() {
+            self.record(&["actionlint"], install_actionlint(&sh));
+        }
+        Ok(())
     }
 
     /// Records the outcome of installing `tools`. If it failed, prints the error and marks them as unavailable, so that
@@ -68,15 +83,25 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
     Ok(())
 }
 
-/// Installs the WASM target, and as many of the test tools as possible.
-pub fn ensure_all() -> Result<Tools> {
-    let (sh, mut tools) = (shell()?, Tools { unavailable: Vec::new() });
-    ensure_target(&sh, WASM)?;
-    let (missing, packages): (Vec<_>, Vec<_>) = PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
+/// Runs `cargo xtask tools`, which installs everything that any stage needs.
+pub fn ensure_all() -> Result<()> {
+    ensure_target(&shell()?, WASM)?;
+    ensure_common()?.add_script_linters()?;
+    ensure_wasm_test_runner()
+}
+
+/// Installs as many as possible of the tools that several stages need.
+pub fn ensure_common() -> Result<Tools> {
+    let sh = shell()?;
+    let mut tools = Tools::default();
+    let (missing, mut packages): (Vec<_>, Vec<_>) =
+        PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
+    if missing.contains(&"chromium") {
+        packages.push(FONTS);
+    }
     if !missing.is_empty() {
         tools.record(&missing, apt_install(&sh, &packages));
     }
-    // It only makes the browser tests quicker, so nothing is skipped without it.
     if which(HEADLESS_SHELL).is_none()
         && let Err(error) = apt_install(&sh, &[HEADLESS_SHELL])
     {
@@ -91,9 +116,6 @@ pub fn ensure_all() -> Result<Tools> {
     }
     if !axe_script().is_file() {
         tools.record(&[AXE], install_axe(&sh));
-    }
-    if which("actionlint").is_none() {
-        tools.record(&["actionlint"], install_actionlint(&sh));
     }
     Ok(tools)
 }
@@ -115,8 +137,9 @@ fn apt_install(sh: &Shell, packages: &[&str]) -> Result<()> {
     ensure!(is_root && which("apt-get").is_some(), "on Debian, run `sudo apt-get install {}`", packages.join(" "));
     print_status(&format!("installing {} with apt", packages.join(", ")));
     cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run()?;
-    let install = cmd!(sh, "apt-get install -qy {packages...}").env("DEBIAN_FRONTEND", "noninteractive");
-    Ok(install.quiet().ignore_stdout().run()?)
+    // Chromium recommends a desktop's services, which take longer to install than Chromium itself.
+    let install = cmd!(sh, "apt-get install -qy --no-install-recommends {packages...}");
+    Ok(install.env("DEBIAN_FRONTEND", "noninteractive").quiet().ignore_stdout().run()?)
 }
 
 /// Returns the path of axe-core's script, which exists once it is installed.

@@ -15,7 +15,7 @@ use crate::{
     zoo,
 };
 
-/// The example application that the `examples` stage runs without `--full`. The `challenges` stage runs the Spring one.
+/// The example application that the `examples` stage runs without `--full`.
 const APPLICATION: &str = "streams-word-count";
 
 /// The only unit test that runs another program, which is git.
@@ -241,6 +241,7 @@ pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
 /// Returns a `cargo test` command that runs the tests of `lab-web` and `lab-core` as WASM. It uses the same Cargo
 /// profile as the web page's build, so that the core crates are not compiled again.
 fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
+    tools::ensure_target(sh, tools::WASM)?;
     tools::ensure_wasm_test_runner()?;
     let test = cargo::low_priority(sh).args(["test", "--profile", "wasm-quick", "--target", tools::WASM]);
     let runner = ("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
