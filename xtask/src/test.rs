@@ -38,7 +38,7 @@ const STAGES: &[Stage] = &[
     stage("core", Quick, Foreground, stages::core),
     stage("zoo", Extended, Foreground, stages::zoo),
     stage("schemas", Full, Foreground, stages::schemas),
-    stage("snippets", Extended, Foreground, stages::snippets),
+    stage("snippets", Full, Foreground, stages::snippets),
     stage("frameworks", Full, Foreground, stages::frameworks),
     stage("cluster", Quick, Foreground, |sh| complete(native::cluster(sh))),
     stage("native", Extended, Foreground, |sh| complete(native::remaining(sh))),

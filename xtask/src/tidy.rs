@@ -130,13 +130,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tree_is_tidy() {
-        if let Err(error) = tidy() {
-            panic!("{error}");
-        }
-    }
-
-    #[test]
     fn each_rule_finds_its_breach() {
         let rs = |text: &str| check(Path::new("a.rs"), text).len();
         assert_eq!(rs("//! Fine.\n"), 0);

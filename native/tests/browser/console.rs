@@ -6,13 +6,11 @@ use crate::{page::Page, server::Server};
 const OUTPUT: &str = "document.querySelector('[aria-label=Output]')?.innerText ?? ''";
 const LINE: &str = "document.querySelector('[aria-label=Command]').value";
 
-/// Types `line` into the page's console key by key, and presses Enter. Waits until the console's output contains
-/// `expected`, then returns the whole output.
+/// Enters `line` in the page's console, and presses Enter. Waits until the console's output contains `expected`,
+/// then returns the whole output.
 async fn type_line(page: &Page, line: &str, expected: &str) -> String {
     page.find("textbox", "Command").await.focus().await;
-    for letter in line.chars() {
-        page.press(&letter.to_string()).await;
-    }
+    page.paste(line).await;
     page.press("Enter").await;
     let all = page.until(expected, OUTPUT, |text| text.as_str().is_some_and(|text| text.contains(expected))).await;
     all.as_str().unwrap_or_default().to_owned()

@@ -119,6 +119,8 @@ impl Page {
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
                 "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
                 UNUSED_FEATURES, "--disable-extensions",
+                // Too small for the module, which every test would otherwise write to the disk.
+                "--disk-cache-size=8000000",
                 format!("--window-size={width},{height}"),
                 format!("--user-data-dir={}", profile.path().display()),
             ]}
@@ -349,6 +351,12 @@ impl Page {
             }
             self.cdp("Input.dispatchKeyEvent", event).await;
         }
+        self.wait_for_render().await;
+    }
+
+    /// Inserts `text` in the focused field at once. A key press waits for a frame, so typing a long text takes seconds.
+    pub async fn paste(&self, text: &str) {
+        self.cdp("Input.insertText", json!({ "text": text })).await;
         self.wait_for_render().await;
     }
 
