@@ -15,17 +15,22 @@ use lab_grader::{
 use lab_server::metadata::topic_name;
 
 use super::{
-    dev, duration_ms,
+    dev, duration_ms, print,
     verdict::{self, Grading, ReportArgs},
 };
 use crate::{
-    base::failure::{Failure, Outcome},
+    base::{
+        failure::{Failure, Outcome},
+        random::random_u64,
+    },
     grading::wall_ms,
 };
 
 const MAX_DURATION_MS: u64 = 3_600_000;
 const MAX_PARTITIONS: i32 = 100;
 const DEFAULT_VALUE: &str = "{id}";
+const INTERNAL_TOPICS: [&str; 4] =
+    ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"];
 
 #[derive(Debug, Args)]
 pub(super) struct ChaosArgs {
@@ -47,8 +52,9 @@ pub(super) struct ChaosArgs {
     /// The part that an output record has in common with its input. With `value`, the ID may occur anywhere in it
     #[arg(long = "match", default_value = "key", value_name = "key|value|header:NAME", value_parser = identity)]
     identity: Identity,
-    /// Value of the input records, in which {id} stands for the record's unique key, {n} and {uuid} for the same ID as a
-    /// number and a UUID, and {ms} for the Unix time
+    // The help cannot show `{n}`, which clap replaces with a line break.
+    /// Value of the input records, in which {id} stands for the record's unique key, {uuid} for the same ID as a UUID,
+    /// n in braces for it as a number, and {ms} for the Unix time
     #[arg(long, default_value = DEFAULT_VALUE, value_name = "TEMPLATE", conflicts_with = "observe")]
     value: String,
     /// Do not feed the input topic, but match the records that the program itself writes to it
@@ -99,14 +105,7 @@ impl ChaosArgs {
         if !(1..=MAX_DURATION_MS).contains(&self.duration) {
             return Err("--for must be more than 0, and at most 1h".into());
         }
-        for name in self.topic.iter().map(|(name, _)| name).chain(&self.input).chain(&self.output) {
-            topic_name::invalid(name).map_or(Ok(()), |why| Err(format!("cannot create topic {name:?}: {why}")))?;
-        }
-        if let Some((name, _)) =
-            self.topic.iter().find(|(_, it)| it.is_some_and(|it| !(1..=MAX_PARTITIONS).contains(&it)))
-        {
-            return Err(format!("topic {name} must have 1 to {MAX_PARTITIONS} partitions"));
-        }
+        self.check_topics()?;
         if self.observe && self.identity == Identity::Value {
             return Err("--match value needs the lab's own IDs, so it cannot be used with --observe".into());
         }
@@ -126,6 +125,28 @@ impl ChaosArgs {
         }
     }
 
+    fn check_topics(&self) -> Result<(), String> {
+        let names = self.topic.iter().map(|(name, _)| name).chain(&self.input).chain(&self.output);
+        for name in names.clone() {
+            let internal = INTERNAL_TOPICS.contains(&name.as_str()).then(|| "it is an internal topic".to_owned());
+            let similar = names.clone().find(|other| topic_name::collide(name, other));
+            let collision =
+                similar.map(|other| format!("it collides with {other}, because '.' and '_' count as equal"));
+            if let Some(why) = topic_name::invalid(name).or(internal).or(collision) {
+                return Err(format!("cannot create topic {name:?}: {why}"));
+            }
+        }
+        for (name, partitions) in &self.topic {
+            if partitions.is_some_and(|it| !(1..=MAX_PARTITIONS).contains(&it)) {
+                return Err(format!("topic {name} must have 1 to {MAX_PARTITIONS} partitions"));
+            }
+            if self.topic.iter().any(|(other, number)| other == name && number != partitions) {
+                return Err(format!("--topic {name} is repeated with another number of partitions"));
+            }
+        }
+        Ok(())
+    }
+
     fn chaos(&self) -> Chaos {
         let schedule = match &self.sequence {
             Some(faults) => Schedule::Sequence(faults.clone()),
@@ -138,6 +159,7 @@ impl ChaosArgs {
             input: self.input.clone(),
             outputs: self.output.clone(),
             check: self.check.clone(),
+            id_salt: random_u64(),
             identity: self.identity.clone(),
             value: self.value.clone(),
             observes: self.observe,
@@ -150,6 +172,9 @@ impl ChaosArgs {
 
 pub(super) fn run(args: ChaosArgs) -> Outcome {
     args.check().map_err(Failure::usage)?;
+    if args.input.is_none() && (args.value != DEFAULT_VALUE || args.identity != Identity::Key) {
+        print::note("Without --input, --value and --match have no effect.");
+    }
     let mut grading = Grading::begin("chaos", &args.report, &args.command)?;
     let chaos = args.chaos();
     let first_seed = grading.seed;
@@ -166,7 +191,9 @@ pub(super) fn run(args: ChaosArgs) -> Outcome {
         if is_first_failure && !args.no_shrink && args.sequence.is_none() && !round.faults.is_empty() {
             find_fewest_faults(&mut grading, &chaos, seed, &mut round)?;
         }
-        let does_not_start = round.violations.iter().any(|violation| violation.kind == "crashed");
+        // Before the first fault, every seed is the same.
+        let is_unconnected = |kind: &str| kind == "crashed" || (kind == "no-connection" && round.faults.is_empty());
+        let does_not_start = round.violations.iter().any(|violation| is_unconnected(&violation.kind));
         rounds.push(round);
         if does_not_start {
             break;
@@ -216,10 +243,13 @@ fn typed_options() -> Vec<OsString> {
     std::env::args_os().skip(2).take_while(|word| word != "--").collect()
 }
 
-/// Returns the `options` for one run of `seed`, with exactly the faults in `sequence` if there is one.
+/// Returns the `options` for one run of `seed`, with exactly the faults in `sequence` if there is one. That run
+/// writes no report, because it would replace the one that shows the failure.
 fn repeating(options: Vec<OsString>, seed: u64, sequence: Option<&[String]>) -> Vec<OsString> {
-    let replaced: &[&str] =
-        if sequence.is_some() { &["--seed", "--runs", "--for", "--fault"] } else { &["--seed", "--runs"] };
+    let mut replaced = vec!["--seed", "--runs", "--report", "--junit"];
+    if sequence.is_some() {
+        replaced.extend(["--for", "--fault"]);
+    }
     let mut kept = Vec::new();
     let mut words = options.into_iter();
     while let Some(word) = words.next() {

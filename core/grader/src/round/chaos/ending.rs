@@ -1,6 +1,6 @@
 //! The end of a `chaos` run: the program catches up and is stopped, and a pass must then rest on evidence.
 
-use super::{Chaos, FEED_INTERVAL_MS};
+use super::{Chaos, FEED_INTERVAL_MS, ids};
 use crate::{
     Output,
     report::Place,
@@ -34,7 +34,7 @@ pub(super) async fn conclude(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
     read_all(lab).await?;
     forget_deleted_topics(lab).await?;
     if let Some(command) = &chaos.check {
-        check(lab, command).await?;
+        check(lab, command, chaos.allows_duplicates).await?;
     }
 
     let mut state = lab.state();
@@ -99,13 +99,21 @@ async fn forget_deleted_topics(lab: &Lab) -> Result<(), String> {
 }
 
 /// Runs `--check`, and takes each of its lines as one copy of a record in the sink.
-async fn check(lab: &Lab, command: &str) -> Result<(), String> {
+async fn check(lab: &Lab, command: &str, allows_duplicates: bool) -> Result<(), String> {
     lab.state().outputs.push(Output::Check { command: command.into() });
     let printed = lab.wait(|state| state.checked.take()).await.map_err(|why| format!("the --check command {why}"))?;
     let mut state = lab.state();
     let matched_before = state.frames().matched;
     for line in lines(&printed) {
-        let records = state.frames().inputs_in_line(line);
+        let mut records = state.frames().inputs_in_line(line);
+        let mentions = records.len();
+        records.dedup();
+        // One row may have its ID in two columns. In a list of rows, that looks the same as a duplicate.
+        if records.len() > 1 && mentions > records.len() && !allows_duplicates {
+            let doubt = "A line of the --check command named several inputs and repeated one, which may be a duplicate. \
+                         Print one line for each row.";
+            state.doubt = Some(doubt.into());
+        }
         state.match_sink(&records, None, None);
     }
     // Another sink may have every input, and would then hide a command that does not work.
@@ -187,6 +195,8 @@ impl State {
         let traffic = self.frames();
         let example = self.records.first().map_or("", |record| &record.name);
         let unmatched = traffic.unmatched;
+        let lacks_id = chaos.feeds() && !ids::has_id(&chaos.value);
+        let hint = if lacks_id { " The --value has no {id}, {n} or {uuid}." } else { "" };
         let other_topic = traffic.topics_written.iter().find(|topic| chaos.input.as_ref() != Some(topic));
         if self.records.is_empty() {
             "No record was judged, because the program wrote no input that has a key or the header to match.".into()
@@ -196,13 +206,189 @@ impl State {
             format!("None of {unmatched} output records matched an input, but they contain its ID. Add --match value.")
         } else if chaos.check.is_some() {
             let lines = count(unmatched, "line");
-            format!("The --check command printed {lines}, and none had the ID of an input, such as {example}.")
+            format!("The --check command printed {lines}, and none had the ID of an input, such as {example}.{hint}")
         } else if unmatched > 0 {
-            format!("None of {unmatched} outputs had the ID of an input, such as {example}. See --match and --value.")
+            let hint = if lacks_id { hint } else { " See --match and --value." };
+            format!("None of {unmatched} outputs had the ID of an input, such as {example}.{hint}")
         } else if let Some(topic) = other_topic {
             format!("No input reached an --output topic, but the program wrote to {topic}.")
         } else {
             "No output was seen. Name the program's sink with --output or --check.".into()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        pin::pin,
+        task::{Context, Poll, Waker},
+    };
+
+    use bytes::Bytes;
+    use lab_protocol::wire::{api::ApiKey, batch::Record, frame::RequestHead};
+
+    use super::*;
+    use crate::{
+        report::Verdict,
+        round::{
+            call::{Call, Member, Request, Write},
+            chaos::tests::{fed, orders, started},
+        },
+    };
+
+    /// Runs `script` to its end, and calls `each_second` while it waits.
+    fn complete<T>(lab: &Lab, script: impl Future<Output = T>, each_second: impl Fn(&mut State)) -> T {
+        let mut script = pin!(script);
+        loop {
+            if let Poll::Ready(result) = script.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+                return result;
+            }
+            let mut state = lab.state();
+            state.now += 1000;
+            assert!(state.now < 600_000, "the script does not end");
+            each_second(&mut state);
+        }
+    }
+
+    /// Ends the run, and returns its verdict and summary.
+    fn verdict(lab: &Lab) -> (Verdict, String) {
+        let mut state = lab.state();
+        state.finish(None);
+        let report = state.report.take().unwrap();
+        (report.verdict, report.summary)
+    }
+
+    fn request(run: usize, api_key: ApiKey, call: Call) -> Request {
+        let head = RequestHead { api_key, api_version: 0, correlation_id: 0, client_id: None };
+        Request { conn: 1, run, head, frame: Bytes::new(), body: Bytes::new(), call }
+    }
+
+    fn fetch_from(state: &mut State, run: usize, offset: i64) {
+        let call = Call::Fetch { positions: vec![Place::new(&orders(), offset)], is_read_committed: false };
+        state.observe_request(&request(run, ApiKey::Fetch, call));
+    }
+
+    fn one_record() -> Write {
+        let record = Record { offset: 0, timestamp: 0, key: None, value: Some("a".into()), headers: Vec::new() };
+        Write { partition: orders(), has_producer_id: false, records: vec![record] }
+    }
+
+    /// Judges a run with two inputs. Its `--check` prints the template `row` for each of them, `copies` times, and
+    /// another sink has the inputs `elsewhere`.
+    fn checked(row: &str, copies: usize, elsewhere: &[usize]) -> (Verdict, String) {
+        let chaos = Chaos { check: Some("list".into()), ..fed() };
+        let lab = started(&chaos, 1, 2);
+        let first = lab.state().frames().first_number;
+        let printed = [first, first + 1].map(|number| ids::fill(row, number, 0)).concat().repeat(copies);
+        for &record in elsewhere {
+            lab.state().match_sink(&[record], None, None);
+        }
+        complete(&lab, check(&lab, "list", false), |state| state.checked = Some(Ok(printed.clone().into()))).unwrap();
+        lab.state().weigh_evidence(&chaos, 2, false);
+        verdict(&lab)
+    }
+
+    #[test]
+    fn another_sink_does_not_hide_a_check_that_lists_nothing() {
+        let (verdict, summary) = checked("", 1, &[0, 1]);
+        assert!(verdict == Verdict::Inconclusive && summary.contains("printed 0 lines"), "{summary}");
+    }
+
+    #[test]
+    fn a_check_may_print_an_id_anywhere_in_its_row() {
+        for row in ["{id}\r\n", "\u{feff}{n}\n", " {n} | 1250\n---\n", "7,{uuid}\n", "{id}|{n}|{uuid}\n"] {
+            assert_eq!(checked(row, 1, &[]), (Verdict::Passed, "Each of 2 records arrived once.".into()), "{row:?}");
+            assert_eq!(checked(row, 2, &[]).0, Verdict::Failed, "{row:?}");
+        }
+    }
+
+    #[test]
+    fn a_list_on_one_line_does_not_hide_duplicates() {
+        assert_eq!(checked("{id},", 1, &[]).0, Verdict::Passed);
+        let (verdict, summary) = checked("{id},", 2, &[]);
+        assert!(verdict == Verdict::Inconclusive && summary.contains("one line for each row"), "{summary}");
+    }
+
+    #[test]
+    fn the_inputs_before_a_takeover_are_still_expected() {
+        let lab = started(&fed(), 2, 4);
+        let mut state = lab.state();
+        fetch_from(&mut state, 1, 1);
+        fetch_from(&mut state, 0, 3);
+        state.exclude_before_start();
+        assert_eq!(state.missing().collect::<Vec<_>>(), [1, 2, 3]);
+    }
+
+    /// Judges a run without an input that sent one record, and whose log has ended up with or without it.
+    fn produced(acks: i16, is_stored: bool) -> Verdict {
+        let chaos = Chaos::default();
+        let lab = started(&chaos, 1, 0);
+        let mut state = lab.state();
+        let write = one_record();
+        let call = Call::Produce { acks, transactional_id: None, writes: vec![write.clone()] };
+        state.traffic().sends.see(&request(0, ApiKey::Produce, call), 0, 0);
+        state.traffic().acknowledge(&write, if acks == 0 { -1 } else { 0 }, None, 0);
+        // An acknowledged offset below the log's end that has no record was deleted.
+        state.logs.entry(orders()).or_default().end = 1;
+        if is_stored {
+            state.traffic().store(&orders(), &write.records);
+        }
+        let compared = state.judge_traffic(&chaos);
+        state.weigh_frames(compared);
+        drop(state);
+        verdict(&lab).0
+    }
+
+    #[test]
+    fn only_a_record_that_was_found_in_a_log_is_evidence() {
+        for acks in [-1, 0] {
+            assert_eq!(produced(acks, true), Verdict::Passed, "acks={acks}");
+            assert_eq!(produced(acks, false), Verdict::Inconclusive, "acks={acks}");
+        }
+    }
+
+    #[test]
+    fn a_consumer_that_keeps_fetching_but_stays_behind_does_not_pass() {
+        for (position, expected) in [(1, Verdict::Passed), (0, Verdict::Inconclusive)] {
+            let chaos = Chaos::default();
+            let lab = started(&chaos, 1, 0);
+            let mut state = lab.state();
+            let member =
+                Member { group: "g".into(), id: "m".into(), instance_id: None, is_classic: true, max_poll_ms: 0 };
+            state.programs.runs[0].members.push(member);
+            state.programs.runs[0].partitions.insert("m".into(), vec![orders()]);
+            state.traffic().store(&orders(), &one_record().records);
+            fetch_from(&mut state, 0, position);
+            drop(state);
+            complete(&lab, catch_up(&lab, &chaos, 0, 0), |state| state.traffic().fetched_at = state.now);
+            let (verdict, summary) = verdict(&lab);
+            assert_eq!(verdict, expected, "{summary}");
+            assert_eq!(summary.contains("left orders-0 unread from offset 0 on"), position == 0, "{summary}");
+        }
+    }
+
+    #[test]
+    fn a_late_observed_input_is_excused_only_if_the_lab_stopped_the_program() {
+        for (has_finished, expected) in [(false, Verdict::Passed), (true, Verdict::Inconclusive)] {
+            let chaos = Chaos { observes: true, ..fed() };
+            let lab = started(&chaos, 1, 2);
+            lab.state().match_sink(&[0], None, None);
+            lab.state().weigh_evidence(&chaos, 1, has_finished);
+            let (verdict, summary) = verdict(&lab);
+            assert_eq!(verdict, expected, "{summary}");
+        }
+    }
+
+    #[test]
+    fn a_template_without_an_id_is_named_when_nothing_matches() {
+        for (value, is_named) in [("{ID}", true), ("{uuid}", false)] {
+            let chaos = Chaos { value: value.into(), ..fed() };
+            let lab = started(&chaos, 1, 1);
+            let mut state = lab.state();
+            state.traffic().fetch(&orders(), 0..1, 0);
+            state.match_sink(&[], None, None);
+            assert_eq!(state.explain_no_match(&chaos).contains("The --value has no {id}"), is_named, "{value}");
         }
     }
 }

@@ -313,3 +313,20 @@ async fn is_in_sync(lab: &Lab) -> Result<(), String> {
     let behind = partitions.filter(|it| it.isr_nodes.len() < it.replica_nodes.len()).count();
     if behind == 0 { Ok(()) } else { Err(format!("{} under-replicated", count(behind, "partition"))) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        Exit,
+        round::chaos::tests::{fed, started},
+    };
+
+    #[test]
+    fn a_restart_hits_the_first_instance_that_is_still_running() {
+        let lab = started(&fed(), 3, 0);
+        assert_eq!(Held::Nothing.run(&lab.state()), 0);
+        lab.state().receive_exit(0, Exit::Status(0));
+        assert_eq!(Held::Nothing.run(&lab.state()), 1);
+    }
+}

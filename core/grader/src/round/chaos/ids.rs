@@ -1,13 +1,21 @@
 //! The IDs of the records that `chaos` feeds: how they appear in an input, and how they are found in an output.
 
+use std::ops::Range;
+
 use bytes::Bytes;
+use lab_common::hash::child_seed;
 use lab_protocol::wire::batch::Record;
 
-use super::Traffic;
+use super::{MAX_INPUTS, Traffic};
 
 const PREFIX: &str = "chaos-";
 /// The start of a version 4 UUID, up to its variant. The other 15 digits are the record's number.
 const UUID_PREFIX: &str = "00000000-0000-4000-8";
+/// The numbers of a run with `--check`. They have 15 digits, so JavaScript holds them exactly, and no other value in a
+/// row is taken for one.
+const UNIQUE_NUMBERS: Range<u64> = 100_000_000_000_000..1_000_000_000_000_000;
+/// How many of those one run may use.
+const NUMBERS_PER_RUN: u64 = 5 * MAX_INPUTS as u64;
 
 /// The part of an output record that identifies its input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,6 +42,17 @@ pub(super) fn id(number: u64) -> String {
     format!("{PREFIX}{number}")
 }
 
+/// Returns the number of the first input of a run whose IDs must differ from those of all other runs.
+pub(super) fn first_number(salt: u64, wall_ms: i64) -> u64 {
+    let runs = (UNIQUE_NUMBERS.end - UNIQUE_NUMBERS.start) / NUMBERS_PER_RUN;
+    UNIQUE_NUMBERS.start + child_seed(salt, wall_ms.unsigned_abs()) % runs * NUMBERS_PER_RUN + 1
+}
+
+/// Whether the values from `template` contain their record's ID.
+pub(super) fn has_id(template: &str) -> bool {
+    ["{id}", "{n}", "{uuid}"].iter().any(|placeholder| template.contains(placeholder))
+}
+
 /// Returns the value of the input record with this number.
 pub(super) fn fill(template: &str, number: u64, wall_ms: i64) -> String {
     let uuid = format!("{UUID_PREFIX}{:03x}-{:012x}", number >> 48, number & 0xffff_ffff_ffff);
@@ -48,9 +67,12 @@ pub(super) fn fill(template: &str, number: u64, wall_ms: i64) -> String {
 fn numbers_in(bytes: &[u8]) -> Vec<u64> {
     let text = String::from_utf8_lossy(bytes);
     let in_id = |rest: &str| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok();
+    text.split(PREFIX).skip(1).filter_map(in_id).chain(uuid_numbers_in(&text)).collect()
+}
+
+fn uuid_numbers_in(text: &str) -> impl Iterator<Item = u64> {
     let in_uuid = |rest: &str| u64::from_str_radix(&rest.get(..16)?.replace('-', ""), 16).ok();
-    let ids = text.split(PREFIX).skip(1).filter_map(in_id);
-    ids.chain(text.split(UUID_PREFIX).skip(1).filter_map(in_uuid)).collect()
+    text.split(UUID_PREFIX).skip(1).filter_map(in_uuid)
 }
 
 impl Traffic {
@@ -75,12 +97,15 @@ impl Traffic {
         self.inputs_named_in(&parts.collect::<Vec<_>>())
     }
 
-    /// Returns the inputs that a line of `--check` names. Only there does a bare `{n}` count as an ID.
+    /// Returns the input of each ID in a line of `--check`, sorted. Only there does a bare `{n}` count as an ID.
     pub(super) fn inputs_in_line(&self, line: &[u8]) -> Vec<usize> {
-        match str::from_utf8(line).ok().and_then(|text| text.parse().ok()) {
-            Some(number) => Vec::from_iter(self.input_numbered(number)),
-            None => self.inputs_named_in(&[line]),
-        }
+        let text = String::from_utf8_lossy(line);
+        // This also finds the number in an `{id}`.
+        let decimal = text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse::<u64>().ok());
+        let numbers = decimal.chain(uuid_numbers_in(&text)).filter(|number| UNIQUE_NUMBERS.contains(number));
+        let mut inputs: Vec<usize> = numbers.filter_map(|number| self.input_numbered(number)).collect();
+        inputs.sort_unstable();
+        inputs
     }
 
     /// Returns the inputs whose output is `record`.
@@ -104,5 +129,13 @@ mod tests {
         assert_eq!(value, format!(r#"{{"order":"chaos-{number}","user":"{uuid}","n":{number},"at":5}}"#));
         assert_eq!(numbers_in(value.as_bytes()), [number, number]);
         assert_eq!(numbers_in(b"\xffchaos-12,chaos-3x chaos- 00000000-0000-4000-8\xff"), [12, 3]);
+    }
+
+    #[test]
+    fn runs_that_begin_together_or_in_a_row_share_no_id() {
+        let mut firsts = [first_number(1, 1000), first_number(2, 1000), first_number(1, 1001)];
+        firsts.sort_unstable();
+        assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] > MAX_INPUTS as u64), "{firsts:?}");
+        assert!(firsts.iter().all(|first| first.to_string().len() == 15), "{firsts:?}");
     }
 }

@@ -46,6 +46,8 @@ pub struct Chaos {
     pub outputs: Vec<String>,
     /// The shell command that prints the ID of each record in the application's own sink.
     pub check: Option<String>,
+    /// A random number, which keeps apart the IDs of runs that share that sink and begin at the same time.
+    pub id_salt: u64,
     pub identity: Identity,
     /// The template of the input records' value.
     pub value: String,
@@ -240,5 +242,40 @@ impl State {
                 self.arrive(Arrival { record, event, at: at.clone(), wrong_key: None, wrong_value: None });
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! Builds the state of a run without a cluster, for the tests of this module's parts.
+
+    use super::*;
+    use crate::round::{programs::Run, state::Partition};
+
+    pub(super) fn orders() -> Partition {
+        ("orders".into(), 0)
+    }
+
+    pub(super) fn fed() -> Chaos {
+        Chaos { input: Some(orders().0), ..Chaos::default() }
+    }
+
+    /// Returns a run in which `instances` have connected, and the input topic has `inputs` records in one partition.
+    pub(super) fn started(chaos: &Chaos, instances: u32, inputs: i64) -> Lab {
+        let (challenge, round) = chaos.as_challenge();
+        let mut state = State::new(challenge, round, 1, 0);
+        state.traffic = Some(Traffic::new(chaos, 0));
+        for instance in 1..=instances {
+            let mut run = Run::default();
+            run.instance = instance;
+            run.has_connected = true;
+            state.programs.runs.push(run);
+        }
+        for offset in 0..inputs {
+            let id = ids::id(state.frames().first_number + offset as u64);
+            let record = state.add_input(id.clone(), id.into(), None);
+            state.place(record, Place::new(&orders(), offset));
+        }
+        Lab::new(state)
     }
 }

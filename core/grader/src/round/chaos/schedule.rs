@@ -83,17 +83,7 @@ struct Injector<'a> {
 }
 
 pub(super) async fn inject(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
-    let end = lab.now() + chaos.duration_ms;
-    let mut injector = Injector {
-        lab,
-        chaos,
-        at_work_since: None,
-        missed: Vec::new(),
-        left_out: Vec::new(),
-        recoveries: Vec::new(),
-        end,
-        has_stalled: false,
-    };
+    let mut injector = Injector::new(lab, chaos);
     match &chaos.schedule {
         Schedule::Sequence(faults) => injector.sequence(faults).await?,
         Schedule::All | Schedule::Only(_) => injector.cycles().await?,
@@ -103,7 +93,20 @@ pub(super) async fn inject(lab: &Lab, chaos: &Chaos) -> Result<(), String> {
     Ok(())
 }
 
-impl Injector<'_> {
+impl<'a> Injector<'a> {
+    fn new(lab: &'a Lab, chaos: &'a Chaos) -> Self {
+        Self {
+            lab,
+            chaos,
+            at_work_since: None,
+            missed: Vec::new(),
+            left_out: Vec::new(),
+            recoveries: Vec::new(),
+            end: lab.now() + chaos.duration_ms,
+            has_stalled: false,
+        }
+    }
+
     fn is_over(&self) -> bool {
         self.has_stalled || self.lab.state().is_pointless()
     }
@@ -386,5 +389,33 @@ impl State {
         let topic =
             self.observed.topics.0.values().find(|it| it.contains("changelog") || it.contains("repartition"))?;
         Some(format!("the name of the topic {topic} suggests state that depends on the number of partitions"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::Uuid;
+
+    use super::*;
+    use crate::round::chaos::tests::{fed, orders, started};
+
+    #[test]
+    fn a_changelog_topic_exempts_from_new_partitions_unless_that_fault_is_named() {
+        let fault = ChaosFault::NewPartitions;
+        let chaos = fed();
+        let lab = started(&chaos, 1, 0);
+        lab.state().programs.runs[0].partitions.insert("member".into(), vec![orders()]);
+        let mut injector = Injector::new(&lab, &chaos);
+        assert_eq!(injector.exemption(fault), None);
+
+        lab.state().observed.topics.0.insert(Uuid([1; 16]), "counts-changelog".into());
+        injector.left_out.push((fault, injector.exemption(fault).unwrap()));
+        injector.report();
+        let notes = lab.state().notes.join("\n");
+        let note = "Not injected: new-partitions, because the name of the topic counts-changelog suggests state";
+        assert!(notes.contains(note) && notes.contains("use --fault new-partitions."), "{notes}");
+
+        let named = Chaos { schedule: Schedule::Only(vec![fault]), ..fed() };
+        assert_eq!(Injector::new(&lab, &named).exemption(fault), None);
     }
 }

@@ -10,7 +10,7 @@ use lab_common::{
 use lab_history::{Checker, Kind, Operation, Position, RecordId, Sink};
 use lab_protocol::wire::batch::Record;
 
-use super::{Chaos, Identity, sends::Sends};
+use super::{Chaos, Identity, ids, sends::Sends};
 use crate::{
     report::{EventKind, Place, Violation},
     round::{
@@ -99,8 +99,8 @@ fn digest(topic: &str, record: &Record) -> u64 {
 
 impl Traffic {
     pub fn new(chaos: &Chaos, wall_ms: i64) -> Self {
-        // A database outlives the run, so IDs from earlier runs must not be taken for those of this one.
-        let first_number = if chaos.check.is_some() { wall_ms.unsigned_abs() * 100 + 1 } else { 1 };
+        // A database outlives the run and may be shared, so IDs from other runs must not be taken for those of this one.
+        let first_number = if chaos.check.is_some() { ids::first_number(chaos.id_salt, wall_ms) } else { 1 };
         let sends = Sends::new(chaos.outputs.clone());
         Self { identity: chaos.identity.clone(), observes: chaos.observes, first_number, sends, ..Self::default() }
     }
