@@ -152,6 +152,8 @@ fn init(challenge: &Challenge, language: &str, dir: &Path) -> Outcome {
         written.doing(|| format!("cannot write {}", path.display()))?;
     }
     print::line(&format!("Wrote {}, which runs but does not pass yet. Next:", dir.join(&starter.target).display()));
+    // `cd` would take a leading hyphen for an option.
+    let dir = if dir.to_string_lossy().starts_with('-') { Path::new(".").join(dir) } else { dir.to_owned() };
     format!("cd {}\n{commands}", verdict::shell_text(&[dir.into()]))
         .lines()
         .for_each(|line| print::line(&format!("  {line}")));

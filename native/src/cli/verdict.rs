@@ -1,27 +1,23 @@
 //! What `challenge run` and `chaos` share: progress, the verdict in the terminal, the report file and the exit status.
 
+mod file;
 mod junit;
 
-use std::{
-    collections::BTreeSet,
-    ffi::OsString,
-    io::Write,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, time::Duration};
 
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
+use lab_common::printable::printable;
 use lab_grader::{
     Grader, Report,
     report::{RoundReport, Verdict},
 };
-use tempfile::NamedTempFile;
 use tokio::{
     runtime::{Builder, Runtime},
     select,
 };
 
+use self::file::ReportFile;
 use super::{print, report_panic, signals::Signals};
 use crate::{
     base::{
@@ -59,6 +55,8 @@ pub(super) struct Grading<'a> {
     pub(super) seed: u64,
     args: &'a ReportArgs,
     command: &'a [OsString],
+    report_file: Option<ReportFile>,
+    junit_file: Option<ReportFile>,
     signals: Signals,
     runtime: Runtime,
 }
@@ -66,11 +64,14 @@ pub(super) struct Grading<'a> {
 impl<'a> Grading<'a> {
     pub(super) fn begin(name: &str, args: &'a ReportArgs, command: &'a [OsString]) -> Outcome<Self> {
         // An unusable path must not be found only after the run.
-        for path in args.report.iter().chain(&args.junit) {
-            temporary_beside(path)?;
-        }
-        if args.report.is_some() && args.report == args.junit {
+        let report_file = args.report.as_deref().map(ReportFile::new).transpose()?;
+        let junit_file = args.junit.as_deref().map(ReportFile::new).transpose()?;
+        if report_file.is_some() && report_file == junit_file {
             return Err(Failure::usage("--report and --junit name the same file"));
+        }
+        // If this run is interrupted, the report of an earlier one would be taken for its result.
+        for file in report_file.iter().chain(&junit_file) {
+            file.remove()?;
         }
         // Other commands exit with 0 when their reader has left, as `head` does. Here that would be taken for a pass.
         std::panic::set_hook(Box::new(|panic| {
@@ -85,7 +86,7 @@ impl<'a> Grading<'a> {
         if !args.json {
             print::line(&format!("{name}, seed {seed}: {}", shell_text(command)));
         }
-        Ok(Self { seed, args, command, signals, runtime })
+        Ok(Self { seed, args, command, report_file, junit_file, signals, runtime })
     }
 
     /// Runs a round, and repeats it once if its report `is_doubtful` and the machine was overloaded. If the repetition
@@ -148,9 +149,9 @@ impl<'a> Grading<'a> {
     /// repeats a round, without the program.
     pub(super) fn end(self, report: Report, repeat: impl Fn(&RoundReport) -> String, hint: Option<String>) -> Outcome {
         let json = || serde_json::to_string(&report).expect("plain data");
-        let written = self.args.report.as_deref().map(|path| write(path, &json())).transpose();
+        let written = self.report_file.as_ref().map(|file| file.write(&json())).transpose();
         let repeat = |round: &RoundReport| format!("{} -- {}", repeat(round), report.command);
-        let junit = self.args.junit.as_deref().map(|path| write(path, &junit::document(&report, repeat))).transpose();
+        let junit = self.junit_file.as_ref().map(|file| file.write(&junit::document(&report, repeat))).transpose();
         if self.args.json {
             let mut brief = report.clone();
             brief.rounds.iter_mut().for_each(|round| round.events.clear());
@@ -244,28 +245,23 @@ fn seconds(ms: u64) -> String {
     format!("{:.2} s", ms as f64 / 1000.0)
 }
 
-/// Returns `words` as a shell would take them.
+/// Returns `words` as a shell would take them, on one line.
 pub(super) fn shell_text(words: &[OsString]) -> String {
     let quote = |word: &OsString| {
-        let word = word.to_string_lossy();
-        shlex::try_quote(&word).map_or_else(|_| word.to_string(), String::from)
+        // The terminal gets a line break as `\n`, which a shell reads back only inside `$'...'`.
+        let plain = word.to_str().filter(|text| printable(text) == *text);
+        let quoted = plain.and_then(|text| shlex::try_quote(text).ok());
+        quoted.map_or_else(|| dollar_quoted(word.as_encoded_bytes()), String::from)
     };
     words.iter().map(quote).collect::<Vec<_>>().join(" ")
 }
 
-fn temporary_beside(path: &Path) -> Outcome<NamedTempFile> {
-    let fail =
-        |cause: &dyn std::fmt::Display| Failure::usage(format!("cannot write the report {}: {cause}", path.display()));
-    if path.metadata().is_ok_and(|found| !found.is_file()) {
-        return Err(fail(&"it is not a regular file"));
-    }
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    NamedTempFile::new_in(parent.unwrap_or(Path::new("."))).map_err(|error| fail(&error.kind()))
-}
-
-/// Writes the report so that an earlier one survives a failure.
-fn write(path: &Path, text: &str) -> Outcome {
-    let (mut file, what) = (temporary_beside(path)?, || format!("cannot write the report {}", path.display()));
-    writeln!(file, "{text}").doing(what)?;
-    file.persist(path).doing(what).map(drop)
+fn dollar_quoted(word: &[u8]) -> String {
+    let escape = |byte: &u8| match byte {
+        b'\n' => r"\n".to_owned(),
+        b'\\' => r"\\".to_owned(),
+        b' '..=b'~' if *byte != b'\'' => char::from(*byte).to_string(),
+        _ => format!(r"\{byte:03o}"),
+    };
+    format!("$'{}'", word.iter().map(escape).collect::<String>())
 }

@@ -10,7 +10,7 @@ use std::{
 use serde_json::Value;
 
 use crate::{
-    lab::{alive, lab, run, signal, stderr, until},
+    lab::{lab, run, signal, stderr, until},
     skip,
 };
 
@@ -223,6 +223,12 @@ fn the_verdict_shows_the_output_as_text_and_the_command_that_repeats_it() {
     assert!(report.complete && !report.rounds[0].events.is_empty());
 }
 
+/// Whether the process exists, and is not a zombie. `lab::alive` knows only the lab's own processes.
+fn is_running(pid: u32) -> bool {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
+    stat.rsplit_once(") ").is_some_and(|(_, fields)| !fields.starts_with('Z'))
+}
+
 #[test]
 fn no_process_outlives_an_interrupted_or_killed_grader() {
     for (name, status) in [("INT", Some(130)), ("KILL", None)] {
@@ -237,9 +243,53 @@ fn no_process_outlives_an_interrupted_or_killed_grader() {
             until("the program to start", started).split_whitespace().map(|pid| pid.parse().unwrap()).collect();
         signal(grader.id(), name);
         assert_eq!(grader.wait().unwrap().code(), status);
-        until("the program to end", || pids.iter().all(|pid| !alive(*pid)).then_some(()));
+        until("the program to end", || pids.iter().all(|pid| !is_running(*pid)).then_some(()));
         assert!(name == "KILL" || fs::read_dir(tmp.path()).unwrap().count() == 0);
     }
+}
+
+#[test]
+fn a_killed_chaos_run_leaves_neither_its_check_nor_an_earlier_report() {
+    let tmp = tempfile::tempdir().unwrap();
+    fs::write(tmp.path().join("junit.xml"), "passed").unwrap();
+    let args = ["chaos", "--input", "in", "--junit", "junit.xml", "--check", "echo $$ > pid; exec sleep 600"];
+    let mut grader = grade(tmp.path(), &args, r#""$LAB" topics list"#).stdout(Stdio::null()).spawn().unwrap();
+    let started = || fs::read_to_string(tmp.path().join("pid")).ok()?.strip_suffix('\n')?.parse().ok();
+    let pid: u32 = until("the check to start", started);
+    signal(grader.id(), "KILL");
+    grader.wait().unwrap();
+    until("the check to end", || (!is_running(pid)).then_some(()));
+    assert!(!tmp.path().join("junit.xml").exists());
+}
+
+#[test]
+fn chaos_rejects_unusable_files_and_topics_before_it_runs() {
+    let cases = [
+        ("--report ./junit.xml", "name the same file"),
+        ("--report new/", "it names a directory"),
+        ("--report .", "it is not a regular file"),
+        ("--report new/report.json", "its directory does not exist"),
+        ("--output __consumer_offsets", "it is an internal topic"),
+        ("--output a.b --topic a_b", "it collides with a.b"),
+        ("--topic in:1 --topic in:2", "another number of partitions"),
+    ];
+    for (options, reason) in cases {
+        let (status, printed, _) = chaos(options, "true");
+        assert!(status == 2 && printed.contains(reason), "{options}: {printed}");
+    }
+}
+
+#[test]
+fn a_script_of_several_lines_is_repeated_as_printed_and_a_report_follows_its_link() {
+    let tmp = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink("target.xml", tmp.path().join("link.xml")).unwrap();
+    let script = "# it's \\n, \t1 and \u{e4}!\r\nexit 7";
+    let output = grade(tmp.path(), &["chaos", "--junit", "link.xml"], script).output().unwrap();
+    assert!(tmp.path().join("link.xml").is_symlink() && tmp.path().join("target.xml").is_file());
+    let printed = String::from_utf8(output.stdout).unwrap();
+    let words = printed.lines().find_map(|line| line.strip_prefix("  To repeat it: kafka-lab ")).unwrap();
+    let pasted = Command::new("bash").args(["-c", &format!("printf '%s|' {words}")]).output().unwrap();
+    assert_eq!(String::from_utf8(pasted.stdout).unwrap(), format!("chaos|--seed|5|--|sh|-c|{script}|"));
 }
 
 #[test]
