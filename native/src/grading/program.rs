@@ -3,8 +3,9 @@
 use std::{
     ffi::OsString,
     fs,
-    io::ErrorKind,
+    io::{self, ErrorKind},
     os::unix::process::{CommandExt, ExitStatusExt},
+    path::Path,
     process::{self, Stdio},
     sync::{
         Arc,
@@ -73,11 +74,7 @@ impl Program {
         }
         // Python would otherwise keep its last output in a buffer when it is killed.
         builder.env("PYTHONUNBUFFERED", "1").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let child = builder.kill_on_drop(true).spawn().map_err(|error| {
-            let cause = if error.kind() == ErrorKind::NotFound { "no such command".into() } else { error.to_string() };
-            Failure::usage(format!("cannot run {}: {cause}", program.display()))
-                .next("After --, give the command and its arguments as separate words, as in `-- python main.py`.")
-        })?;
+        let child = builder.kill_on_drop(true).spawn().map_err(|error| not_started(Path::new(program), &error))?;
         let leader = child.id().and_then(|pid| Pid::from_raw(pid as i32)).expect("the child has not been reaped");
         let [has_connected, is_stopping, has_ended] = [false; 3].map(AtomicBool::new);
         let group = Arc::new(Group { leader, marker: format!("{MARKER}={id}"), has_connected, is_stopping, has_ended });
@@ -103,6 +100,20 @@ impl Program {
             lab_grader::Signal::Pause => Signal::STOP,
             lab_grader::Signal::Resume => Signal::CONT,
         });
+    }
+}
+
+fn not_started(program: &Path, error: &io::Error) -> Failure {
+    let failure = |cause: &str| Failure::usage(format!("cannot run {}: {cause}", program.display()));
+    let usage = "After --, give the command and its arguments as separate words, as in `-- python main.py`.";
+    // A name without a slash is looked up in PATH, not in the current directory.
+    let is_file = program.components().count() > 1 && program.is_file();
+    match error.kind() {
+        // The system reports a missing interpreter as if the script were missing.
+        ErrorKind::NotFound if is_file => failure("its interpreter does not exist")
+            .next("Check its first line, which begins with #!. A Windows line ending becomes part of that name."),
+        ErrorKind::NotFound => failure("no such command").next(usage),
+        _ => failure(&error.to_string()).next(usage),
     }
 }
 

@@ -211,6 +211,17 @@ fn a_program_that_does_not_work_fails_the_baseline_and_ends_the_run() {
 }
 
 #[test]
+fn a_script_with_windows_line_endings_is_not_reported_as_missing() {
+    let tmp = tempfile::tempdir().unwrap();
+    let write = r"printf '#!/bin/sh\r\n' > main.sh && chmod +x main.sh";
+    assert!(Command::new("sh").args(["-c", write]).current_dir(tmp.path()).status().unwrap().success());
+    let output =
+        lab(&["challenge", "run", "first-producer", "--", "./main.sh"]).current_dir(tmp.path()).output().unwrap();
+    let error = stderr(&output);
+    assert!(error.contains("its interpreter does not exist") && error.contains("Windows line ending"), "{error}");
+}
+
+#[test]
 fn the_verdict_shows_the_output_as_text_and_the_command_that_repeats_it() {
     let tmp = tempfile::tempdir().unwrap();
     let args = ["challenge", "run", "first-consumer", "--report", "report.json"];
