@@ -48,7 +48,9 @@ pub(super) fn remaining(sh: &Shell) -> Result<()> {
     executables.retain(|name| name != SUITE && name != LIBRARY && !IN_CHROMIUM.contains(&name.as_str()));
     let others = test(sh, &executables).run();
     let skipped = cluster_tests(sh)?.into_iter().map(|name| format!("--skip={name}"));
-    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(skipped).run();
+    // These tests mostly wait for timeouts and elections, so one for each core would leave the machine idle.
+    let threads = format!("--test-threads={}", 2 * std::thread::available_parallelism()?.get());
+    let suite = test(sh, &[SUITE.into()]).args(["--", "--exact", &threads]).args(skipped).run();
     Ok(others.and(suite)?)
 }
 
