@@ -128,7 +128,10 @@ pub(crate) fn challenges(args: &[String]) -> Result<()> {
             Suite::Chaos => "Chaos",
             Suite::Million => "A million records",
         };
-        origin.record("challenges", title, &format!("challenges {}", args.join(" ")), &summary::table(&outcomes))?;
+        // A run of some programs must not replace the table of all.
+        let title =
+            if options.filters.is_empty() { title.into() } else { format!("{title}: {}", options.filters.join(", ")) };
+        origin.record("challenges", &title, &format!("challenges {}", args.join(" ")), &summary::table(&outcomes))?;
     }
     summary::ensure_expected(&outcomes)?;
     interrupt::check()
