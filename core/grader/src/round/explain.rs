@@ -185,7 +185,7 @@ impl State {
             (ViolationKind::Lost, _) if self.challenge.stdin => self.unstored(record),
             (ViolationKind::Lost, _) => self.unprocessed(record),
             (ViolationKind::Stalled, _) => {
-                let last = |kinds: &[EventKind]| self.last(0..self.events.len(), kinds, |_| true);
+                let last = |kinds: &[EventKind]| self.last(0..self.final_stop(), kinds, |_| true);
                 vec![
                     with_it(&[Fetched]),
                     with_it(&[Produced]),
@@ -215,6 +215,15 @@ impl State {
             }
         };
         self.violation(kind, summary, records, &candidates)
+    }
+
+    /// Returns the event at which the grader began to stop the program for good, or else the end of the events. What
+    /// followed it, such as a member leaving its group, caused nothing.
+    fn final_stop(&self) -> usize {
+        let end = self.events.len();
+        let has_stopped = self.programs.runs.iter().all(|run| run.exit.is_some());
+        let last_start = self.last(0..end, &[Started], |_| true).unwrap_or_default();
+        self.first(last_start..end, &[Terminated], |_| has_stopped).unwrap_or(end)
     }
 
     /// Explains an Avro record that the program fetched, and then misread, skipped or never got past.
