@@ -233,7 +233,10 @@ mod tests {
         report::Verdict,
         round::{
             call::{Call, Member, Request, Write},
-            chaos::tests::{fed, orders, started},
+            chaos::{
+                faults::Trigger,
+                tests::{fed, orders, started},
+            },
         },
     };
 
@@ -318,6 +321,19 @@ mod tests {
         fetch_from(&mut state, 0, 3);
         state.exclude_before_start();
         assert_eq!(state.missing().collect::<Vec<_>>(), [1, 2, 3]);
+    }
+
+    #[test]
+    fn no_fault_is_spent_on_an_output_that_has_already_arrived() {
+        let lab = started(&fed(), 1, 1);
+        let mut state = lab.state();
+        let mut write = one_record();
+        write.records[0].key = Some(ids::id(1).into());
+        let call = Call::Produce { acks: -1, transactional_id: None, writes: vec![write] };
+        let produce = request(0, ApiKey::Produce, call);
+        assert!(Trigger::Output.selects(&state, &produce, &[orders().0]));
+        state.match_sink(&[0], None, None);
+        assert!(!Trigger::Output.selects(&state, &produce, &[orders().0]));
     }
 
     /// Judges a run without an input that sent one record, and whose log has ended up with or without it.

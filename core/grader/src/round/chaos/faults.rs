@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::sorted::SortedSet;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::view::Action;
 use strum::{EnumString, IntoStaticStr, VariantArray};
@@ -125,7 +126,10 @@ impl Trigger {
         match self {
             Self::Produce => is_produce,
             Self::ProduceOrCommit => is_produce || matches!(request.call, Call::Commit { .. }),
-            Self::Output => outputs.iter().any(|topic| request.writes_to(topic)),
+            Self::Output => {
+                let is_output = outputs.iter().any(|topic| request.writes_to(topic));
+                is_output && !state.are_delivered(&state.records_in(request.writes()))
+            }
             Self::Commit => !state.records_passed_by(request).is_empty(),
             Self::CommitInTransaction => request.commits_in_transaction(),
             Self::Post | Self::Nothing => false,
@@ -182,6 +186,18 @@ impl Held {
 }
 
 impl State {
+    /// Whether each of `records`, of which there is at least one, is already in a sink. After a restart, a program outputs
+    /// such records again, and a fault that hit them could not cause a loss.
+    fn are_delivered(&self, records: &[usize]) -> bool {
+        !records.is_empty() && records.iter().all(|record| self.records[*record].arrivals > 0)
+    }
+
+    /// Holds each POST of an input that is not yet in a sink.
+    pub(super) fn hold_new_posts(&mut self) {
+        let delivered: SortedSet<usize> = (0..self.records.len()).filter(|it| self.are_delivered(&[*it])).collect();
+        self.endpoint.hold = Some(Rc::new(move |post| post.records.iter().any(|it| !delivered.contains(it))));
+    }
+
     pub(super) fn release_all(&mut self) {
         self.release();
         self.endpoint.hold = None;

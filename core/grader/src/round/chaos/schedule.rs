@@ -1,8 +1,6 @@
 //! When the faults of `chaos` fire. The seed alone fixes their order: each waits for its own trigger, and is left out
 //! if the program does not send that. The notes name every fault that was left out, with the reason.
 
-use std::rc::Rc;
-
 use lab_common::random;
 use lab_protocol::wire::api::ApiKey;
 
@@ -278,7 +276,7 @@ impl<'a> Injector<'a> {
         let outputs = self.chaos.outputs.clone();
         lab.state().hold(move |state, request| trigger.selects(state, request, &outputs));
         if trigger == Trigger::Post {
-            lab.state().endpoint.hold = Some(Rc::new(|post| !post.records.is_empty()));
+            lab.state().hold_new_posts();
         }
         let began = lab.now();
         let held = lab.wait(|state| {
