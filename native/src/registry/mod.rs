@@ -3,6 +3,7 @@
 mod api;
 pub(crate) mod client;
 mod error;
+pub(crate) mod files;
 mod guid;
 mod record;
 mod references;
