@@ -48,6 +48,40 @@ fn patterns_follow_ecma_262() {
 }
 
 #[test]
+fn every_line_terminator_ends_a_line() {
+    for end in ["\n", "\r", "\u{2028}", "\u{2029}"] {
+        assert!(!matches(&schema("^.+$"), &format!("a{end}")), "{end:?}");
+        assert!(matches(&schema("(?m)^b$"), &format!("a{end}b{end}c")), "{end:?}");
+        assert!(matches(&schema("^(?s:.).$"), &format!("{end}a")), "{end:?}");
+        assert!(!matches(&schema("^(?s:.).$"), &format!("a{end}")), "{end:?}");
+    }
+}
+
+#[test]
+fn a_class_may_be_empty_or_start_with_a_bracket() {
+    for (pattern, valid, invalid) in [
+        ("^[^]+$", "a\n]", ""),
+        ("^[^][0-9]$", "a1", "a"),
+        ("^(?:[]|[ab])$", "a", "|"),
+        (r"^[^]\]$", "a]", "a"),
+        (r"^\[[^]]+]$", "[ab]", "[a]]"),
+        ("^[]a]+$", "]a", "b"),
+        ("^[^][]+$", "ab", "a["),
+    ] {
+        assert!(matches(&schema(pattern), valid), "{pattern} on {valid}");
+        assert!(!matches(&schema(pattern), invalid), "{pattern} on {invalid}");
+    }
+}
+
+#[test]
+fn a_possessive_quantifier_is_not_taken_for_a_repetition() {
+    for pattern in [r"^\d{2}+$", r"^\d?+$", r"^\d*+1$", r"^\d++1$"] {
+        assert_eq!(schema(pattern).encode_with_notes(1, "\"1111\"", None).unwrap().notes.len(), 1, "{pattern}");
+    }
+    assert!(matches(&schema(r"^\++[*]+\p{L}+$"), "++**ab"));
+}
+
+#[test]
 fn a_pattern_that_cannot_be_evaluated_leaves_a_note() {
     let deep = format!("{}a{}", "(".repeat(500), ")".repeat(500));
     for pattern in [r"(a)\1", "(?>a)", r"\p{Unknown}", "[a-z&&b]", &r"\p{L}".repeat(100), &deep] {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use regex_syntax::hir::{Capture, Class, Hir, HirKind, Look, Repetition};
 
-use super::translate::LOOK_AROUNDS;
+use super::translate::{LINE_TERMINATORS, LOOK_AROUNDS};
 use crate::error::Problem;
 use crate::limits::Budget;
 
@@ -144,8 +144,8 @@ impl Search<'_> {
         match look {
             Look::Start => before.is_empty(),
             Look::End => after.is_empty(),
-            Look::StartLF => before.last().is_none_or(|&byte| byte == b'\n'),
-            Look::EndLF => after.first().is_none_or(|&byte| byte == b'\n'),
+            Look::StartLF => before.is_empty() || self.text[..at].ends_with(LINE_TERMINATORS),
+            Look::EndLF => after.is_empty() || self.text[at..].starts_with(LINE_TERMINATORS),
             Look::WordAscii => is_word(before.last()) != is_word(after.first()),
             Look::WordAsciiNegate => is_word(before.last()) == is_word(after.first()),
             // The translation writes no other assertion.

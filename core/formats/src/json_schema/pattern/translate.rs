@@ -19,22 +19,35 @@ pub(super) const LOOK_AROUNDS: [LookAround; 4] = [
     LookAround { opening: "?<!", name: "not_behind", is_ahead: false, is_negated: true },
 ];
 
-/// The most memory of a parsed pattern, by the three estimates below.
+/// The limit on the memory of a parsed pattern, which is estimated with the three sizes below.
 const MAX_BYTES: usize = 1 << 17;
 const LETTER_BYTES: usize = 8;
 const NODE_BYTES: usize = 128;
 const UNICODE_CLASS_BYTES: usize = 4096;
 /// The white space and line terminators of ECMA-262. Its `\d` and `\w`, in contrast, are only ASCII.
 const SPACES: &str = r"\t-\r\x20\xa0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000\ufeff";
+const ANY_CHAR: &str = r"[\x00-\x{10ffff}]";
+const NO_CHAR: &str = r"[^\x00-\x{10ffff}]";
+/// The characters that `.` does not match, and that end a line under `(?m)`.
+pub(super) const LINE_TERMINATORS: [char; 4] = ['\n', '\r', '\u{2028}', '\u{2029}'];
 
 struct Translator<'a> {
     rest: &'a str,
     out: String,
+    /// The estimated size of the parsed pattern so far.
     bytes: usize,
-    /// Whether `(?i)` is in effect. As in Java, it applies to ASCII letters, which also keeps large classes cheap.
+    flags: Flags,
+    /// The flags outside each open group.
+    outer: Vec<Flags>,
+}
+
+/// The flags that the translation applies itself, because they mean something else to `regex-syntax`.
+#[derive(Clone, Copy, Default)]
+struct Flags {
+    /// `(?i)`. As in Java, it applies to ASCII letters, which also keeps large classes cheap.
     ignores_case: bool,
-    /// The value of `ignores_case` outside each open group.
-    outer: Vec<bool>,
+    /// `(?s)`, under which `.` also matches a line terminator.
+    dot_matches_all: bool,
 }
 
 enum Item {
@@ -46,7 +59,7 @@ enum Item {
 /// Returns the translation and an estimate of its size in memory, or `None` if the pattern is not supported.
 pub(super) fn translate(pattern: &str) -> Option<(String, usize)> {
     let mut translator =
-        Translator { rest: pattern, out: String::new(), bytes: 0, ignores_case: false, outer: Vec::new() };
+        Translator { rest: pattern, out: String::new(), bytes: 0, flags: Flags::default(), outer: Vec::new() };
     while let Some(c) = translator.next() {
         translator.token(c)?;
     }
@@ -55,26 +68,31 @@ pub(super) fn translate(pattern: &str) -> Option<(String, usize)> {
 
 impl<'a> Translator<'a> {
     fn token(&mut self, c: char) -> Option<()> {
-        self.reserve(if c.is_alphanumeric() && !self.ignores_case { LETTER_BYTES } else { NODE_BYTES })?;
+        self.reserve(if c.is_alphanumeric() && !self.flags.ignores_case { LETTER_BYTES } else { NODE_BYTES })?;
         match c {
             '(' => self.group()?,
             ')' => {
-                self.ignores_case = self.outer.pop()?;
+                self.flags = self.outer.pop()?;
                 self.out.push(c);
             }
             '[' => self.class()?,
             '{' if self.is_at_count() => {
                 let count = self.until('}')?;
-                let _ = write!(self.out, "{{{count}}}");
+                self.quantifier(&format!("{{{count}}}"))?;
             }
-            '^' | '$' | '.' | '|' | '*' | '+' | '?' => self.out.push(c),
+            '*' | '+' | '?' => self.quantifier(c.encode_utf8(&mut [0; 4]))?,
+            '.' if self.flags.dot_matches_all => self.out.push_str(ANY_CHAR),
+            '.' => {
+                let _ = write!(self.out, "[^{}]", String::from_iter(LINE_TERMINATORS));
+            }
+            '^' | '$' | '|' => self.out.push(c),
             '\\' if self.rest.starts_with(['b', 'B', 'A', 'z']) => {
                 let assertion = self.next()?;
                 let _ = write!(self.out, r"(?-u:\{assertion})");
             }
             _ => match self.item(c)? {
                 Item::Class(class) => self.out.push_str(&class),
-                Item::Char(c) if self.ignores_case && c.is_ascii_alphabetic() => {
+                Item::Char(c) if self.flags.ignores_case && c.is_ascii_alphabetic() => {
                     let _ = write!(self.out, "[{}{}]", c.to_ascii_lowercase(), c.to_ascii_uppercase());
                 }
                 Item::Char(c) => regex_syntax::escape_into(c.encode_utf8(&mut [0; 4]), &mut self.out),
@@ -83,8 +101,17 @@ impl<'a> Translator<'a> {
         Some(())
     }
 
+    fn quantifier(&mut self, quantifier: &str) -> Option<()> {
+        // Java's possessive `a{2}+` is not supported, and the parser would take it for `(a{2})+`.
+        if self.rest.starts_with('+') {
+            return None;
+        }
+        self.out.push_str(quantifier);
+        Some(())
+    }
+
     fn group(&mut self) -> Option<()> {
-        self.outer.push(self.ignores_case);
+        self.outer.push(self.flags);
         if let Some(look) = LOOK_AROUNDS.iter().find(|it| self.rest.starts_with(it.opening)) {
             self.rest = &self.rest[look.opening.len()..];
             // Each capture needs a name of its own.
@@ -93,26 +120,27 @@ impl<'a> Translator<'a> {
         } else if self.rest.starts_with("?<") || self.rest.starts_with("?P<") {
             self.until('>')?;
         } else if self.rest.starts_with('?') {
-            return self.flags();
+            return self.flag_group();
         }
         self.out.push_str("(?:");
         Some(())
     }
 
     /// Translates a group such as `(?:`, `(?i:` or `(?s-i)`.
-    fn flags(&mut self) -> Option<()> {
+    fn flag_group(&mut self) -> Option<()> {
         self.next();
         self.out.push_str("(?u");
         let mut is_enabling = true;
         loop {
             match self.next()? {
-                'i' => self.ignores_case = is_enabling,
+                'i' => self.flags.ignores_case = is_enabling,
                 '-' => {
                     is_enabling = false;
-                    // The flag after the sign cannot be left out, and case is handled here.
+                    // The parser requires a flag after the sign, and `i` is never on for it.
                     self.out.push_str("-i");
                 }
-                flag @ ('m' | 's') => self.out.push(flag),
+                's' => self.flags.dot_matches_all = is_enabling,
+                'm' => self.out.push('m'),
                 end @ (':' | ')') => {
                     if end == ')' {
                         self.outer.pop();
@@ -127,6 +155,11 @@ impl<'a> Translator<'a> {
 
     fn class(&mut self) -> Option<()> {
         let is_negated = self.skip("^");
+        if self.is_at_empty_class() {
+            self.next();
+            self.out.push_str(if is_negated { ANY_CHAR } else { NO_CHAR });
+            return Some(());
+        }
         self.out.push_str(if is_negated { "[^" } else { "[" });
         loop {
             self.reserve(NODE_BYTES)?;
@@ -160,7 +193,7 @@ impl<'a> Translator<'a> {
 
     fn range(&mut self, first: char, last: char) {
         let _ = write!(self.out, r"\x{{{:x}}}-\x{{{:x}}}", u32::from(first), u32::from(last));
-        if !self.ignores_case {
+        if !self.flags.ignores_case {
             return;
         }
         for (start, end) in [('a', 'z'), ('A', 'Z')] {
@@ -230,6 +263,23 @@ impl<'a> Translator<'a> {
             && self.rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ',').starts_with('}')
     }
 
+    /// Tests whether a class ends before its first item, as `[^]` does in ECMA-262. Other dialects take that bracket
+    /// for an item, so it is one in `[^][]`, and wherever a later `]` has no other class to close, as in `[^]]`.
+    fn is_at_empty_class(&self) -> bool {
+        let Some(after) = self.rest.strip_prefix(']') else { return false };
+        let mut chars = after.chars();
+        while let Some(c) = chars.next() {
+            match c {
+                '\\' => _ = chars.next(),
+                '[' => return !after.starts_with("[]"),
+                ']' => return false,
+                _ => {}
+            }
+        }
+        true
+    }
+
+    /// Adds to the estimated size. Returns `None` once that is over the limit.
     fn reserve(&mut self, bytes: usize) -> Option<()> {
         self.bytes += bytes;
         (self.bytes <= MAX_BYTES).then_some(())
