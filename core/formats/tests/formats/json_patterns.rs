@@ -92,6 +92,14 @@ fn a_pattern_that_cannot_be_evaluated_leaves_a_note() {
 }
 
 #[test]
+fn nested_repetitions_take_linear_time() {
+    for pattern in [r"^(?:\w+:|.)*$", r"^(?:(?:[a-z]+\.)+|[a-z0-9])+$", r"^(?:(?:a.*>)?a)*$", r"(?=^(?::\w+|.)*$)"] {
+        assert!(matches(&schema(pattern), &"a".repeat(5000)), "{pattern}");
+        assert!(!matches(&schema(pattern), &format!("{}\n", "a".repeat(5000))), "{pattern}");
+    }
+}
+
+#[test]
 fn a_search_stops_at_the_limit_on_steps() {
     assert_fails(schema("a{9000}b").encode(1, &json!("a".repeat(9000)).to_string(), None), "too many steps");
 }

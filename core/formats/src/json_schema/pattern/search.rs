@@ -4,6 +4,7 @@
 //! backtracks, and a repetition is a loop that needs no copies of its contents.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::{mem, ptr};
 
 use regex_syntax::hir::{Capture, Class, Hir, HirKind, Look, Repetition};
 
@@ -25,20 +26,46 @@ struct Search<'a> {
     budget: &'a mut Budget,
     /// For each look-around, by the index of its capture, whether it holds at each offset.
     look_arounds: BTreeMap<u32, Vec<bool>>,
+    /// Where the repetitions without a maximum have ended so far. Without this, `\w+` in `(\w+:|.)*` would scan the
+    /// rest of the text again in each round of the outer repetition.
+    reached: Reached,
 }
 
+/// A set of positions for each repetition, as one word of bits for every 64 offsets.
+#[derive(Default)]
+struct Reached(BTreeMap<(*const Repetition, usize), u64>);
+
 pub(super) fn is_match(pattern: &Hir, text: &str, budget: &mut Budget) -> Result<bool, Problem> {
-    let mut search = Search { text, budget, look_arounds: BTreeMap::new() };
+    let mut search = Search { text, budget, look_arounds: BTreeMap::new(), reached: Reached::default() };
     Ok(!search.everywhere(pattern, Direction::Forward)?.is_empty())
 }
 
+impl Reached {
+    /// Adds positions, and returns those that are new.
+    fn add(&mut self, part: &Repetition, positions: Positions) -> Positions {
+        let mut new = Vec::new();
+        for at in positions {
+            let word = self.0.entry((ptr::from_ref(part), at / 64)).or_default();
+            let bit = 1 << (at % 64);
+            if *word & bit == 0 {
+                *word |= bit;
+                new.push(at);
+            }
+        }
+        new
+    }
+}
+
 impl Search<'_> {
+    /// Returns the positions at which `part` can end if it may start anywhere.
     fn everywhere(&mut self, part: &Hir, direction: Direction) -> Result<Positions, Problem> {
         self.budget.spend(self.text.len() / 4)?;
         let starts = (0..=self.text.len()).filter(|&at| self.text.is_char_boundary(at)).collect();
         self.advance(part, starts, direction)
     }
 
+    /// Returns the positions at which `part` can end if it starts at one of `positions`. It may leave out those that an
+    /// earlier call returned, because the search has continued from them already.
     fn advance(&mut self, part: &Hir, mut positions: Positions, direction: Direction) -> Result<Positions, Problem> {
         if positions.is_empty() {
             return Ok(positions);
@@ -83,24 +110,42 @@ impl Search<'_> {
 
     fn repeat(&mut self, part: &Repetition, mut last: Positions, direction: Direction) -> Result<Positions, Problem> {
         for _ in 0..part.min {
-            let next = self.advance(&part.sub, last.clone(), direction)?;
+            let next = self.round(part, last.clone(), direction)?;
             if next == last {
                 break;
             }
             last = next;
         }
-        self.budget.spend(last.len())?;
-        let mut ends = BTreeSet::from_iter(last.iter().copied());
+        let mut reached_here = Reached::default();
+        let mut ends = Vec::new();
         let mut count = part.min;
-        while !last.is_empty() && part.max.is_none_or(|max| count < max) {
-            last = self.advance(&part.sub, last, direction)?;
+        loop {
             self.budget.spend(last.len())?;
-            // A position that fewer rounds have reached leads to nothing new.
-            last.retain(|at| !ends.contains(at));
+            // Under a maximum, an earlier call may have reached a position with fewer rounds left.
+            let reached = if part.max.is_some() { &mut reached_here } else { &mut self.reached };
+            last = reached.add(part, last);
             ends.extend(&last);
+            if last.is_empty() || part.max == Some(count) {
+                break;
+            }
+            last = self.round(part, last, direction)?;
             count = count.saturating_add(1);
         }
-        Ok(Vec::from_iter(ends))
+        ends.sort_unstable();
+        Ok(ends)
+    }
+
+    /// Matches the contents of a repetition once.
+    fn round(&mut self, part: &Repetition, starts: Positions, direction: Direction) -> Result<Positions, Problem> {
+        let is_counted = part.max.unwrap_or(part.min) > 1;
+        if !is_counted {
+            return self.advance(&part.sub, starts, direction);
+        }
+        // What may follow depends on the number of the round, so a position that another round reached still counts.
+        let outer = mem::take(&mut self.reached);
+        let ends = self.advance(&part.sub, starts, direction);
+        self.reached = outer;
+        ends
     }
 
     /// Evaluates a look-around once for the whole text. A look-ahead holds where a backward search for it can end.
