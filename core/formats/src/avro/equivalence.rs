@@ -57,7 +57,7 @@ fn is_same_name(a: &Name, b: &Name) -> bool {
 
 fn is_same_field(a: &Field, b: &Field) -> bool {
     a.name == b.name
-        && a.default == b.default
+        && is_same_value(a.default.as_ref(), b.default.as_ref())
         && BTreeSet::from_iter(&a.aliases) == BTreeSet::from_iter(&b.aliases)
         && doc(&a.properties) == doc(&b.properties)
         && order(a).eq_ignore_ascii_case(order(b))
@@ -65,7 +65,12 @@ fn is_same_field(a: &Field, b: &Field) -> bool {
 }
 
 fn has_same_properties(a: &Map<String, Value>, b: &Map<String, Value>, ignored: &[&str]) -> bool {
-    a.keys().chain(b.keys()).all(|key| ignored.contains(&key.as_str()) || a.get(key) == b.get(key))
+    a.keys().chain(b.keys()).all(|key| ignored.contains(&key.as_str()) || is_same_value(a.get(key), b.get(key)))
+}
+
+/// Compares the printed values, because `==` takes `-0.0` for `0.0`.
+fn is_same_value(a: Option<&Value>, b: Option<&Value>) -> bool {
+    a.map(Value::to_string) == b.map(Value::to_string)
 }
 
 fn doc(properties: &Map<String, Value>) -> Option<&str> {

@@ -59,6 +59,15 @@ fn avro_keeps_every_other_difference() {
 }
 
 #[test]
+fn avro_keeps_the_sign_of_a_zero() {
+    for template in ["ZERO", r#"1.5,"origin":[{"x":ZERO}]"#] {
+        let with = |zero| parse(Avro, &CART.replace("1.50", &template.replace("ZERO", zero)));
+        assert!(with("0.0").is_equivalent(&with("0.00")));
+        assert!(!with("0.0").is_equivalent(&with("-0.0")));
+    }
+}
+
+#[test]
 fn avro_references_equal_their_definitions() {
     let referring = parse_with(Avro, r#"["null","shop.Cart"]"#, &[("shop.Cart", CART)]).unwrap();
     assert!(parse(Avro, &format!(r#"["null",{CART}]"#)).is_equivalent(&referring));
