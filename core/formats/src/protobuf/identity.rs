@@ -25,7 +25,7 @@ impl Protobuf {
 
     /// Whether Confluent would give both the same canonical text (`ParsedSchema.equivalent`), with the same imports.
     pub(crate) fn is_equivalent(&self, stored: &Self) -> bool {
-        self.comparable() == stored.comparable() && self.has_imports_of(stored)
+        self.comparable() == stored.comparable() && self.has_matching_imports(stored)
     }
 
     /// Like [`Self::is_equivalent`], for `normalize=true`. The stored schema is normalized again, because release 0.4.0
@@ -36,7 +36,7 @@ impl Protobuf {
             return false;
         }
         match (self.normalized(), stored.normalized()) {
-            (Ok(own), Ok(other)) => own == other && self.has_imports_of(stored),
+            (Ok(own), Ok(other)) => own == other && self.has_matching_imports(stored),
             _ => self.is_equivalent(stored),
         }
     }
@@ -50,14 +50,19 @@ impl Protobuf {
         self.comparable.get_or_init(|| compute().unwrap_or_else(|_| self.text.clone()))
     }
 
-    /// A request without references finds a schema that has them (`ParsedSchema.canLookup`). Any other must have the
-    /// same ones, or a new version of an imported file could never be registered.
-    fn has_imports_of(&self, stored: &Self) -> bool {
+    /// Whether the imported files let this request find `stored`. A request without references can find a schema that
+    /// has them (`ParsedSchema.canLookup`).
+    fn has_matching_imports(&self, stored: &Self) -> bool {
+        if !self.has_references {
+            // A reference can replace a built-in file with other types, and readers would decode with those.
+            return !stored.has_references || stored.violations_reading(self).is_empty();
+        }
+        // With any difference allowed, a new version of an imported file could never be registered.
         let imports = |schema: &Self| -> BTreeMap<_, _> {
             let files = schema.file.parent_pool().files().filter(|file| *file != schema.file);
             files.map(|file| (file.name().to_owned(), file.encode_to_vec())).collect()
         };
-        !self.has_references || imports(self) == imports(stored)
+        imports(self) == imports(stored)
     }
 }
 

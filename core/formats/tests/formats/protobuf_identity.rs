@@ -151,3 +151,15 @@ fn another_version_of_an_import_is_another_schema() {
         assert!(!finds(&first, &with(&[])));
     }
 }
+
+#[test]
+fn a_built_in_import_does_not_stand_for_a_reference_with_other_types() {
+    let text = "syntax = 'proto3'; import 'google/type/date.proto'; message M { google.type.Date day = 1; }";
+    let request = parse(Protobuf, text);
+    for (fields, expected) in [("int32 year = 1; int32 month = 2; int32 day = 3;", true), ("string iso = 1;", false)] {
+        let date = format!("syntax = 'proto3'; package google.type; message Date {{ {fields} }}");
+        let stored = parse_with(Protobuf, text, &[("google/type/date.proto", &date)]).unwrap();
+        assert_eq!(request.is_equivalent(&stored), expected, "{fields}");
+        assert_eq!(request.is_equivalent_normalized(&stored), expected, "{fields}");
+    }
+}
