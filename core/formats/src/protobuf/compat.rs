@@ -107,10 +107,11 @@ impl Comparison {
             if is_required(&read) && !written.as_ref().is_some_and(is_required) {
                 self.report(&read, "REQUIRED_FIELD_ADDED", "is required when read, but may not be written".to_owned());
             }
+            self.note_renumbering(&read, writer);
             let Some(written) = written else { continue };
             match self.type_change(&read, &written) {
                 Some(rule) => self.report(&read, rule, change(&read, &written)),
-                None => self.note_risk(&read, &written),
+                None => self.note_risks(&read, &written),
             }
         }
         for written in writer.fields().filter(|field| is_required(field) && reader.get_field(field.number()).is_none())
@@ -180,20 +181,44 @@ impl Comparison {
         self.violations.push(Violation { field: path(field), rule, problem });
     }
 
-    fn note_risk(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) {
-        let Some(notes) = self.risks.as_mut().filter(|notes| notes.len() < MAX_VIOLATIONS) else { return };
-        let parts = |field: &FieldDescriptor| match field.kind() {
-            Kind::Message(entry) if field.is_map() => vec![entry.map_entry_key_field(), entry.map_entry_value_field()],
-            _ => vec![field.clone()],
-        };
-        if read.is_map() != written.is_map() {
+    fn has_capacity_for_risks(&self) -> bool {
+        self.risks.as_ref().is_some_and(|risks| risks.len() < MAX_VIOLATIONS)
+    }
+
+    /// Notes the risks of a compatible change between two fields with the same number.
+    fn note_risks(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) {
+        if !self.has_capacity_for_risks() {
             return;
         }
-        for (read_part, written_part) in parts(read).iter().zip(&parts(written)) {
-            if let Some(consequence) = risks::consequence(read_part, written_part, &mut self.budget) {
-                let change = change(read, written);
-                notes.push(format!("The field {} (number {}) {change}: {consequence}.", path(read), read.number()));
+        let parts = |field: &FieldDescriptor| match field.kind() {
+            Kind::Message(entry) if read.is_map() && written.is_map() => {
+                vec![entry.map_entry_key_field(), entry.map_entry_value_field()]
             }
+            _ => vec![field.clone()],
+        };
+        let mut consequences = Vec::new();
+        for (read_part, written_part) in parts(read).iter().zip(&parts(written)) {
+            consequences.extend(risks::consequence(read_part, written_part, &mut self.budget));
+        }
+        consequences.extend(risks::changed_default(read, written));
+        for consequence in consequences {
+            self.warn(read, &change(read, written), &consequence);
+        }
+    }
+
+    /// Notes a field that the writer has under another number. To the rules, that is a removal and an addition.
+    fn note_renumbering(&mut self, read: &FieldDescriptor, writer: &MessageDescriptor) {
+        if let Some(namesake) = writer.get_field_by_name(read.name()).filter(|it| it.number() != read.number()) {
+            let change = format!("is written with the number {}", namesake.number());
+            self.warn(read, &change, "the reader does not find its value");
+        }
+    }
+
+    fn warn(&mut self, read: &FieldDescriptor, change: &str, consequence: &str) {
+        if self.has_capacity_for_risks()
+            && let Some(risks) = &mut self.risks
+        {
+            risks.push(format!("The field {} (number {}) {change}: {consequence}.", path(read), read.number()));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Changes of a field that Confluent's `FieldSchemaDiff` accepts, although they can break a reader.
 
-use prost_reflect::{FieldDescriptor, Kind};
+use prost_reflect::{Cardinality, EnumDescriptor, FieldDescriptor, Kind, Value};
 
 use crate::limits::Budget;
 
@@ -8,15 +8,15 @@ use crate::limits::Budget;
 pub(super) fn consequence(read: &FieldDescriptor, written: &FieldDescriptor, budget: &mut Budget) -> Option<String> {
     let text = match (read.kind(), written.kind()) {
         (Kind::String, Kind::Bytes) => "the reader fails on bytes that are not UTF-8",
-        (Kind::Message(_), _) if written.is_list() && !read.is_list() => "the reader merges the values into one",
-        _ if written.is_list() && !read.is_list() => "the reader keeps only the last value",
+        _ if read.is_map() && written.is_list() => "the reader keeps one value for each key",
+        (Kind::Message(_), _) if is_repeated(written) && !is_repeated(read) => "the reader merges the values into one",
+        _ if is_repeated(written) && !is_repeated(read) => "the reader keeps only the last value",
         (Kind::Message(reader), Kind::Message(writer)) if reader.full_name() != writer.full_name() => {
             "the fields match, but may have another meaning in the other package"
         }
         (Kind::Enum(reader), Kind::Enum(writer)) => {
             budget.spend(writer.values().len()).ok()?;
-            let unknown = writer.values().find(|value| reader.get_value(value.number()).is_none())?;
-            return Some(format!("the reader does not know the value {}", unknown.name()));
+            return misread_value(&reader, &writer);
         }
         (Kind::Enum(_), _) => "the reader does not know a number that is not in its enum",
         (reader, writer) => {
@@ -28,6 +28,48 @@ pub(super) fn consequence(read: &FieldDescriptor, written: &FieldDescriptor, bud
         }
     };
     Some(text.to_owned())
+}
+
+/// Returns what happens to a field that is not set, if the two sides give it different values.
+pub(super) fn changed_default(read: &FieldDescriptor, written: &FieldDescriptor) -> Option<String> {
+    let may_be_unset = written.cardinality() == Cardinality::Optional && !is_repeated(read);
+    (may_be_unset && default_bytes(read) != default_bytes(written))
+        .then(|| "the reader has another default for a field that is not set".to_owned())
+}
+
+/// Describes the first of the writer's values that the reader lacks, or takes for another one.
+fn misread_value(reader: &EnumDescriptor, writer: &EnumDescriptor) -> Option<String> {
+    writer.values().find_map(|written| {
+        let name = written.name();
+        let Some(read) = reader.get_value(written.number()) else {
+            return Some(format!("the reader does not know the value {name}"));
+        };
+        // A value that is only renamed keeps its meaning.
+        let has_moved = reader.get_value_by_name(name).is_some_and(|it| it.number() != written.number());
+        has_moved.then(|| format!("the value {name} is read as {}", read.name()))
+    })
+}
+
+/// Returns a field's default in a form that is the same for all compatible types. A message has none.
+fn default_bytes(field: &FieldDescriptor) -> Vec<u8> {
+    let number: i128 = match Value::default_value_for_field(field) {
+        Value::Bool(value) => value.into(),
+        Value::I32(value) | Value::EnumNumber(value) => value.into(),
+        Value::I64(value) => value.into(),
+        Value::U32(value) => value.into(),
+        Value::U64(value) => value.into(),
+        Value::F32(value) => value.to_bits().into(),
+        Value::F64(value) => value.to_bits().into(),
+        Value::String(text) => return text.into_bytes(),
+        Value::Bytes(bytes) => return bytes.to_vec(),
+        Value::Message(_) | Value::List(_) | Value::Map(_) => return Vec::new(),
+    };
+    number.to_be_bytes().to_vec()
+}
+
+/// Unlike `is_list`, this includes maps.
+fn is_repeated(field: &FieldDescriptor) -> bool {
+    field.cardinality() == Cardinality::Repeated
 }
 
 /// Returns the lowest and the highest value of an integer type.

@@ -158,6 +158,57 @@ fn compatible_changes_that_can_break_a_reader_are_risks() {
     }
 }
 
+/// Returns the risks of a compatible change to the body of a proto2 message.
+fn risks(written: &str, read: &str) -> Vec<String> {
+    let [writer, reader] = [written, read].map(|body| parse(Protobuf, &format!("message M {{ {body} }}")));
+    assert_eq!(rules(&reader, &writer), "");
+    reader.risks(&writer)
+}
+
+#[test]
+fn a_name_that_moves_to_another_number_is_a_risk() {
+    let expected = "The field M.a (number 2) is written with the number 1: the reader does not find its value.";
+    assert_eq!(risks("optional int32 a = 1;", "optional int32 a = 2;"), [expected]);
+    assert_eq!(
+        risks("optional bool a = 1; optional bool b = 2;", "optional bool b = 1; optional bool a = 2;").len(),
+        2
+    );
+    let with = |values| format!("optional E e = 1; enum E {{ NONE = 0; {values} }}");
+    let swapped = risks(&with("PAID = 1; SENT = 2;"), &with("SENT = 1; PAID = 2;"));
+    assert!(matches!(&swapped[..], [risk] if risk.ends_with("the value PAID is read as SENT.")), "{swapped:?}");
+    assert_eq!(risks(&with("PAID = 1;"), &with("SETTLED = 1;")), [""; 0]);
+    let aliased = with("option allow_alias = true; PAID = 1; SETTLED = 1;");
+    assert_eq!(risks(&aliased, &aliased), [""; 0]);
+}
+
+#[test]
+fn another_default_is_a_risk() {
+    for (written, read, expected) in [
+        ("optional int32 a = 1;", "optional int32 a = 1 [default = 5];", 1),
+        ("optional string a = 1 [default = 'x'];", "optional string a = 1 [default = 'y'];", 1),
+        ("optional E a = 1; enum E { A = 1; B = 2; }", "optional E a = 1; enum E { B = 2; A = 1; }", 1),
+        ("optional int32 a = 1 [default = 5];", "optional int64 a = 1 [default = 5];", 0),
+        ("optional string a = 1 [default = 'x'];", "optional bytes a = 1 [default = 'x'];", 0),
+        ("optional float a = 1 [default = nan];", "optional float a = 1 [default = nan];", 0),
+        ("required int32 a = 1;", "optional int32 a = 1 [default = 5];", 0),
+    ] {
+        let risks = risks(written, read);
+        assert_eq!(risks.len(), expected, "{written} read as {read}: {risks:?}");
+        assert!(risks.iter().all(|risk| risk.contains("another default")), "{risks:?}");
+    }
+}
+
+#[test]
+fn a_map_and_a_message_like_its_entry_can_lose_values() {
+    let map = "map<string, int32> a = 1;";
+    let entry = |label| {
+        format!("{label} AEntry a = 1; message AEntry {{ optional string key = 1; optional int32 value = 2; }}")
+    };
+    assert!(risks(&entry("repeated"), map).concat().contains("one value for each key"));
+    assert!(risks(map, &entry("optional")).concat().contains("merges the values"));
+    assert_eq!(risks(map, &entry("repeated")), [""; 0]);
+}
+
 #[test]
 fn the_imports_that_are_not_built_in_are_listed() {
     let text = "\u{feff}import 'z/fare.proto'; // import 'no.proto';
