@@ -1,7 +1,9 @@
 //! Generated pairs of JSON Schemas: a compatible reader without risks accepts every value that the writer accepts.
+//! A reader with risks rejects a value only because several branches of a `oneOf` match it.
 
 use fastrand::Rng;
 use lab_formats::Format::Json;
+use lab_formats::Schema;
 use serde_json::{Map, Value, json};
 
 use crate::parse_with;
@@ -83,35 +85,73 @@ fn mutate(target: &mut Value, random: &mut Rng) {
     }
 }
 
-#[test]
-fn compatible_readers_accept_every_written_value() {
-    let (mut random, mut checked) = (Rng::with_seed(1), 0);
+fn parse(schema: &Value) -> Option<Schema> {
+    let mut schema = schema.as_object()?.clone();
+    schema.insert("$schema".into(), "https://json-schema.org/draft/2020-12/schema".into());
+    parse_with(Json, &Value::from(schema).to_string(), &[]).ok()
+}
+
+/// Replaces each `oneOf` with an `anyOf`, so that its branches may overlap.
+fn allow_overlap(schema: &mut Value) {
+    match schema {
+        Value::Array(items) => items.iter_mut().for_each(allow_overlap),
+        Value::Object(members) => {
+            members.values_mut().for_each(allow_overlap);
+            let Some(branches) = members.remove("oneOf") else { return };
+            // The schema may have an `anyOf` already.
+            if let Value::Array(parts) = members.entry("allOf").or_insert(json!([])) {
+                parts.push(json!({"anyOf": branches}));
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Compares generated pairs. Returns the number of values that were read without risks, and the number with risks.
+fn check_pairs(generate: fn(&mut Rng) -> Value) -> [usize; 2] {
+    let mut random = Rng::with_seed(1);
+    let mut checked = [0, 0];
     let values: Vec<_> = (0..500).map(|_| value(&mut random, 0).to_string()).collect();
-    let parse = |schema: &Value| {
-        let mut schema = schema.as_object()?.clone();
-        schema.insert("$schema".into(), "https://json-schema.org/draft/2020-12/schema".into());
-        parse_with(Json, &Value::from(schema).to_string(), &[]).ok()
-    };
     for _ in 0..if std::env::var_os("LAB_FULL").is_some() { 10_000 } else { 300 } {
-        let first = schema(&mut random, 0);
+        let first = generate(&mut random);
         let mut second = first.clone();
         (0..random.u8(1..4)).for_each(|_| mutate(&mut second, &mut random));
-        let (Some(first), Some(second)) = (parse(&first), parse(&second)) else { continue };
-        assert_eq!(first.violations_reading(&first), []);
-        for (reader, writer) in [(&first, &second), (&second, &first)] {
-            if reader.text() == writer.text()
-                || !reader.violations_reading(writer).is_empty()
-                || !reader.risks(writer).is_empty()
-            {
+        for (read, written) in [(&first, &second), (&second, &first)] {
+            let (Some(mut reader), Some(writer)) = (parse(read), parse(written)) else { continue };
+            assert_eq!(reader.violations_reading(&reader), []);
+            if read == written || !reader.violations_reading(&writer).is_empty() {
                 continue;
+            }
+            let has_risks = !reader.risks(&writer).is_empty();
+            if has_risks {
+                let has = |keyword| reader.text().contains(&format!("\"{keyword}\""));
+                // Under these keywords, a subschema that accepts more can make the whole schema accept less.
+                if has("not") || has("if") {
+                    continue;
+                }
+                let mut relaxed = read.clone();
+                allow_overlap(&mut relaxed);
+                reader = parse(&relaxed).unwrap();
             }
             for value in (0..100).map(|_| &values[random.usize(..values.len())]) {
                 if writer.encode(1, value, None).is_ok() {
                     assert_eq!(reader.encode(1, value, None).err(), None, "{value} of {writer:?} read as {reader:?}");
-                    checked += 1;
+                    checked[usize::from(has_risks)] += 1;
                 }
             }
         }
     }
-    assert!(checked > 5000, "{checked}");
+    checked
+}
+
+#[test]
+fn compatible_readers_accept_every_written_value() {
+    let [without_risks, _] = check_pairs(|random| schema(random, 0));
+    assert!(without_risks > 5000, "{without_risks}");
+}
+
+#[test]
+fn an_accepted_change_to_one_of_loses_values_only_by_overlap() {
+    let [_, with_risks] = check_pairs(|random| json!({"oneOf": [schema(random, 1), schema(random, 1)]}));
+    assert!(with_risks > 500, "{with_risks}");
 }
