@@ -64,7 +64,7 @@ impl JsonSchema {
         compare::violations(&self.graph, &writer.graph, rules)
     }
 
-    /// Describes what stands between an accepted change and a proof.
+    /// Lists the reasons why an accepted change cannot be proved safe. A rejected change has none.
     pub(crate) fn risks(&self, writer: &Self, policy: CompatibilityPolicy) -> Vec<String> {
         let gaps = compare::violations(&self.graph, &writer.graph, Rules::Proof);
         if gaps.is_empty() || !self.violations_reading(writer, policy).is_empty() {

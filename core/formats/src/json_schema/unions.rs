@@ -80,7 +80,7 @@ impl Comparison<'_> {
             let problem = "may be written with a value that matches several branches of \"oneOf\" when read, which \
                            fails validation";
             findings = Findings::one("ONE_OF_MAY_OVERLAP", problem.to_owned());
-            // Only the risks need further reasons.
+            // These rules only decide whether there is a proof, so one finding is enough.
             if self.rules == Rules::ProofWithDefaults {
                 return findings;
             }
@@ -140,7 +140,8 @@ impl Comparison<'_> {
     }
 }
 
-/// Lists every position below `count`. Most branches keep their position, so starting there avoids quadratic work.
+/// Lists every position below `count`, from `first` on and then from 0. Most branches keep their position, so trying
+/// that one first avoids quadratic work.
 fn starting_at(first: usize, count: usize) -> impl Iterator<Item = usize> {
     (0..count).map(move |offset| (first + offset) % count)
 }

@@ -195,7 +195,7 @@ fn resolve_known(
     if resolve(pool, &file, None).is_ok() {
         return Ok(Omitted { imports, options: Undeclared::default() });
     }
-    // The file may declare options itself, so its names are resolved before the options are sorted out.
+    // The file may declare options itself, so it is first resolved without options to find those declarations.
     let mut outline = file.clone();
     options::strip(&mut outline);
     let mut first_pass = pool.clone();

@@ -19,7 +19,8 @@ struct Visible<'a> {
     files: BTreeSet<String>,
 }
 
-/// Takes the scope of a declaration, the name of its message of options, and its options.
+/// A callback for one declaration. Its arguments are the scope in which names are resolved, the type of the options
+/// (such as `google.protobuf.FieldOptions`), and the options.
 type Visitor<'a> = dyn FnMut(&str, &str, &mut Vec<UninterpretedOption>) + 'a;
 
 /// Visits the options of any declaration. Their messages are different types with the same field.
