@@ -6,6 +6,7 @@
 #![forbid(unsafe_code)]
 
 mod avro;
+mod bare;
 mod decimal;
 mod error;
 mod json;

@@ -19,11 +19,15 @@ struct Decoder<'a> {
 
 impl Avro {
     pub(crate) fn decode(&self, payload: &[u8]) -> Result<String, Error> {
+        let Some(schema) = self.raw_bytes() else { return self.decode_datum(payload) };
         let mut decoder = Decoder { types: &self.types, rest: payload, out: Output::for_payload(payload) };
-        if let Some(schema) = self.raw_bytes() {
-            decoder.bytes(schema, payload)?;
-            return Ok(decoder.out.text);
-        }
+        decoder.bytes(schema, payload)?;
+        Ok(decoder.out.text)
+    }
+
+    /// Decodes Avro's binary encoding, without the serializers' special case for `bytes`.
+    pub(crate) fn decode_datum(&self, payload: &[u8]) -> Result<String, Error> {
+        let mut decoder = Decoder { types: &self.types, rest: payload, out: Output::for_payload(payload) };
         decoder.value(self.types.root())?;
         if !decoder.rest.is_empty() {
             let (used, all) = (payload.len() - decoder.rest.len(), payload.len());

@@ -29,6 +29,11 @@ impl Avro {
             out.extend_from_slice(&bytes(Logical::of(schema), value)?);
             return Ok(());
         }
+        self.encode_datum(value, budget, out)
+    }
+
+    /// Writes Avro's binary encoding, without the serializers' special case for `bytes`.
+    pub(crate) fn encode_datum(&self, value: &Json, budget: &mut Budget, out: &mut Vec<u8>) -> Result<(), Error> {
         Ok(Encoder { types: &self.types, budget, out, depth: 0, is_default: false }.value(self.types.root(), value)?)
     }
 }

@@ -31,6 +31,11 @@ impl Protobuf {
         decode_message(self.read_layout(&mut indexes)?, message)
     }
 
+    /// Decodes a message that has no indexes.
+    pub(crate) fn decode_named(&self, name: Option<&str>, message: &[u8]) -> Result<Decoded, Error> {
+        decode_message(self.message_named(name)?, message)
+    }
+
     fn read_layout(&self, bytes: &mut &[u8]) -> Result<MessageDescriptor, Error> {
         let path = read_message_indexes(bytes);
         let path = path.ok_or_else(|| Error::new("the schema ID is not followed by valid message indexes"))?;

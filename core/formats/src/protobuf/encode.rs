@@ -26,7 +26,26 @@ impl Protobuf {
         Ok(write_message(&layout, value, out)?)
     }
 
-    fn message_named(&self, name: Option<&str>) -> Result<MessageDescriptor, Error> {
+    /// Writes a message without its indexes.
+    pub(crate) fn encode_named(&self, value: &Json, name: Option<&str>, out: &mut Vec<u8>) -> Result<(), Error> {
+        Ok(write_message(&self.message_named(name)?, value, out)?)
+    }
+
+    pub(crate) fn message_names(&self) -> Vec<String> {
+        let mut messages = self.messages();
+        messages.sort_by_key(|message| message.parent_message().is_some());
+        messages.iter().map(|message| message.full_name().to_owned()).collect()
+    }
+
+    pub(crate) fn check_message(&self, name: Option<&str>) -> Result<(), Error> {
+        if name.is_none() && self.message_at(&[1]).is_some() {
+            let names = list(self.message_names().iter().map(String::as_str));
+            return Err(Error::new(format!("the schema has several messages; choose one of {names}")));
+        }
+        self.message_named(name).map(drop)
+    }
+
+    pub(super) fn message_named(&self, name: Option<&str>) -> Result<MessageDescriptor, Error> {
         let first = self.message_at(&[0]).ok_or_else(|| Error::new("the schema declares no message"))?;
         let Some(name) = name.map(|name| name.trim_start_matches('.')) else { return Ok(first) };
         let (all, suffix) = (self.messages(), format!(".{name}"));
