@@ -11,6 +11,7 @@ mod tests;
 use lab_runtime::{metrics::LagStatus, view::Tasks};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::diagnosis::{counted, number};
 pub use self::{
     evidence::Evidence,
     history::History,

@@ -5,12 +5,16 @@
 mod api;
 pub mod cluster;
 pub mod command;
+pub mod dead_letter;
 pub mod filter;
+pub mod formats;
 pub mod groups;
 pub mod produce;
 pub mod read_only;
 pub mod records;
+pub mod resend;
 pub mod schemas;
+pub mod time;
 pub mod topics;
 
 pub use lab_schema::json;

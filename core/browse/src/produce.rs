@@ -7,6 +7,7 @@ use crate::{
     Command, Connection,
     api::call,
     command::{is_hidden, quote},
+    formats::DataFormat,
 };
 
 /// The longest text that a command takes as an argument. Linux allows 128 KiB.
@@ -43,6 +44,11 @@ pub enum Payload {
         /// The Protobuf message type, or `None` for the schema's first.
         message: Option<String>,
     },
+    /// Text to encode in a format that needs no registry.
+    Formatted {
+        format: DataFormat,
+        text: String,
+    },
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,12 +83,32 @@ pub struct ProducePreview {
     pub key: Result<usize, String>,
     /// The value's size in bytes, or the reason why it cannot be encoded.
     pub value: Result<usize, String>,
+    /// A sentence for each check of a schema that was skipped.
+    pub notes: Vec<String>,
+}
+
+/// Searches the newest records for a key, for a moment. Clients partition keys in different ways (librdkafka by CRC32),
+/// and a key's order and its tombstones work only within one partition.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FindKey {
+    pub topic: String,
+    pub key: Payload,
+}
+call!(FindKey, "records/find-key", reads, KeySearch);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeySearch {
+    /// The partition and offset of the newest record with the key.
+    pub found: Option<(i32, i64)>,
+    /// Whether the topic has records that were not searched.
+    pub is_partial: bool,
 }
 
 impl Payload {
     fn text(&self) -> Option<&str> {
         match self {
-            Self::Text(text) | Self::Schema { json: text, .. } => Some(text),
+            Self::Text(text) | Self::Schema { json: text, .. } | Self::Formatted { text, .. } => Some(text),
             Self::Null | Self::Hex(_) => None,
         }
     }
@@ -112,6 +138,9 @@ impl Produce {
                 command =
                     command.option(&format!("--{part}-schema-id"), id).options(&format!("--{part}-message"), message);
                 registry = connection.schema_registry_url.as_ref();
+            }
+            if let Payload::Formatted { format, .. } = payload {
+                command = command.format(part, format);
             }
         }
         command = command.options("--schema-registry-url", registry);

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Connection, api::call, command::quote};
+use crate::{Command, Connection, api::call, command::quote, dead_letter::DeadLetter, formats::Formats};
 
 /// The maximum number of records in one page.
 pub const MAX_RECORDS: usize = 500;
@@ -13,6 +13,21 @@ pub const MAX_CONTENT_BYTES: usize = 16 << 20;
 
 /// A position between records: for each partition, the offset of the record after it.
 pub type Cursor = Vec<(i32, i64)>;
+
+/// Formats partitions with their offsets: `0:120,1:95`.
+pub fn cursor_text(cursor: &[(i32, i64)]) -> String {
+    cursor.iter().map(|(partition, offset)| format!("{partition}:{offset}")).collect::<Vec<_>>().join(",")
+}
+
+/// Parses the output of [`cursor_text`].
+pub fn parse_cursor(text: &str) -> Option<Cursor> {
+    let position = |text: &str| {
+        let (partition, offset) = text.trim().split_once(':')?;
+        Some((partition.parse().ok()?, offset.parse().ok()?))
+            .filter(|(partition, offset)| *partition >= 0 && *offset >= 0)
+    };
+    text.split_terminator(',').map(position).collect()
+}
 
 /// Reads one page of records, merging the partitions by timestamp.
 ///
@@ -30,6 +45,10 @@ pub struct ReadRecords {
     /// The number of records to return, at most [`MAX_RECORDS`]. 0 means 50.
     pub limit: usize,
     pub schemas: Schemas,
+    pub formats: Formats,
+    /// Whether to read only the last committed record of each key in each partition, as compaction would leave it. The
+    /// filter is applied afterwards.
+    pub latest_per_key: bool,
 }
 call!(ReadRecords, "records/read", reads, Page);
 
@@ -94,25 +113,26 @@ impl ReadRecords {
     /// Returns the command that prints the same records, oldest first.
     pub fn command(&self, connection: &Connection) -> String {
         let count = (!matches!(self.seek, Seek::Since(_))).then(|| self.limit() as u64);
-        let command = consume(&self.topic, self.partition, &self.seek, &self.filter, count);
+        let command = self.consume(count);
         command.flag("--exit", count.is_some()).flag("--json", true).decoding_line(connection, self.schemas)
     }
-}
 
-fn consume(topic: &str, partition: Option<i32>, seek: &Seek, filter: &str, count: Option<u64>) -> Command {
-    let list = |cursor: &Cursor| cursor.iter().map(|(p, offset)| format!("{p}:{offset}")).collect::<Vec<_>>().join(",");
-    let command = Command::new("consume").operand(topic).options("--partition", partition);
-    let command = match seek {
-        Seek::Newest | Seek::Oldest => command,
-        Seek::Offset(offset) => command.option("--from", offset),
-        Seek::Time(time) => command.option("--from", format!("@{time}")),
-        Seek::Before(cursor) => command.option("--until-offsets", list(cursor)),
-        Seek::After(cursor) | Seek::Since(cursor) => command.option("--from-offsets", list(cursor)),
-    };
-    command
-        .options("--filter", Some(filter.trim()).filter(|filter| !filter.is_empty()))
-        .options(if seek.is_backward() { "--last" } else { "--count" }, count)
-        .flag("--transactions", true)
+    fn consume(&self, count: Option<u64>) -> Command {
+        let command = Command::new("consume").operand(&self.topic).options("--partition", self.partition);
+        let command = match &self.seek {
+            Seek::Newest | Seek::Oldest => command,
+            Seek::Offset(offset) => command.option("--from", offset),
+            Seek::Time(time) => command.option("--from", format!("@{time}")),
+            Seek::Before(cursor) => command.option("--until-offsets", cursor_text(cursor)),
+            Seek::After(cursor) | Seek::Since(cursor) => command.option("--from-offsets", cursor_text(cursor)),
+        };
+        command
+            .options("--filter", Some(self.filter.trim()).filter(|filter| !filter.is_empty()))
+            .options(if self.seek.is_backward() { "--last" } else { "--count" }, count)
+            .flag(if self.latest_per_key { "--latest-per-key" } else { "--transactions" }, true)
+            .formats(&self.formats)
+            .flag("--decode", crate::topics::INTERNAL_FORMATS.contains(&self.topic.as_str()))
+    }
 }
 
 impl Command {
@@ -132,6 +152,9 @@ pub struct Page {
     pub scanned: u64,
     /// The number of offsets that are left in the direction of the scan.
     pub remaining: u64,
+    /// For [`ReadRecords::latest_per_key`], the numbers of offsets whose keys have been read and are left to read. The
+    /// page is empty until all have been read, and the caller repeats its request.
+    pub indexing: Option<(u64, u64)>,
     /// The position before the examined records, for [`Seek::Before`].
     pub earlier: Cursor,
     /// The position after the examined records, for [`Seek::After`] and [`Seek::Since`].
@@ -147,6 +170,7 @@ impl Page {
     /// Returns the seek that continues the scan which `seek` began, or `None` at its end.
     pub fn next(&self, seek: &Seek) -> Option<Seek> {
         match seek {
+            _ if self.indexing.is_some() => Some(seek.clone()),
             Seek::Since(_) => Some(Seek::Since(self.later.clone())),
             _ if self.remaining == 0 => None,
             _ if seek.is_backward() => Some(Seek::Before(self.earlier.clone())),
@@ -175,6 +199,8 @@ pub struct Record {
     pub producer_id: Option<i64>,
     /// The batch's `compression.type`.
     pub compression: String,
+    /// The failure that the headers describe. Only [`GetRecord`] returns its stack trace.
+    pub dead_letter: Option<DeadLetter>,
 }
 
 /// The kind of a log entry, and the outcome of its transaction (KIP-98).
@@ -239,7 +265,7 @@ pub struct Content {
     /// The size in the log, in bytes.
     pub size: usize,
     pub format: Format,
-    /// The text as it is stored, the JSON that a schema decodes it to, or hexadecimal digits for [`Format::Bytes`].
+    /// The text as it is stored, the text that it decodes to, or hexadecimal digits for [`Format::Bytes`].
     pub text: String,
     /// Whether `text` is only the beginning.
     pub is_truncated: bool,
@@ -249,7 +275,9 @@ pub struct Content {
     pub fields: Vec<(String, String)>,
     /// The schema that the bytes name, if the registry has it.
     pub schema: Option<SchemaRef>,
-    /// The reason why the bytes could not be decoded with a schema.
+    /// The format other than the registry's in which `text` was decoded, such as `Long`.
+    pub decoded_as: Option<String>,
+    /// The reason why the bytes could not be decoded.
     pub problem: Option<String>,
 }
 
@@ -282,17 +310,19 @@ pub struct GetRecord {
     pub topic: String,
     pub partition: i32,
     pub offset: i64,
-    /// The number of bytes to return of the key and of the value, at most [`MAX_CONTENT_BYTES`]. 0 means 64 KiB.
+    /// The number of bytes to return of the key, of the value and of the headers together, at most
+    /// [`MAX_CONTENT_BYTES`]. 0 means 64 KiB.
     pub max_bytes: usize,
     pub schemas: Schemas,
+    pub formats: Formats,
 }
 call!(GetRecord, "records/get", reads, FoundRecord);
 
 impl GetRecord {
     pub fn command(&self, connection: &Connection) -> String {
-        let Self { topic, partition, offset, .. } = self;
-        let (partition, seek) = (Some(*partition), Seek::Offset(*offset));
-        ReadRecords { topic: topic.clone(), partition, seek, filter: String::new(), limit: 1, schemas: self.schemas }
+        let Self { topic, partition, offset, schemas, formats, .. } = self.clone();
+        let seek = Seek::Offset(offset);
+        ReadRecords { topic, partition: Some(partition), seek, limit: 1, schemas, formats, ..ReadRecords::default() }
             .command(connection)
     }
 }
@@ -323,6 +353,9 @@ pub struct Export {
     pub limit: Option<u64>,
     pub format: ExportFormat,
     pub schemas: Schemas,
+    pub formats: Formats,
+    /// See [`ReadRecords::latest_per_key`].
+    pub latest_per_key: bool,
 }
 call!(Export, "records/export", reads, Download);
 
@@ -338,6 +371,12 @@ pub enum ExportFormat {
 }
 
 impl Export {
+    /// Returns the request that reads the first page of the same records.
+    pub fn reading(&self) -> ReadRecords {
+        let Self { topic, partition, seek, filter, schemas, formats, latest_per_key, .. } = self.clone();
+        ReadRecords { topic, partition, seek, filter, limit: 0, schemas, formats, latest_per_key }
+    }
+
     pub fn file_name(&self) -> String {
         let extension = match self.format {
             ExportFormat::Json => "jsonl",
@@ -353,7 +392,7 @@ impl Export {
             ExportFormat::Csv => "--csv",
             ExportFormat::Raw => "--raw",
         };
-        let command = consume(&self.topic, self.partition, &self.seek, &self.filter, self.limit);
+        let command = self.reading().consume(self.limit);
         let line = command.flag("--exit", true).flag(flag, true).decoding_line(connection, self.schemas);
         format!("{line} > {}", quote(&self.file_name()))
     }

@@ -1,8 +1,9 @@
-//! The calls that list the subjects of a Schema Registry, and show and compare their versions.
+//! The calls that list the subjects of a Schema Registry, and show, compare, register and delete their versions.
 
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
-use crate::api::call;
+use crate::{Connection, Done, api::call, command::quote};
 
 /// The maximum number of names in a [`SubjectNames`].
 pub const MAX_NAMES: usize = 100;
@@ -110,6 +111,8 @@ pub struct VersionText {
     pub skip: usize,
     /// The number of lines, including those that are not in this response.
     pub total: usize,
+    /// A sentence for each declaration that was accepted without a check.
+    pub notes: Vec<String>,
     /// The reason why a schema could not be parsed, in which case its text is shown as it is stored.
     pub problem: Option<String>,
     pub command: String,
@@ -130,6 +133,8 @@ pub struct Reading {
     pub writer: i32,
     /// The first reason why the reader fails.
     pub violation: Option<String>,
+    /// The ways in which the reader can fail although the registry's rules accept the change.
+    pub risks: Vec<String>,
 }
 
 /// A line with its numbers in the base and in the requested version. An added line lacks the first, and a removed line
@@ -139,4 +144,104 @@ pub struct Line {
     pub old: Option<usize>,
     pub new: Option<usize>,
     pub text: String,
+}
+
+/// Returns a version in the form in which it can be edited and registered as the next one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CopyVersion {
+    pub subject: String,
+    pub version: i32,
+}
+call!(CopyVersion, "schemas/copy", reads, RegisterSchema);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct RegisterSchema {
+    pub subject: String,
+    /// The registry's `schemaType`: `AVRO`, `PROTOBUF` or `JSON`.
+    pub schema_type: String,
+    pub text: String,
+    pub references: Vec<Reference>,
+}
+call!(RegisterSchema, "schemas/register", writes, Version);
+
+impl RegisterSchema {
+    pub fn command(&self, connection: &Connection) -> String {
+        let mut body = json!({ "schemaType": self.schema_type, "schema": self.text });
+        if !self.references.is_empty() {
+            body["references"] = json!(self.references);
+        }
+        let options = "-H 'Content-Type: application/vnd.schemaregistry.v1+json' --data-binary @-";
+        let curl = curl(connection, &format!("{}/versions", subject_path(&self.subject)));
+        format!("printf '%s' {} | {curl} {options}", quote(&body.to_string()))
+    }
+}
+
+/// Asks the registry what registering a schema would do. Fails with the reason if the schema is not valid.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckSchema(pub RegisterSchema);
+call!(CheckSchema, "schemas/check", reads, SchemaCheck);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SchemaCheck {
+    pub verdict: Verdict,
+    /// The risks of an accepted change, and the declarations that were not checked.
+    pub warnings: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// The subject has no version yet.
+    #[default]
+    First,
+    /// The subject already has the schema, as this version.
+    Known(i32),
+    /// The subject's compatibility level, which is given, accepts the schema.
+    Compatible(String),
+    /// The registry rejects the schema, for these reasons.
+    Incompatible(Vec<String>),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteSchema {
+    pub subject: String,
+    /// The version, or `None` for the whole subject.
+    pub version: Option<i32>,
+    /// Whether to follow the soft delete, after which records can still be decoded, with a permanent one.
+    pub is_permanent: bool,
+}
+call!(DeleteSchema, "schemas/delete", writes, Done);
+
+impl DeleteSchema {
+    /// Returns the paths of the DELETE requests, in their order.
+    pub fn paths(&self) -> Vec<String> {
+        let version = self.version.map(|version| format!("/versions/{version}")).unwrap_or_default();
+        let soft = subject_path(&self.subject) + &version;
+        let permanent = self.is_permanent.then(|| format!("{soft}?permanent=true"));
+        [soft].into_iter().chain(permanent).collect()
+    }
+
+    pub fn command(&self, connection: &Connection) -> String {
+        let commands = self.paths().into_iter().map(|path| curl(connection, &path) + " --fail-with-body -X DELETE");
+        commands.collect::<Vec<_>>().join(" && ")
+    }
+}
+
+/// Returns the command that requests `path` from the registry.
+pub fn curl(connection: &Connection, path: &str) -> String {
+    format!("curl -sS {}", quote(&format!("{}{path}", connection.schema_registry_url.as_deref().unwrap_or_default())))
+}
+
+/// Returns a subject's path in the REST API.
+pub fn subject_path(subject: &str) -> String {
+    // A client would resolve the segments `.` and `..` (RFC 3986, section 5.2.4).
+    let plain: &[u8] = if matches!(subject, "." | "..") { b"" } else { b"-._~" };
+    let escape = |byte: u8| match byte.is_ascii_alphanumeric() || plain.contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    format!("/subjects/{}", subject.bytes().map(escape).collect::<String>())
 }

@@ -6,6 +6,8 @@ use crate::{Command, Connection, Done, api::call, records::SchemaRef};
 
 /// The maximum number of topics in one response.
 pub const MAX_TOPICS: usize = 200;
+/// The internal topics whose records are decoded.
+pub const INTERNAL_FORMATS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -161,5 +163,21 @@ call!(DeleteTopic, "topics/delete", writes, Done);
 impl DeleteTopic {
     pub fn command(&self, connection: &Connection) -> String {
         Command::new("topics delete").operand(&self.topic).line(connection)
+    }
+}
+
+/// Deletes every record up to the high watermarks. The topic, its settings and its offsets remain.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct EmptyTopic {
+    pub topic: String,
+    /// The partition, or `None` for all.
+    pub partition: Option<i32>,
+}
+call!(EmptyTopic, "topics/empty", writes, Done);
+
+impl EmptyTopic {
+    pub fn command(&self, connection: &Connection) -> String {
+        Command::new("topics empty").operand(&self.topic).options("--partition", self.partition).line(connection)
     }
 }

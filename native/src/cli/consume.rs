@@ -11,8 +11,9 @@ use std::{
 
 use clap::{ArgGroup, Args, ValueEnum};
 use lab_browse::{
-    Filter,
-    records::{Cursor, Schemas, State},
+    Filter, FilterError,
+    records::{Cursor, Schemas, State, parse_cursor},
+    time,
 };
 use lab_client::{
     client::{ConsumerConfig, FetchedRecord, GroupProtocol},
@@ -24,7 +25,9 @@ use lab_runtime::command::OffsetReset;
 
 use self::output::Output;
 use super::{
-    Bootstrap, print,
+    Bootstrap,
+    formats::FormatArgs,
+    print,
     program::{self, Limits},
     schemas::{self, RegistryArgs},
 };
@@ -36,7 +39,7 @@ use crate::{
     client::{
         admin::{Client, Connections, Target, endpoints, kafka_error},
         clients,
-        records::{Decoder, Record, States},
+        records::{Codec, Decoder, Record, States, user_clock},
     },
 };
 
@@ -57,9 +60,14 @@ pub(super) struct ConsumeArgs {
     /// Read only this partition. May be repeated
     #[arg(long)]
     partition: Vec<i32>,
-    /// Where to start: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
-    #[arg(long, default_value = "earliest", value_parser = offset)]
+    /// Where to start: earliest, latest, an offset, an age such as -15m, a time such as 10:38 or 2026-01-31T10:38 (in
+    /// UTC, unless it ends in `local` or +02:00), or @ and Unix milliseconds
+    #[arg(long, default_value = "earliest", value_parser = offset, allow_hyphen_values = true)]
     from: OffsetReset,
+    /// Stop before the first record at or after this time, which is written as for --from
+    #[arg(long, value_name = "TIME", value_parser = time, allow_hyphen_values = true)]
+    #[arg(conflicts_with_all = ["group", "until_offsets"])]
+    until: Option<i64>,
     /// Exit after N records
     #[arg(long, value_name = "N")]
     count: Option<u64>,
@@ -67,7 +75,7 @@ pub(super) struct ConsumeArgs {
     #[arg(long)]
     exit: bool,
     /// Print only the records that match: plain text, or a condition such as 'value.total_cents >= 1000'
-    #[arg(long, value_parser = Filter::parse)]
+    #[arg(long, value_parser = filter)]
     filter: Option<Filter>,
     /// Start with the last N matching records of all partitions together
     #[arg(long, value_name = "N", conflicts_with_all = ["group", "count"])]
@@ -81,6 +89,10 @@ pub(super) struct ConsumeArgs {
     /// Also print transaction markers, and label the records of transactions as committed, aborted or open
     #[arg(long, conflicts_with = "group")]
     transactions: bool,
+    /// Print only the last committed record of each key in each partition, as compaction would leave it, and exit.
+    /// --filter is applied afterwards
+    #[arg(long, conflicts_with_all = ["group", "transactions", "isolation_level"])]
+    latest_per_key: bool,
     /// The consumer's isolation.level [default: read_uncommitted]
     #[arg(long, value_name = "LEVEL")]
     isolation_level: Option<IsolationLevel>,
@@ -88,16 +100,18 @@ pub(super) struct ConsumeArgs {
     bootstrap: Bootstrap,
     #[command(flatten)]
     registry: RegistryArgs,
-    /// Print Avro, Protobuf and JSON Schema as JSON, also into a pipe or a file [default: at a terminal, and with
-    /// --schemas or --schema-registry-url]
+    #[command(flatten)]
+    formats: FormatArgs,
+    /// Print Avro, Protobuf, JSON Schema and Kafka's internal topics as JSON, also into a pipe or a file [default: at a
+    /// terminal, and with a format, --schemas or --schema-registry-url]
     #[arg(long, conflicts_with = "no_decode")]
     decode: bool,
     /// Decode with these schemas: topic (those of the topic's subjects), shared (also those of subjects that name no
     /// topic) or any [default: topic, or shared with --schema-registry-url]
     #[arg(long, value_name = "WHICH", value_parser = which_schemas, conflicts_with = "no_decode")]
     schemas: Option<Schemas>,
-    /// Use no Schema Registry, neither at a terminal nor for --filter
-    #[arg(long)]
+    /// Decode nothing, neither at a terminal nor for --filter
+    #[arg(long, conflicts_with_all = ["key_format", "value_format"])]
     no_decode: bool,
     /// Print each record as a JSON object, which `produce --input json` reads back
     #[arg(long)]
@@ -130,38 +144,43 @@ impl ConsumeArgs {
     }
 
     fn requests_decoding(&self) -> bool {
-        self.decode || self.schemas.is_some() || self.registry.is_given()
+        self.decode || self.schemas.is_some() || self.registry.is_given() || self.formats.is_given()
     }
 
     /// Returns the decoder for the output and for the filter, which tests decoded fields whatever is printed.
     fn decoder(&self) -> Outcome<Decoder> {
+        let codecs = self.formats.codecs()?;
         let is_needed = self.decodes() || (self.filter.is_some() && !self.no_decode);
-        let registry = if is_needed { self.registry.client(&self.bootstrap)? } else { None };
-        if is_needed && registry.is_none() && (self.decode || self.schemas.is_some()) {
+        if !is_needed {
+            return Ok(Decoder::default());
+        }
+        let registry = if codecs.iter().all(Codec::is_fixed) { None } else { self.registry.client(&self.bootstrap)? };
+        let has_registry = registry.is_some();
+        let decoder = Decoder::new(registry, &self.topic, self.schemas.unwrap_or(self.registry.default_schemas()));
+        let can_decode = has_registry || decoder.is_internal() || self.formats.is_given();
+        if !can_decode && (self.decode || self.schemas.is_some()) {
             return Err(schemas::missing(if self.decode { "--decode" } else { "--schemas" }));
         }
-        let default = if self.registry.is_given() { Schemas::Shared } else { Schemas::Topic };
-        Ok(Decoder::new(registry, &self.topic, self.schemas.unwrap_or(default)))
+        decoder.with_codecs(codecs)
     }
 
     /// Whether the command needs the browser's scan rather than a consumer.
     fn scans(&self) -> bool {
-        let has_range = self.last.is_some() || self.from_offsets.is_some() || self.until_offsets.is_some();
+        let has_end = self.until.is_some() || self.until_offsets.is_some() || self.latest_per_key;
+        let has_range = self.last.is_some() || self.from_offsets.is_some() || has_end;
         has_range || self.transactions || self.csv || (self.filter.is_some() && self.group.is_none())
     }
 }
 
-fn cursor(text: &str) -> Result<Cursor, String> {
-    let position = |text: &str| {
-        let (partition, offset) = text.trim().split_once(':')?;
-        Some((partition.parse().ok()?, offset.parse().ok()?))
-            .filter(|(partition, offset)| *partition >= 0 && *offset >= 0)
-    };
-    let positions: Option<Cursor> = text.split_terminator(',').map(position).collect();
-    positions.ok_or_else(|| "expected partitions with their offsets, such as 0:120,1:95".into())
+pub(super) fn cursor(text: &str) -> Result<Cursor, String> {
+    parse_cursor(text).ok_or_else(|| "expected partitions with their offsets, such as 0:120,1:95".into())
 }
 
-fn which_schemas(text: &str) -> Result<Schemas, String> {
+pub(super) fn filter(text: &str) -> Result<Filter, FilterError> {
+    Filter::parse(text, &user_clock())
+}
+
+pub(super) fn which_schemas(text: &str) -> Result<Schemas, String> {
     Schemas::ALL.into_iter().find(|it| it.name() == text).ok_or_else(|| "expected topic, shared or any".into())
 }
 
@@ -170,16 +189,21 @@ fn group_protocol(text: &str) -> Result<GroupProtocol, String> {
 }
 
 pub(super) fn offset(text: &str) -> Result<OffsetReset, String> {
-    let number = |text: &str| text.parse::<i64>().ok().filter(|n| *n >= 0);
-    match text {
-        "earliest" => Ok(OffsetReset::Earliest),
-        "latest" => Ok(OffsetReset::Latest),
-        text => match text.strip_prefix('@') {
-            Some(time) => number(time).map(OffsetReset::Timestamp),
-            None => number(text).map(OffsetReset::Offset),
-        }
-        .ok_or_else(|| "expected earliest, latest, an offset, or @ followed by Unix milliseconds".into()),
+    match (text, text.parse::<i64>()) {
+        ("earliest", _) => Ok(OffsetReset::Earliest),
+        ("latest", _) => Ok(OffsetReset::Latest),
+        (_, Ok(offset @ 0..)) => Ok(OffsetReset::Offset(offset)),
+        _ => time(text)
+            .map(OffsetReset::Timestamp)
+            .map_err(|_| format!("expected earliest, latest, an offset, @ and Unix milliseconds, {}", time::FORMS)),
     }
+}
+
+/// Parses a time. A bare number is rejected, because elsewhere it is an offset.
+fn time(text: &str) -> Result<i64, String> {
+    let time =
+        user_clock().parse(text.strip_prefix('@').unwrap_or(text)).filter(|_| text.trim().parse::<i64>().is_err());
+    time.ok_or_else(|| format!("expected @ and Unix milliseconds, {}", time::FORMS))
 }
 
 /// Checks that `topic` and each of its listed `partitions` exist on the cluster at `bootstrap`. Fails immediately if

@@ -24,7 +24,7 @@ const GROUPS: [Group; 6] = [
     },
     Group {
         heading: "Work with data",
-        commands: "topics produce consume groups configs attach tool log perf",
+        commands: "topics produce consume resend groups configs attach tool log perf",
         example: "kafka-lab consume orders --group billing --exit",
     },
     Group {

@@ -11,6 +11,7 @@ mod dev;
 mod dev_security;
 mod faults;
 mod format;
+mod formats;
 mod fuzz;
 mod groups;
 mod help;
@@ -28,6 +29,7 @@ mod program;
 mod quorum;
 mod replay;
 mod request_faults;
+mod resend;
 mod schema_registry;
 mod schemas;
 mod scram;
@@ -147,7 +149,7 @@ enum Command {
     /// Fail, delay or drop requests to the running cluster
     #[command(subcommand)]
     Fault(request_faults::FaultCommand),
-    /// List, create, describe or delete topics
+    /// List, create, describe, empty or delete topics
     #[command(subcommand)]
     Topics(topics::TopicsCommand),
     /// Run one of Kafka's tools with its usual flags, as in `kafka-lab tool kafka-topics --list`
@@ -156,6 +158,8 @@ enum Command {
     Produce(produce::ProduceArgs),
     /// Consume records and print them to standard output
     Consume(consume::ConsumeArgs),
+    /// Send dead letters back to their original topic, or records to another topic
+    Resend(resend::ResendArgs),
     /// Show or change topic and broker configurations
     #[command(subcommand)]
     Configs(configs::ConfigsCommand),
@@ -304,6 +308,7 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Tool(args) => tool::run(&args),
         Command::Produce(args) => produce::run(&args).map_err(Failure::escaped),
         Command::Consume(args) => consume::run(&args).map_err(Failure::escaped),
+        Command::Resend(args) => resend::run(&args).map_err(Failure::escaped),
         Command::Configs(command) => configs::run(command).map_err(Failure::escaped),
         Command::Quorum(command) => quorum::run(command).map_err(Failure::escaped),
         Command::Log(command) => log_dump::run(command).map_err(Failure::escaped),

@@ -93,8 +93,8 @@ pub(super) struct ProduceArgs {
 pub(super) struct ConsumeArgs {
     #[command(flatten)]
     load: Load,
-    /// Where to start: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
-    #[arg(long, default_value = "earliest", value_parser = consume::offset)]
+    /// Where to start: earliest, latest, an offset, or a time as for `consume --from`
+    #[arg(long, default_value = "earliest", value_parser = consume::offset, allow_hyphen_values = true)]
     from: OffsetReset,
 }
 

@@ -5,8 +5,14 @@ mod files;
 use std::{cell::LazyCell, path::PathBuf, sync::Arc};
 
 use clap::Args;
+use lab_browse::{formats::DataFormat, records::Schemas};
 
-use super::{Bootstrap, print, selection::is_selected_by_environment};
+use super::{
+    Bootstrap,
+    formats::{FormatArgs, codec},
+    print,
+    selection::is_selected_by_environment,
+};
 use crate::{
     base::failure::{Failure, Outcome, While},
     client::records::Encoder,
@@ -38,6 +44,11 @@ pub(super) fn variable(name: &str) -> Option<String> {
 impl RegistryArgs {
     pub(super) fn is_given(&self) -> bool {
         self.schema_registry_url.is_some()
+    }
+
+    /// Returns the schemas that may decode a record unless `--schemas` says otherwise.
+    pub(super) fn default_schemas(&self) -> Schemas {
+        if self.is_given() { Schemas::Shared } else { Schemas::Topic }
     }
 
     /// Returns a client of the registry that belongs to the selected cluster, and prints an address that came from the
@@ -108,9 +119,6 @@ pub(super) struct SchemaArgs {
     /// Encode values with the schema that has this ID
     #[arg(long, value_name = "ID", conflicts_with_all = ["value_subject", "value_schema"])]
     value_schema_id: Option<i32>,
-    /// The Protobuf message type of the values [default: the schema's first]
-    #[arg(long, value_name = "NAME")]
-    value_message: Option<String>,
     /// Like --value-subject, for keys
     #[arg(long, value_name = "SUBJECT")]
     key_subject: Option<String>,
@@ -120,9 +128,8 @@ pub(super) struct SchemaArgs {
     /// Like --value-schema-id, for keys
     #[arg(long, value_name = "ID", conflicts_with_all = ["key_subject", "key_schema"])]
     key_schema_id: Option<i32>,
-    /// Like --value-message, for keys
-    #[arg(long, value_name = "NAME")]
-    key_message: Option<String>,
+    #[command(flatten)]
+    formats: FormatArgs,
 }
 
 impl SchemaArgs {
@@ -137,11 +144,21 @@ impl SchemaArgs {
                        subject: &Option<String>,
                        file: &Option<PathBuf>,
                        id: Option<i32>,
+                       format: &Option<DataFormat>,
                        message: &Option<String>| {
-            if subject.is_none() && file.is_none() && id.is_none() {
-                let unused =
-                    Failure::usage(format!("--{part}-message needs a schema, such as that of --{part}-subject"));
-                return if message.is_some() { Err(unused) } else { Ok(None) };
+            match (format.as_ref().unwrap_or(&DataFormat::Auto), subject.is_some() || file.is_some() || id.is_some()) {
+                (DataFormat::Auto, false) if message.is_some() => {
+                    return Err(Failure::usage(format!(
+                        "--{part}-message needs a schema, such as that of --{part}-subject"
+                    )));
+                }
+                (DataFormat::Auto, false) => return Ok(None),
+                (DataFormat::Auto | DataFormat::Registry, _) => {}
+                (_, false) => return codec(part, format, message).map(|codec| Some(Encoder::Chosen(codec))),
+                (other, true) => {
+                    return Err(Failure::usage(format!("--{part}-format {} uses no registered schema", other.name()))
+                        .next("Pass either the format or the schema."));
+                }
             }
             let registry = (*registry).clone()?.ok_or_else(|| missing(&format!("the schema of the {part}s")))?;
             let subject = subject.clone().unwrap_or_else(|| format!("{topic}-{part}"));
@@ -156,11 +173,19 @@ impl SchemaArgs {
                     print::note(&note);
                 }
             }
-            Ok(Some(Encoder { id, schema, message: message.clone() }))
+            Ok(Some(Encoder::Registered { id, schema, message: message.clone() }))
         };
+        let FormatArgs { key_format, key_message, value_format, value_message } = &self.formats;
         Ok([
-            encoder("key", &self.key_subject, &self.key_schema, self.key_schema_id, &self.key_message)?,
-            encoder("value", &self.value_subject, &self.value_schema, self.value_schema_id, &self.value_message)?,
+            encoder("key", &self.key_subject, &self.key_schema, self.key_schema_id, key_format, key_message)?,
+            encoder(
+                "value",
+                &self.value_subject,
+                &self.value_schema,
+                self.value_schema_id,
+                value_format,
+                value_message,
+            )?,
         ])
     }
 }

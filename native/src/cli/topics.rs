@@ -1,4 +1,4 @@
-//! `topics list|create|describe|alter|delete`.
+//! `topics list|create|describe|alter|empty|delete`.
 
 use clap::Subcommand;
 use lab_client::tool::admin::{delete_topic, describe_topics};
@@ -9,7 +9,7 @@ use crate::{
     base::failure::Outcome,
     client::{
         admin::{self, Connections, Target, kafka_error},
-        records::offsets,
+        records::{empty, offsets},
     },
 };
 
@@ -71,6 +71,19 @@ pub(super) enum TopicsCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Delete all records of a topic. Its settings remain, and its offsets continue
+    Empty {
+        /// Topic name
+        topic: String,
+        /// Empty only this partition
+        #[arg(long)]
+        partition: Option<i32>,
+        #[command(flatten)]
+        bootstrap: Bootstrap,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
     /// Delete a topic with all its records
     Delete {
         /// Topic name
@@ -104,6 +117,19 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
                 print::json(&json!({ "altered": topic, "partitions": partitions }));
             } else {
                 print::line(&format!("topic {topic} now has {partitions} partitions"));
+            }
+            Ok(())
+        }
+        TopicsCommand::Empty { topic, partition, bootstrap, json } => {
+            let starts = empty(&mut Connections::new(bootstrap.target()?), &topic, partition)?;
+            if json {
+                let starts =
+                    starts.iter().map(|(partition, start)| json!({ "partition": partition, "start_offset": start }));
+                print::json(&json!({ "emptied": topic, "partitions": Vec::from_iter(starts) }));
+            } else {
+                for (partition, start) in starts {
+                    print::line(&format!("{topic}-{partition} now starts at offset {start}"));
+                }
             }
             Ok(())
         }

@@ -207,6 +207,8 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     });
     if let Some((.., access)) = &http {
         println!("{}", access.announcement());
+        // The live view holds the state of every partition, whereas the browser reads only what it shows.
+        super::print::note(&format!("for a cluster with many topics, start at {}", access.url_of("topics")));
     }
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = runtime.block_on(async {

@@ -8,7 +8,7 @@ use std::{
 };
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use lab_formats::{Format, Schema};
+use lab_formats::{CompatibilityPolicy, Format, Schema};
 use lab_protocol::security::Secret;
 use lab_schema::Level;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -230,12 +230,48 @@ impl Client {
 
     /// Returns the compatibility level of `subject`, or else the global one.
     pub(crate) fn compatibility(&self, subject: &str) -> Result<Level, ClientError> {
-        let level = |config: Value| Level::deserialize(&config["compatibilityLevel"]).ok();
-        match self.get(&format!("/config/{}", escape(subject))).map(level) {
+        self.setting(subject, "compatibilityLevel")
+    }
+
+    /// Returns the compatibility policy of `subject`, or else the global one.
+    pub(crate) fn policy(&self, subject: &str) -> Result<CompatibilityPolicy, ClientError> {
+        self.setting(subject, "compatibilityPolicy")
+    }
+
+    fn setting<T: DeserializeOwned + Default>(&self, subject: &str, name: &str) -> Result<T, ClientError> {
+        let setting = |config: Value| T::deserialize(&config[name]).ok();
+        match self.get(&format!("/config/{}", escape(subject))).map(setting) {
             Ok(Some(own)) => Ok(own),
             Err(error) if !error.is_not_found() => Err(error),
-            _ => Ok(level(self.get("/config")?).unwrap_or_default()),
+            _ => Ok(setting(self.get("/config")?).unwrap_or_default()),
         }
+    }
+
+    /// Returns the registry's reasons if it would reject this schema as the next version of `subject`.
+    pub(crate) fn test(
+        &self,
+        subject: &str,
+        format: Format,
+        text: &str,
+        references: &[Reference],
+    ) -> Result<Result<(), Vec<String>>, ClientError> {
+        #[derive(Deserialize)]
+        struct Tested {
+            is_compatible: bool,
+            #[serde(default, deserialize_with = "or_default")]
+            messages: Vec<String>,
+        }
+        let path = format!("/compatibility/subjects/{}/versions?verbose=true", escape(subject));
+        let tested: Tested = self.request(Method::POST, &path, Some(schema_request(format, text, references)))?;
+        Ok(if tested.is_compatible { Ok(()) } else { Err(tested.messages) })
+    }
+
+    /// Deletes the subject or version at `path`.
+    pub(crate) fn delete(&self, path: &str) -> Result<(), ClientError> {
+        let result = self.request::<Value>(Method::DELETE, path, None);
+        // A permanent delete makes records unreadable, which the cache must not hide.
+        *self.cache() = Cache::default();
+        result.map(drop)
     }
 
     /// Registers a schema, and returns its ID.
@@ -361,14 +397,29 @@ impl Client {
     }
 
     fn build(&self, id: i32, version: &Version) -> Result<Schema, ClientError> {
+        let references = self.resolve(&version.references)?;
+        Schema::parse(version.format, &version.schema, &references)
+            .map_err(|error| ClientError::invalid(format!("schema {id} is not valid: {error}")))
+    }
+
+    /// Parses a schema that is not registered, with the registered ones that it refers to.
+    pub(crate) fn parse_text(
+        &self,
+        format: Format,
+        text: &str,
+        references: &[Reference],
+    ) -> Result<Schema, ClientError> {
+        Schema::parse(format, text, &self.resolve(references)?)
+            .map_err(|error| ClientError::invalid(format!("the schema is not valid: {error}")))
+    }
+
+    fn resolve(&self, references: &[Reference]) -> Result<Vec<lab_formats::Reference>, ClientError> {
         let find = |it: &Reference| {
             // A soft-deleted schema must stay readable, and so must those that it refers to.
             let path = format!("/subjects/{}/versions/{}?deleted=true", escape(&it.subject), it.version);
             self.get(&path).map(|found: Version| (found.schema, found.references))
         };
-        let references = resolve(&version.references, find, ClientError::invalid)?;
-        Schema::parse(version.format, &version.schema, &references)
-            .map_err(|error| ClientError::invalid(format!("schema {id} is not valid: {error}")))
+        resolve(references, find, ClientError::invalid)
     }
 
     fn request<T: DeserializeOwned>(&self, method: Method, path: &str, body: Option<Value>) -> Result<T, ClientError> {

@@ -1,19 +1,35 @@
-//! Finds the files that a schema file imports.
+//! Reads a schema file together with the files that it imports.
 
 use std::{
     fs,
     path::{Path, PathBuf},
 };
 
+use lab_browse::formats::SchemaFile;
 use lab_common::sorted::SortedSet;
 use lab_formats::{
-    Format, MAX_REFERENCES, MAX_SCHEMA_BYTES, defined_avro_types, needed_avro_types, needed_json_refs, protobuf_imports,
+    Format, MAX_REFERENCES, MAX_SCHEMA_BYTES, Schema, defined_avro_types, format_of_json, needed_avro_types,
+    needed_json_refs, protobuf_imports,
 };
 
 use crate::base::failure::{Failure, Outcome, While};
 
 /// The most files of a directory that are searched for Avro types.
 const MAX_AVRO_FILES: usize = 1000;
+
+/// The place where files are found.
+#[derive(Clone, Copy)]
+pub(crate) enum Source<'a> {
+    Disk,
+    /// The files that a user has chosen in the page, which has only their names. No path leads to the server's disk.
+    Given(&'a [SchemaFile]),
+}
+
+/// Parses the schema in `file`.
+pub(crate) fn load(source: Source<'_>, file: &Path) -> Outcome<Schema> {
+    let search = Search::run(source, file)?;
+    search.parse().map_err(|failure| search.with_missing(failure))
+}
 
 /// A file that another one imports.
 pub(crate) struct Import {
@@ -26,8 +42,13 @@ pub(crate) struct Import {
 }
 
 /// The search for the direct and indirect imports of one file.
-pub(crate) struct Search {
+pub(crate) struct Search<'a> {
+    source: Source<'a>,
+    file: &'a Path,
     pub(crate) format: Format,
+    pub(crate) text: String,
+    /// The names of the direct imports.
+    pub(crate) needs: Vec<String>,
     /// The directory of that file.
     root: PathBuf,
     /// The files that were found, each after those that it needs.
@@ -35,20 +56,57 @@ pub(crate) struct Search {
     /// The files whose imports are being added.
     importers: Vec<PathBuf>,
     /// The names that no file provides. The registry decides whether the schema can do without them.
-    pub(crate) missing: SortedSet<String>,
+    missing: SortedSet<String>,
     /// The Avro files in `root` with the types that they define, once a type is needed.
     avro_files: Option<Vec<(PathBuf, Vec<String>)>>,
 }
 
-impl Search {
-    pub(crate) fn new(format: Format, file: &Path) -> Self {
-        let root = directory_of(file).to_owned();
-        Self { format, root, imports: Vec::new(), importers: Vec::new(), missing: SortedSet::new(), avro_files: None }
+impl<'a> Search<'a> {
+    pub(crate) fn run(source: Source<'a>, file: &'a Path) -> Outcome<Self> {
+        let Some(format) = format_of_extension(file) else {
+            return Err(Failure::usage(format!(
+                "{}: expected .avsc or .avro (Avro), .proto, or .json",
+                file.display()
+            )));
+        };
+        let text = source.read(file)?;
+        let mut search = Self {
+            source,
+            file,
+            format: if format == Format::Json { format_of_json(&text).unwrap_or(format) } else { format },
+            text: text.clone(),
+            needs: Vec::new(),
+            root: directory_of(file).to_owned(),
+            imports: Vec::new(),
+            importers: Vec::new(),
+            missing: SortedSet::new(),
+            avro_files: None,
+        };
+        search.needs = search.add_imports(file, &text)?;
+        Ok(search)
+    }
+
+    pub(crate) fn parse(&self) -> Outcome<Schema> {
+        let texts =
+            self.imports.iter().map(|it| lab_formats::Reference { name: it.name.clone(), text: it.text.clone() });
+        Schema::parse(self.format, &self.text, &Vec::from_iter(texts))
+            .map_err(|error| Failure::usage(format!("{} is not valid: {error}", self.file.display())).escaped())
+    }
+
+    /// Adds to `failure` the first import that was not found, which is its likely cause.
+    pub(crate) fn with_missing(&self, failure: Failure) -> Failure {
+        match (self.missing.iter().next(), self.source) {
+            (Some(name), Source::Disk) => {
+                failure.next(format!("No file beside {} provides {name:?}.", self.file.display()))
+            }
+            (Some(name), Source::Given(_)) => failure.next(format!("Also choose the file that provides {name:?}.")),
+            (None, _) => failure,
+        }
     }
 
     /// Adds the files that `file` imports, and returns the names of the direct ones.
-    pub(crate) fn add_imports(&mut self, file: &Path, text: &str) -> Outcome<Vec<String>> {
-        if self.importers.iter().any(|importer| is_same_file(importer, file)) {
+    fn add_imports(&mut self, file: &Path, text: &str) -> Outcome<Vec<String>> {
+        if self.importers.iter().any(|importer| self.source.is_same_file(importer, file)) {
             return Err(Failure::new(format!("{} imports itself through another file", file.display())).escaped());
         }
         if self.imports.len() + self.importers.len() > MAX_REFERENCES {
@@ -79,11 +137,13 @@ impl Search {
     /// Adds the file that provides `name` unless it is known, and returns the name of its reference.
     fn add(&mut self, name: String, path: PathBuf) -> Outcome<String> {
         // An Avro file may provide several types, which a second reference would define again.
-        let is_known = |it: &&Import| (it.name == name || self.format == Format::Avro) && is_same_file(&it.path, &path);
+        let is_known = |it: &&Import| {
+            (it.name == name || self.format == Format::Avro) && self.source.is_same_file(&it.path, &path)
+        };
         if let Some(known) = self.imports.iter().find(is_known) {
             return Ok(known.name.clone());
         }
-        let text = read(&path)?;
+        let text = self.source.read(&path)?;
         let needs = self.add_imports(&path, &text)?;
         if let Some(other) = self.imports.iter().find(|it| it.name == name) {
             return Err(ambiguous(&name, &other.path, &path));
@@ -103,12 +163,12 @@ impl Search {
         };
         // The name may be a URL, or start at a directory above the file.
         paths.extend(Path::new(name).file_name().map(|last| beside.join(last)));
-        Ok(paths.into_iter().find(|path| path.is_file() && !is_same_file(path, importer)))
+        Ok(paths.into_iter().find(|path| self.source.is_file(path) && !self.source.is_same_file(path, importer)))
     }
 
     fn find_avro_type(&mut self, name: &str) -> Outcome<Option<PathBuf>> {
         if self.avro_files.is_none() {
-            self.avro_files = Some(avro_files(&self.root)?);
+            self.avro_files = Some(avro_files(self.source, &self.root)?);
         }
         let files = self.avro_files.iter().flatten();
         let mut defining = Vec::from_iter(files.filter(|(_, types)| types.iter().any(|it| it == name)));
@@ -124,20 +184,16 @@ impl Search {
 }
 
 /// Returns the files in `directory` that define Avro types, with the names of those types.
-fn avro_files(directory: &Path) -> Outcome<Vec<(PathBuf, Vec<String>)>> {
-    let entries = fs::read_dir(directory).doing(|| format!("cannot list {}", directory.display()))?;
-    let mut paths = Vec::from_iter(entries.flatten().map(|entry| entry.path()));
-    paths.retain(|path| {
-        matches!(format_of_extension(path), Some(Format::Avro | Format::Json))
-            && path.metadata().is_ok_and(|it| it.is_file() && it.len() <= MAX_SCHEMA_BYTES as u64)
-    });
+fn avro_files(source: Source<'_>, directory: &Path) -> Outcome<Vec<(PathBuf, Vec<String>)>> {
+    let mut paths = source.list(directory)?;
+    paths.retain(|path| matches!(format_of_extension(path), Some(Format::Avro | Format::Json)));
     paths.sort();
     if paths.len() > MAX_AVRO_FILES {
         tracing::warn!("only {MAX_AVRO_FILES} files of {} are searched for Avro types", directory.display());
         paths.truncate(MAX_AVRO_FILES);
     }
     // Data files have these extensions too.
-    let types = |path: &Path| defined_avro_types(&read(path).ok()?).ok().map(Vec::from_iter);
+    let types = |path: &Path| defined_avro_types(&source.read(path).ok()?).ok().map(Vec::from_iter);
     Ok(paths.into_iter().filter_map(|path| types(&path).map(|types| (path, types))).collect())
 }
 
@@ -151,17 +207,48 @@ pub(crate) fn format_of_extension(file: &Path) -> Option<Format> {
     }
 }
 
-pub(crate) fn read(file: &Path) -> Outcome<String> {
-    let text = fs::read_to_string(file).doing(|| format!("cannot read {}", file.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+impl<'a> Source<'a> {
+    fn read(self, file: &Path) -> Outcome<String> {
+        let text = match self {
+            Self::Disk => fs::read_to_string(file).doing(|| format!("cannot read {}", file.display()))?,
+            Self::Given(_) => self.given(file).ok_or_else(|| Failure::usage("no schema file is chosen"))?.text.clone(),
+        };
+        Ok(text.trim_start_matches('\u{feff}').to_owned())
+    }
+
+    /// Returns the files in `directory` that are small enough to be schemas.
+    fn list(self, directory: &Path) -> Outcome<Vec<PathBuf>> {
+        if let Self::Given(files) = self {
+            return Ok(files.iter().map(|file| PathBuf::from(&file.name)).collect());
+        }
+        let entries = fs::read_dir(directory).doing(|| format!("cannot list {}", directory.display()))?;
+        let is_small =
+            |path: &PathBuf| path.metadata().is_ok_and(|it| it.is_file() && it.len() <= MAX_SCHEMA_BYTES as u64);
+        Ok(entries.flatten().map(|entry| entry.path()).filter(is_small).collect())
+    }
+
+    fn is_file(self, path: &Path) -> bool {
+        match self {
+            Self::Disk => path.is_file(),
+            Self::Given(_) => self.given(path).is_some(),
+        }
+    }
+
+    fn is_same_file(self, first: &Path, second: &Path) -> bool {
+        match self {
+            Self::Disk => matches!((first.canonicalize(), second.canonicalize()), (Ok(a), Ok(b)) if a == b),
+            Self::Given(_) => first.file_name() == second.file_name(),
+        }
+    }
+
+    fn given(self, path: &Path) -> Option<&'a SchemaFile> {
+        let Self::Given(files) = self else { return None };
+        files.iter().find(|file| self.is_same_file(Path::new(&file.name), path))
+    }
 }
 
 fn directory_of(file: &Path) -> &Path {
     file.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
-fn is_same_file(first: &Path, second: &Path) -> bool {
-    matches!((first.canonicalize(), second.canonicalize()), (Ok(first), Ok(second)) if first == second)
 }
 
 fn ambiguous(name: &str, first: &Path, second: &Path) -> Failure {

@@ -3,8 +3,11 @@
 //! With `BROWSE_BOOTSTRAP` set, most of them attach to that cluster, such as Apache Kafka, instead of starting `dev`.
 
 mod access;
+mod formats;
 mod groups;
 mod records;
+mod resend;
+mod schemas;
 mod serializers;
 mod topics;
 
@@ -15,7 +18,7 @@ use std::{
     process::{Child, Command, Output, Stdio},
 };
 
-use lab_browse::{ApiError, Call, topics::CreateTopic};
+use lab_browse::{ApiError, Call, Connection, cluster::DescribeCluster, topics::CreateTopic};
 use lab_core::live::SessionInfo;
 
 use crate::{lab, page};
@@ -101,6 +104,11 @@ impl Browser {
     pub fn assert_rejects<C: Call>(&self, request: &C, status: u16, words: &str) {
         let error = self.try_call(request).err().expect("the call is rejected");
         assert!(error.0 == status && error.1.error.contains(words), "{error:?}");
+    }
+
+    /// Returns the options with which a command reaches the cluster.
+    pub fn connection(&self) -> Connection {
+        self.call(&DescribeCluster {}).connection
     }
 
     /// Creates a topic with a unique name, and waits until its partitions have leaders.

@@ -3,11 +3,15 @@
 mod meaning;
 mod parse;
 
-use std::{cmp::Ordering, fmt};
+use std::{cmp::Ordering, fmt, ops::Range};
 
 use memchr::{memchr2_iter, memmem};
 
-use crate::{json, records::State};
+use crate::{
+    json,
+    records::State,
+    time::{self, Clock},
+};
 
 /// Filters with their meanings, for help texts.
 pub const EXAMPLES: &[(&str, &str)] = &[
@@ -18,6 +22,7 @@ pub const EXAMPLES: &[(&str, &str)] = &[
     ("header.source == web or not header.source exists", "Headers"),
     ("value == null", "Tombstones"),
     ("state == aborted", "Records of aborted transactions"),
+    ("timestamp >= -2h and timestamp < -1h", "A period, given by ages or by times such as 2026-01-31T10:38"),
     ("size > 100000", "Large records"),
 ];
 
@@ -46,7 +51,12 @@ pub type HeaderTest<'a> = &'a dyn Fn(&[u8], Option<&[u8]>) -> bool;
 
 /// A parsed filter. The default matches every record.
 #[derive(Clone, Debug, Default)]
-pub struct Filter(Option<Condition>);
+pub struct Filter {
+    condition: Option<Condition>,
+    text: String,
+    /// The place of each time in `text`, with the instant that it meant when the filter was parsed.
+    times: Vec<(Range<usize>, i64)>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilterError {
@@ -64,17 +74,44 @@ impl fmt::Display for FilterError {
 impl std::error::Error for FilterError {}
 
 impl Filter {
-    pub fn parse(text: &str) -> Result<Self, FilterError> {
-        parse::filter(text).map(Self)
+    /// Parses a filter, whose times are read by `clock`.
+    pub fn parse(text: &str, clock: &Clock) -> Result<Self, FilterError> {
+        parse::filter(text, clock)
+    }
+
+    /// Returns the filter that selects the records with exactly this key.
+    pub fn for_key(key: &[u8]) -> Self {
+        let test = Test::Equals(Literal::Bytes(key.into()));
+        Self { condition: Some(Condition::Compare(Field::Key(Vec::new()), test)), ..Self::default() }
+    }
+
+    /// Returns a text that selects the same records at any time and in any time zone.
+    pub fn absolute_text(&self) -> String {
+        self.text_with_absolute(|_| true)
+    }
+
+    /// Like [`Self::absolute_text`], but an age such as `-15m` stays one, as a bookmark needs.
+    pub fn portable_text(&self) -> String {
+        self.text_with_absolute(|typed| !time::is_age(typed.trim_start_matches(['"', '\''])))
+    }
+
+    fn text_with_absolute(&self, is_replaced: fn(&str) -> bool) -> String {
+        let mut text = self.text.clone();
+        for (place, ms) in self.times.iter().rev() {
+            if is_replaced(&self.text[place.clone()]) {
+                text.replace_range(place.clone(), &time::absolute(*ms));
+            }
+        }
+        text.trim().into()
     }
 
     pub fn matches(&self, record: &dyn Fields) -> bool {
-        self.0.as_ref().is_none_or(|condition| condition.holds(record))
+        self.condition.as_ref().is_none_or(|condition| condition.holds(record))
     }
 
     /// Whether the filter tests `state`, which a consumer does not know.
     pub fn uses_state(&self) -> bool {
-        self.0.as_ref().is_some_and(Condition::uses_state)
+        self.condition.as_ref().is_some_and(Condition::uses_state)
     }
 }
 
@@ -124,6 +161,8 @@ enum Literal {
     Text(String),
     /// A word such as `0x00ff`, which equals that text and also those bytes.
     Hex(String, Vec<u8>),
+    /// Exactly these stored bytes, whatever they mean.
+    Bytes(Vec<u8>),
 }
 
 /// A number, which is exact if it is an integer: an `f64` cannot tell 64-bit IDs apart.
@@ -232,7 +271,8 @@ impl Test {
 
     /// Like [`Self::accepts`], for a whole key, value or header, which equals both its bytes and what they mean.
     fn accepts_stored(&self, field: Option<&[u8]>) -> bool {
-        let Some(stored) = field.filter(|_| !matches!(self, Self::Contains(_))) else { return self.accepts(field) };
+        let is_literal = matches!(self, Self::Contains(_) | Self::Equals(Literal::Bytes(_)));
+        let Some(stored) = field.filter(|_| !is_literal) else { return self.accepts(field) };
         self.compares(|literal| {
             match meaning::any(stored, |meant| literal.order_of(Some(meant)) == Some(Ordering::Equal)) {
                 true => Some(Ordering::Equal),
@@ -258,7 +298,7 @@ impl Literal {
         match (self, field) {
             (Self::Null, None) => Some(Ordering::Equal),
             (Self::Number(_), Some(field)) => self.order_of_number(Number::parse(field)?),
-            (Self::Hex(_, bytes), Some(field)) if field == bytes => Some(Ordering::Equal),
+            (Self::Hex(_, bytes) | Self::Bytes(bytes), Some(field)) if field == bytes => Some(Ordering::Equal),
             (Self::Text(text) | Self::Hex(text, _), Some(field)) => Some(field.cmp(text.as_bytes())),
             _ => None,
         }

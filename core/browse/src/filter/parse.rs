@@ -6,10 +6,16 @@
 //! condition = "not" condition | "(" any ")" | STRING | field ( "exists" | OPERATOR literal )
 //! ```
 
-use std::cmp::Ordering::{Equal, Greater, Less};
+use std::{
+    cmp::Ordering::{Equal, Greater, Less},
+    ops::Range,
+};
 
-use super::{Condition, Field, FilterError, Literal, Number, Step, Test, lower_case};
-use crate::records::State;
+use super::{Condition, Field, Filter, FilterError, Literal, Number, Step, Test, lower_case};
+use crate::{
+    records::State,
+    time::{self, Clock},
+};
 
 const MAX_BYTES: usize = 4096;
 const MAX_DEPTH: usize = 32;
@@ -19,8 +25,14 @@ const OPERATORS: [&str; 7] = ["==", "!=", "<=", ">=", "=", "<", ">"];
 
 type Parsed<T> = Result<T, FilterError>;
 
-pub(super) fn filter(text: &str) -> Parsed<Option<Condition>> {
-    let mut parser = Parser { text, rest: text.trim_start(), depth: 0 };
+pub(super) fn filter(text: &str, clock: &Clock) -> Parsed<Filter> {
+    let mut parser = Parser { text, rest: text.trim_start(), depth: 0, clock, times: Vec::new() };
+    let condition = whole(&mut parser)?;
+    Ok(Filter { condition, text: text.into(), times: parser.times })
+}
+
+fn whole(parser: &mut Parser<'_>) -> Parsed<Option<Condition>> {
+    let text = parser.text;
     if text.len() > MAX_BYTES {
         return parser.fail(format!("a filter may have at most {MAX_BYTES} bytes"));
     }
@@ -42,6 +54,8 @@ struct Parser<'a> {
     text: &'a str,
     rest: &'a str,
     depth: usize,
+    clock: &'a Clock,
+    times: Vec<(Range<usize>, i64)>,
 }
 
 impl<'a> Parser<'a> {
@@ -184,12 +198,21 @@ impl<'a> Parser<'a> {
             (text, true) => Literal::Text(text),
             (word, false) => bare_literal(word),
         };
+        let literal = match (field, literal) {
+            (Field::Timestamp, Literal::Text(text)) if let Some(ms) = self.clock.parse(&text) => {
+                let at = self.text.len() - start.rest.len();
+                let typed = start.rest[..start.rest.len() - self.rest.len()].trim_end();
+                self.times.push((at..at + typed.len(), ms));
+                Literal::Number(Number::Integer(ms.into()))
+            }
+            (_, literal) => literal,
+        };
         let states = State::ALL.map(State::name);
         match (field, &literal) {
             (Field::State, Literal::Text(name)) if states.contains(&name.as_str()) => {}
             (Field::State, _) => return start.fail(format!("expected one of {}", states.join(", "))),
             (_, Literal::Number(_)) => {}
-            (Field::Timestamp, _) => return start.fail("expected a time in Unix milliseconds"),
+            (Field::Timestamp, _) => return start.fail(format!("expected Unix milliseconds, {}", time::FORMS)),
             _ if is_number => return start.fail("expected a number"),
             _ => {}
         }

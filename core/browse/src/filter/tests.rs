@@ -39,8 +39,26 @@ impl Fields for Sample {
     }
 }
 
+fn parse(filter: &str) -> Result<Filter, FilterError> {
+    Filter::parse(filter, &Clock::utc(61_000))
+}
+
+#[test]
+fn a_timestamp_is_compared_with_a_time_or_an_age() {
+    for (filter, expected) in [("timestamp == -1m", true), ("timestamp > -1m", false), ("timestamp == 00:00:01", true)]
+    {
+        assert_eq!(matches(filter, &ORDER), expected, "{filter}");
+    }
+    let filter = parse(" (timestamp>=-1m)and timestamp < '1970-01-02 01:00+01:00' and key != 10:38").unwrap();
+    let rest = "and timestamp < 1970-01-02T00:00:00Z and key != 10:38";
+    assert_eq!(filter.absolute_text(), format!("(timestamp>=1970-01-01T00:00:01Z){rest}"));
+    assert_eq!(filter.portable_text(), format!("(timestamp>=-1m){rest}"));
+    assert!(matches(&filter.absolute_text(), &ORDER));
+    assert!(parse("timestamp > yesterday").unwrap_err().message.contains("-15m"));
+}
+
 fn matches(filter: &str, record: &Sample) -> bool {
-    Filter::parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}")).matches(record)
+    parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}")).matches(record)
 }
 
 #[test]
@@ -117,9 +135,8 @@ fn a_search_matches_what_the_bytes_mean() {
         (&big, "münchen", "PART == 7"),
     ];
     for part in ["key", "value", "header.h"] {
-        let matches = |filter: &str, bytes: &[u8]| {
-            Filter::parse(&filter.replace("PART", part)).unwrap().matches(&Stored(part, bytes))
-        };
+        let matches =
+            |filter: &str, bytes: &[u8]| parse(&filter.replace("PART", part)).unwrap().matches(&Stored(part, bytes));
         for (bytes, hits, miss) in cases {
             hits.split(';').for_each(|filter| assert!(matches(filter, bytes), "{part}: {filter}"));
             assert!(!matches(miss, bytes), "{part}: {miss}");
@@ -157,7 +174,7 @@ fn an_error_names_its_place_and_cause() {
         (&("(".repeat(2000) + "key == a"), 32, "nested"),
         (&"a".repeat(5000), 0, "4096 bytes"),
     ] {
-        let error = Filter::parse(filter).unwrap_err();
+        let error = parse(filter).unwrap_err();
         assert!(error.position == position && error.message.contains(cause), "{filter}: {error}");
     }
 }
@@ -166,9 +183,9 @@ fn an_error_names_its_place_and_cause() {
 fn examples_parse_and_their_prefixes_do_not_panic() {
     let key = format!("key == {}", literal("a\"\\\n'é"));
     for example in EXAMPLES.iter().map(|(example, _)| *example).chain([key.as_str()]) {
-        Filter::parse(example).unwrap();
+        parse(example).unwrap();
         for (end, _) in example.char_indices() {
-            _ = Filter::parse(&example[..end]).map(|filter| filter.matches(&ORDER));
+            _ = parse(&example[..end]).map(|filter| filter.matches(&ORDER));
         }
     }
 }

@@ -316,11 +316,32 @@ fn overview(history: &History) -> Finding {
         (_, Some(lag), Some(_)) if !group.is_active() && group.summary.kind != Kind::OffsetsOnly => {
             note(format!("{name} has no members"), format!("its lag is {lag}."), "leave-or-crash")
         }
-        (_, Some(lag), Some(_)) => {
-            Finding { level: Level::Good, ..note(format!("{name} is keeping up"), format!("its lag is {lag}."), "lag") }
-        }
+        (_, Some(lag), Some(_)) => Finding {
+            level: Level::Good,
+            advice: lag_without_records(history).unwrap_or_default(),
+            ..note(format!("{name} is keeping up"), format!("its lag is {lag}."), "lag")
+        },
         (_, Some(lag), None) => watching(history, Some(lag)),
     }
+}
+
+/// Explains the part of the lag that has been read and holds no record for the group, if there is one.
+fn lag_without_records(history: &History) -> Option<String> {
+    let is_empty = |partition: &&Partition| {
+        let evidence = history.track(partition).and_then(|track| track.evidence.as_ref());
+        evidence.zip(partition.log).is_some_and(|(found, log)| found.next.is_none() && found.until >= log.end)
+    };
+    let lag: i64 = history.group.partitions.iter().filter(is_empty).filter_map(|partition| partition.lag).sum();
+    let part = match history.group.summary.lag == Some(lag) {
+        true => "This lag".to_owned(),
+        false => format!("A lag of {}", number(lag)),
+    };
+    (lag > 0).then(|| {
+        format!(
+            "{part} consists only of transaction markers, aborted records or gaps. They take offsets, but a consumer \
+             that commits the offset after its last record does not pass them, so its lag need not reach 0."
+        )
+    })
 }
 
 /// Describes a group whose samples do not yet allow a verdict.
@@ -346,14 +367,14 @@ fn watching(history: &History, lag: Option<String>) -> Finding {
 }
 
 /// Formats a number with thousands separators.
-pub(super) fn number(value: i64) -> String {
+pub(crate) fn number(value: i64) -> String {
     match value {
         -999..=999 => value.to_string(),
         _ => format!("{},{:03}", number(value / 1000), (value % 1000).abs()),
     }
 }
 
-pub(super) fn counted(count: i64, noun: &str) -> String {
+pub(crate) fn counted(count: i64, noun: &str) -> String {
     format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
 }
 

@@ -152,7 +152,7 @@ impl Output {
         let decoded = (self.format != Some(ExportFormat::Raw)).then(|| record.value.decoded()).flatten();
         let why = match (record.problem, decoded) {
             (Some(why), _) => format!("is corrupt: {why}"),
-            (_, Some(Decoded { json: Err(why), .. })) => format!("is printed as it is stored: {why}"),
+            (_, Some(Decoded { text: Err(why), .. })) => format!("is printed as it is stored: {why}"),
             _ => return,
         };
         match self.warnings.fetch_add(1, Ordering::Relaxed) {

@@ -2,7 +2,8 @@
 
 use std::{io::ErrorKind, sync::atomic::AtomicUsize, thread};
 
-use lab_browse::Filter;
+use indicatif::{ProgressBar, ProgressStyle};
+use lab_browse::{Filter, records::Cursor};
 use lab_client::tool::Stream;
 use lab_runtime::command::OffsetReset;
 
@@ -13,7 +14,11 @@ use crate::{
     client::{
         admin::{Connections, Target},
         clients::block_on,
-        records::{Decoder, Query, Start, lines, stream},
+        records::{
+            Decoder, Query, Start, lines,
+            offsets::{self, Leaders, Which},
+            only_latest, stream,
+        },
     },
 };
 
@@ -31,16 +36,22 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder:
         (None, OffsetReset::Latest) => Start::End,
         (None, _) => Start::Offset(0),
     };
-    let query = Query {
+    let mut cluster = Connections::new(target).reporting(print::note);
+    let until = args.until.map(|time| offsets_at(&mut cluster, args, time)).transpose()?;
+    let mut query = Query {
         topic: args.topic.clone(),
         partitions: args.partition.clone(),
         from,
-        until: args.until_offsets.clone(),
+        until: until.or_else(|| args.until_offsets.clone()),
         filter: filter.clone(),
         is_backward: args.last.is_some(),
         skips_markers: !args.transactions,
         is_read_committed: args.is_read_committed(),
+        latest: None,
     };
+    if args.latest_per_key {
+        query = with_latest_keys(&mut cluster, query)?;
+    }
     // A reader such as `head` may leave while no record matches.
     let reader_left = thread::spawn(|| {
         block_on(async {
@@ -51,7 +62,6 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder:
     let output = Output::of(args);
     let (mut pending, mut written) = (output.format.map(lines::heading).unwrap_or_default().to_vec(), Ok(()));
     let write = |pending: &mut Vec<u8>| stdio::write(Stream::Stdout, &std::mem::take(pending), &AtomicUsize::new(0));
-    let mut cluster = Connections::new(target).reporting(print::note);
     let mut unprintable = None;
     let result = stream(&mut cluster, query, decoder, args.last.or(args.count), !args.exit, &mut |record| {
         output.hint_at_untested(decoder);
@@ -76,4 +86,29 @@ pub(super) fn run(args: &ConsumeArgs, target: &Target, filter: &Filter, decoder:
         Err(error) if error.kind() == ErrorKind::BrokenPipe => result,
         written => result.and(written.doing(|| "cannot write to standard output".into())),
     }
+}
+
+/// Returns the offset of each partition's first record at or after `time`, or else its end.
+fn offsets_at(cluster: &mut Connections, args: &ConsumeArgs, time: i64) -> Outcome<Cursor> {
+    let mut topic = offsets::topic(cluster, &args.topic)?;
+    topic.partitions.retain(|it| args.partition.is_empty() || args.partition.contains(&it.partition_index));
+    // The end is read first, so that a record which arrives meanwhile cannot be taken for one before the time.
+    let found = Leaders::of([&topic]).offsets(cluster, [Which::End, Which::Time(time)]);
+    let position = |(name, offsets): (lab_common::id::TopicPartition, Outcome<[i64; 2]>)| {
+        let [end, at_time] = offsets.doing(|| format!("cannot find the time in {name}"))?;
+        Ok((name.partition, if at_time < 0 { end } else { at_time }))
+    };
+    found.into_iter().map(position).collect()
+}
+
+fn with_latest_keys(cluster: &mut Connections, query: Query) -> Outcome<Query> {
+    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} keys read").expect("a fixed template");
+    let bar = ProgressBar::new(0).with_style(style);
+    let query = only_latest(cluster, query, &mut |read, left| {
+        bar.set_length(read + left);
+        bar.set_position(read);
+        true
+    });
+    bar.finish_and_clear();
+    Ok(query?.expect("nothing cancels it"))
 }

@@ -34,8 +34,8 @@ const MAX_FILE_BYTES: u64 = 64 << 20;
 pub(in crate::cli) struct ResetArgs {
     /// Group ID
     group: String,
-    /// Where to reset to: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
-    #[arg(long, value_parser = offset, required_unless_present = "shift_by")]
+    /// Where to reset to: earliest, latest, an offset, or a time as for `consume --from`
+    #[arg(long, value_parser = offset, allow_hyphen_values = true, required_unless_present = "shift_by")]
     to: Option<OffsetReset>,
     /// Move each offset by this number instead. A negative number moves it backward
     #[arg(long, value_name = "N", allow_negative_numbers = true, conflicts_with = "to")]

@@ -23,7 +23,7 @@ pub(super) struct Parser {
     encoders: [Option<Encoder>; 2],
     /// The number of the topic's partitions, if JSON lines choose among them and the topic exists.
     partitions: Option<usize>,
-    /// The notes on skipped checks that have been printed.
+    /// The notes that have been printed.
     printed: SortedSet<String>,
 }
 
@@ -69,7 +69,7 @@ impl Parser {
         let mut notes = Vec::new();
         let mut encode = |name: &str, text: Option<Bytes>, encoder: &Option<Encoder>| match (text, encoder) {
             (Some(json), Some(encoder)) => {
-                encoder.encode_with_notes(&json, &mut notes).map(Some).map_err(|why| format!("the {name} {why}"))
+                encoder.encode(&json, &mut notes).map(Some).map_err(|why| format!("the {name} {why}"))
             }
             (text, _) => Ok(text),
         };
@@ -92,7 +92,7 @@ impl Parser {
     fn addressed(&self, mut record: Record) -> Record {
         record.headers.extend(self.args.header.iter().map(|(name, value)| (name.clone(), Some(value.clone().into()))));
         for (role, encoder) in [Role::Key, Role::Value].into_iter().zip(&self.encoders) {
-            if encoder.is_some() {
+            if matches!(encoder, Some(Encoder::Registered { .. })) {
                 role.remove_header(&mut record);
             }
         }

@@ -1,15 +1,21 @@
-//! Converts between the bytes of a key or value and text: as it is, in hexadecimal, or as JSON through a schema.
+//! Converts between the bytes of a key or value and text: in a chosen format, or as JSON through a registered schema.
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use bytes::Bytes;
-use lab_browse::records::Schemas;
+use lab_browse::{
+    formats::DataFormat,
+    records::{Format as Shape, Schemas},
+};
 use lab_client::client::Record as NewRecord;
 use lab_formats::{Envelope, Format, Schema, SchemaId};
 use lab_runtime::live::from_hex;
 
-use super::{record::Headers, subjects::Subjects};
-use crate::registry::client::{Client, ClientError};
+use super::{Codec, internal::Internal, record::Headers, subjects::Subjects};
+use crate::{
+    base::failure::{Failure, Outcome},
+    registry::client::{Client, ClientError},
+};
 
 /// The number of unknown schema IDs that are looked up for one fetch. Binary data that starts with a zero byte, such
 /// as a 64-bit key, would otherwise cost one request for each record.
@@ -38,19 +44,22 @@ impl Role {
         }
     }
 
-    /// Removes that header from a record whose part an [`Encoder`] has written. A deserializer would otherwise take
+    /// Removes that header from a record whose part has been given a prefix. A deserializer would otherwise take
     /// the new prefix for payload.
     pub(crate) fn remove_header(self, record: &mut NewRecord) {
         record.headers.retain(|(name, _)| name != self.header());
     }
 }
 
-/// Decodes the keys and values of one topic from Confluent's wire format, if there is a Schema Registry.
+/// Decodes the keys and values of one topic.
 #[derive(Default)]
 pub(crate) struct Decoder {
     registry: Option<Arc<Client>>,
     topic: String,
     schemas: Schemas,
+    /// The formats of keys and of values.
+    codecs: [Codec; 2],
+    internal: Option<Internal>,
     lookups: Mutex<Lookups>,
     /// The partition and offset of the first record that a filter left out without its value being decoded, and why.
     pub(crate) untested: OnceLock<(i32, i64, String)>,
@@ -73,27 +82,55 @@ pub(super) enum Reading {
     Decoded(Decoded),
 }
 
-/// The result of decoding bytes that are meant to have a schema.
+/// The result of decoding bytes that are meant to have a format or a schema.
 pub(crate) struct Decoded {
     /// The schema's ID and format, if the registry has it.
     pub(crate) schema: Option<(i32, Format)>,
     /// The Protobuf message type.
     pub(crate) message: Option<String>,
-    /// The JSON, or the reason why there is none.
-    pub(crate) json: Result<String, String>,
+    /// The format that was used in place of a registered schema.
+    pub(crate) format: Option<Chosen>,
+    /// The text, which for a schema is JSON, or the reason why there is none.
+    pub(crate) text: Result<String, String>,
     /// Whether the registry could not be used at all, so that a later attempt may decode the same bytes.
     pub(crate) is_outage: bool,
 }
 
+/// A format that needs no registry, without the texts of its files.
+pub(crate) struct Chosen {
+    /// The name in `--value-format`, or `internal`.
+    pub(crate) name: String,
+    pub(crate) label: String,
+    pub(crate) shape: Shape,
+}
+
 impl Decoded {
     fn failed(why: String) -> Self {
-        Self { schema: None, message: None, json: Err(why), is_outage: false }
+        Self { schema: None, message: None, format: None, text: Err(why), is_outage: false }
+    }
+
+    fn chosen(format: Chosen, text: Result<String, String>) -> Self {
+        let text = text.map_err(|why| format!("Not {}: {why}", format.label));
+        Self { schema: None, message: None, format: Some(format), text, is_outage: false }
     }
 }
 
 impl Decoder {
     pub(crate) fn new(registry: Option<Arc<Client>>, topic: &str, schemas: Schemas) -> Self {
-        Self { registry, topic: topic.into(), schemas, ..Self::default() }
+        Self { registry, topic: topic.into(), schemas, internal: Internal::of(topic), ..Self::default() }
+    }
+
+    /// Returns the decoder with these formats of keys and of values.
+    pub(crate) fn with_codecs(self, codecs: [Codec; 2]) -> Outcome<Self> {
+        if self.registry.is_none() && codecs.iter().any(|codec| codec.format == DataFormat::Registry) {
+            return Err(Failure::usage("the format `registry` needs a Schema Registry, and none is selected")
+                .next("Choose another format, or start with --schema-registry or --schema-registry-url."));
+        }
+        Ok(Self { codecs, ..self })
+    }
+
+    pub(crate) fn is_internal(&self) -> bool {
+        self.internal.is_some()
     }
 
     /// Call this after each fetch. Its records may use schemas that the registry lacked before.
@@ -104,8 +141,33 @@ impl Decoder {
         }
     }
 
-    /// Reads `bytes`, which are the key or the value of a record with these `headers`.
-    pub(super) fn read(&self, headers: &Headers<'_>, role: Role, bytes: &[u8]) -> Reading {
+    /// Reads `bytes`, which are the key or the value of a record with this `key` and these `headers`.
+    pub(super) fn read(&self, key: Option<&[u8]>, headers: &Headers<'_>, role: Role, bytes: &[u8]) -> Reading {
+        let codec = &self.codecs[role as usize];
+        let shape = match (&codec.format, self.internal) {
+            (DataFormat::Auto, Some(internal)) => {
+                let text = if role == Role::Key { internal.key(bytes) } else { internal.value(key, bytes) };
+                let format = Chosen { name: "internal".into(), label: "Kafka's own format".into(), shape: Shape::Json };
+                return Reading::Decoded(Decoded::chosen(format, text));
+            }
+            (DataFormat::Auto, None) => return self.read_registered(headers, role, bytes, self.schemas),
+            (DataFormat::Registry, _) => {
+                return match self.read_registered(headers, role, bytes, Schemas::Any) {
+                    Reading::Plain => Reading::Decoded(Decoded::failed(
+                        "No schema ID: it has neither the prefix nor the header".into(),
+                    )),
+                    reading => reading,
+                };
+            }
+            (DataFormat::Json | DataFormat::File(_), _) => Shape::Json,
+            (DataFormat::Hex, _) => Shape::Bytes,
+            _ => Shape::Text,
+        };
+        let format = Chosen { name: codec.format.name().into(), label: codec.format.label().into(), shape };
+        Reading::Decoded(Decoded::chosen(format, codec.decode(bytes)))
+    }
+
+    fn read_registered(&self, headers: &Headers<'_>, role: Role, bytes: &[u8], schemas: Schemas) -> Reading {
         let Some(registry) = &self.registry else { return Reading::Plain };
         // The last header wins over a prefix, unless its value is null (`DualSchemaIdDeserializer`).
         let header = headers.iter().filter(|(name, _)| *name == role.header().as_bytes()).last();
@@ -119,18 +181,19 @@ impl Decoder {
                 }
             },
             (None, Some(envelope)) => {
-                let subjects = Subjects::new(registry, &self.topic, headers, role, self.schemas);
+                let subjects = Subjects::new(registry, &self.topic, headers, role, schemas);
                 (envelope, self.look_up_among(registry, &subjects, envelope.id))
             }
             (None, None) => return Reading::Plain,
         };
         match found {
             Ok(Some((id, schema))) => {
-                let (message, json) = match schema.decode_envelope(&envelope) {
+                let (message, text) = match schema.decode_envelope(&envelope) {
                     Ok(decoded) => (decoded.message, Ok(decoded.json)),
                     Err(error) => (None, Err(format!("schema {id} does not fit: {error}"))),
                 };
-                Reading::Decoded(Decoded { schema: Some((id, schema.format())), message, json, is_outage: false })
+                let schema = Some((id, schema.format()));
+                Reading::Decoded(Decoded { schema, message, format: None, text, is_outage: false })
             }
             Ok(None) => Reading::Foreign,
             Err(error) => {
@@ -186,26 +249,32 @@ impl Decoder {
     }
 }
 
-/// Encodes JSON in Confluent's wire format, with one registered schema.
+/// Converts the text of a key or value to its bytes.
 #[derive(Clone)]
-pub(crate) struct Encoder {
-    pub(crate) id: i32,
-    pub(crate) schema: Schema,
-    /// The Protobuf message type, or `None` for the schema's first.
-    pub(crate) message: Option<String>,
+pub(crate) enum Encoder {
+    /// JSON to Confluent's wire format.
+    Registered {
+        id: i32,
+        schema: Schema,
+        /// The Protobuf message type, or `None` for the schema's first.
+        message: Option<String>,
+    },
+    Chosen(Codec),
 }
 
 impl Encoder {
-    pub(crate) fn encode(&self, json: &[u8]) -> Result<Bytes, String> {
-        self.encode_with_notes(json, &mut Vec::new())
-    }
-
-    /// Like [`Self::encode`], and adds a sentence to `notes` for each check that was skipped.
-    pub(crate) fn encode_with_notes(&self, json: &[u8], notes: &mut Vec<String>) -> Result<Bytes, String> {
-        let mismatch = |why: &str| format!("does not match schema {}: {why}", self.id);
-        let json = str::from_utf8(json).map_err(|_| mismatch("it is not UTF-8 text"))?;
-        let encoded = self.schema.encode_with_notes(self.id, json, self.message.as_deref());
-        let encoded = encoded.map_err(|error| mismatch(&error.to_string()))?;
+    /// Returns the bytes, or a predicate such as "does not match schema 7". Skipped checks are added to `notes`.
+    pub(crate) fn encode(&self, text: &[u8], notes: &mut Vec<String>) -> Result<Bytes, String> {
+        let (id, schema, message) = match self {
+            Self::Registered { id, schema, message } => (*id, schema, message.as_deref()),
+            Self::Chosen(codec) => {
+                let mismatch = |why| format!("does not fit the format {}: {why}", codec.format.name());
+                return codec.encode(text, notes).map_err(mismatch);
+            }
+        };
+        let mismatch = |why: &str| format!("does not match schema {id}: {why}");
+        let json = str::from_utf8(text).map_err(|_| mismatch("it is not UTF-8 text"))?;
+        let encoded = schema.encode_with_notes(id, json, message).map_err(|error| mismatch(&error.to_string()))?;
         notes.extend(encoded.notes);
         Ok(encoded.record.into())
     }

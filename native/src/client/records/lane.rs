@@ -168,6 +168,9 @@ impl Lane {
             let timestamp = if header.is_log_append_time() { header.max_timestamp } else { created };
             self.pass(offset..offset + 1);
             (self.reached, self.examined) = (Some(timestamp), self.examined + 1);
+            if selection.query.latest.as_ref().is_some_and(|it| it.is_superseded(partition, parsed.key, offset)) {
+                continue;
+            }
             let mut found = entry(offset, timestamp, state, Body::Deferred);
             if found.with(Some(parsed), selection.decoder).passes(&selection.query.filter) {
                 if parsed.len <= max_bytes {

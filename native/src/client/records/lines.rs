@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use lab_browse::{
+    formats::DataFormat,
     json,
     records::{ExportFormat, State},
 };
@@ -16,7 +17,7 @@ use serde::{
 };
 use serde_json::{Value, json};
 
-use super::{Decoded, Encoder, Part, Record, bytes_of_hex, text_of};
+use super::{Codec, Decoded, Encoder, Part, Record, bytes_of_hex, text_of};
 
 /// Returns the text before the first record.
 pub(crate) fn heading(format: ExportFormat) -> &'static [u8] {
@@ -65,10 +66,13 @@ fn to_object(topic: &str, record: &Record<'_>) -> Value {
             object[format!("{name}_hex")] = to_hex(bytes).into();
         }
         match part.decoded() {
-            Some(Decoded { json: Ok(_), schema, .. }) => {
+            Some(Decoded { text: Ok(_), format: Some(format), .. }) => {
+                object[format!("{name}_format")] = json!(format.name)
+            }
+            Some(Decoded { text: Ok(_), schema, .. }) => {
                 object[format!("{name}_schema_id")] = json!(schema.map(|(id, _)| id));
             }
-            Some(Decoded { json: Err(why), .. }) => object[format!("{name}_error")] = json!(why),
+            Some(Decoded { text: Err(why), .. }) => object[format!("{name}_error")] = json!(why),
             None => {}
         }
         object[name] = text.map(Cow::into_owned).into();
@@ -96,7 +100,7 @@ fn headers(record: &Record<'_>) -> Vec<Value> {
 fn to_csv(record: &Record<'_>) -> String {
     let cells = |part: &Part<'_>| match (part.bytes, part.decoded(), part.bytes.and_then(text_of)) {
         (None, ..) => ",null".to_owned(),
-        (_, Some(Decoded { json: Ok(json), .. }), _) => csv_text(json) + ",decoded",
+        (_, Some(Decoded { text: Ok(text), .. }), _) => csv_text(text) + ",decoded",
         (.., Some(text)) => csv_text(text) + ",text",
         (Some(bytes), ..) => format!("0x{},hex", to_hex(bytes)),
     };
@@ -114,8 +118,7 @@ fn csv_text(text: &str) -> String {
 }
 
 /// The fields of a JSON line that `produce` accepts, but does not use.
-const UNUSED: [&str; 7] =
-    ["topic", "offset", "leader_epoch", "key_schema_id", "value_schema_id", "key_error", "value_error"];
+const UNUSED: [&str; 5] = ["topic", "offset", "leader_epoch", "key_error", "value_error"];
 
 /// Parses a JSON line to a record without a topic. Returns `None` for a marker, and for a record whose transaction is
 /// not known to be committed. A key or value that has an encoder is encoded from its text, which can add `notes`.
@@ -127,6 +130,7 @@ pub(crate) fn parse(
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
     let (mut record, mut is_data) = (NewRecord::default(), true);
     let (mut texts, mut exact) = ([None, None], [None, None]);
+    let mut formats = [None, None];
     for (name, value) in json::members(line) {
         let name = json::text(name);
         let name = String::from_utf8_lossy(&name);
@@ -138,6 +142,8 @@ pub(crate) fn parse(
             }
             "key" | "value" => texts[part] = Some(field::<Option<String>>(&name, value)?.map(Vec::from)),
             "key_hex" | "value_hex" => exact[part] = Some(hex(&name, &field::<String>(&name, value)?)?),
+            "key_format" | "value_format" => formats[part] = Some(field::<String>(&name, value)?),
+            "key_schema_id" | "value_schema_id" => formats[part] = Some(DataFormat::Registry.name().into()),
             "partition" => {
                 record.partition = field::<Option<u32>>(&name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
             }
@@ -154,13 +160,55 @@ pub(crate) fn parse(
     if !is_data {
         return Ok(None);
     }
+    // Without its bytes, a decoded number or record would be sent as its text.
+    let is_decoded = |format: &String| !["text", "json", "uuid", "registry"].contains(&format.as_str());
+    for (part, name) in ["key", "value"].into_iter().enumerate() {
+        if let Some(format) =
+            formats[part].as_ref().filter(|it| is_decoded(it) && exact[part].is_none() && encoders[part].is_none())
+        {
+            return Err(format!("{name:?} was decoded as {format}; pass --{name}-format to encode it"));
+        }
+    }
     let mut bytes = |part: usize, name: &str| match (texts[part].take().flatten(), &encoders[part]) {
         (Some(text), Some(encoder)) => {
-            encoder.encode_with_notes(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
+            encoder.encode(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
+        }
+        (Some(text), None) if let Some(exact) = exact[part].take() => {
+            check_agreement(name, &text, &exact, formats[part].as_deref(), notes).map(|()| Some(exact))
         }
         (text, _) => Ok(exact[part].take().or(text.map(Bytes::from))),
     };
     Ok(Some(NewRecord { key: bytes(0, "key")?, value: bytes(1, "value")?, ..record }))
+}
+
+/// Checks that the `exact` bytes, which are sent, still have the `text` that was exported with them in `format`.
+/// Otherwise one of the two was edited, and the edit may be lost.
+fn check_agreement(
+    name: &str,
+    text: &[u8],
+    exact: &[u8],
+    format: Option<&str>,
+    notes: &mut Vec<String>,
+) -> Result<(), String> {
+    let codec = format.and_then(DataFormat::named).and_then(|format| Codec::new(&format).ok()).filter(Codec::is_fixed);
+    let expected = match (format, codec) {
+        (None, _) => Ok(String::from_utf8_lossy(exact).into_owned()),
+        (_, Some(codec)) => codec.decode(exact),
+        (Some(_), None) => {
+            notes.push(format!(
+                "the bytes in \"{name}_hex\" are sent, so an edit of the decoded \"{name}\" has no effect; --{name}-format \
+                 encodes the text instead"
+            ));
+            return Ok(());
+        }
+    };
+    match expected.is_ok_and(|expected| expected.as_bytes() == text) {
+        true => Ok(()),
+        false if format.is_some() => {
+            Err(format!("{name:?} and \"{name}_hex\" differ; pass --{name}-format to encode the text"))
+        }
+        false => Err(format!("{name:?} and \"{name}_hex\" differ; delete the one that you did not edit")),
+    }
 }
 
 fn field<T: DeserializeOwned>(name: &str, json: &[u8]) -> Result<T, String> {

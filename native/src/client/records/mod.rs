@@ -4,11 +4,16 @@
 //! consumer hides: transaction markers, and the outcome of each record's transaction. It joins no group.
 
 mod codec;
+mod empty;
 mod fetch;
+mod format;
+mod internal;
 mod lane;
+mod latest;
 pub(crate) mod lines;
 pub(crate) mod offsets;
 mod record;
+pub(crate) mod resend;
 mod scan;
 mod states;
 mod stream;
@@ -16,8 +21,11 @@ mod subjects;
 
 pub(crate) use self::{
     codec::{Decoded, Decoder, Encoder, Role, bytes_of_hex, text_of},
+    empty::empty,
+    format::Codec,
+    latest::Latest,
     record::{Entry, Part, Record},
-    scan::{Query, Scan, Start, Step},
+    scan::{Query, Scan, Start, Step, entry_at, user_clock},
     states::States,
-    stream::stream,
+    stream::{only_latest, stream},
 };

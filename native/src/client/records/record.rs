@@ -5,6 +5,7 @@ use std::cell::OnceCell;
 use bytes::Bytes;
 use lab_browse::{
     Filter,
+    dead_letter::DeadLetter,
     filter::{Fields, HeaderTest},
     records::State,
 };
@@ -44,18 +45,24 @@ impl Entry {
         Record { problem, ..self.with(parsed, decoder) }
     }
 
+    /// Returns the size of the encoded record.
+    pub(super) fn size(&self) -> usize {
+        if let Body::Encoded(bytes) = &self.body { bytes.len() } else { 0 }
+    }
+
     /// Returns the record at this position, with the contents of `parsed`.
     pub(super) fn with<'a>(&self, parsed: Option<BorrowedRecord<'a>>, decoder: &'a Decoder) -> Record<'a> {
         let parsed = parsed.filter(|_| !self.state.is_marker());
         let headers = Headers { encoded: parsed, consumed: &[] };
+        let key = parsed.and_then(|parsed| parsed.key);
         Record {
             partition: self.partition,
             offset: self.offset,
             timestamp: self.timestamp,
             leader_epoch: self.batch.partition_leader_epoch,
             state: self.state,
-            key: Part::new(Role::Key, parsed.and_then(|parsed| parsed.key), headers, Some(decoder)),
-            value: Part::new(Role::Value, parsed.and_then(|parsed| parsed.value), headers, Some(decoder)),
+            key: Part::new(Role::Key, key, key, headers, Some(decoder)),
+            value: Part::new(Role::Value, parsed.and_then(|parsed| parsed.value), key, headers, Some(decoder)),
             problem: None,
             headers,
         }
@@ -95,14 +102,15 @@ impl<'a> Record<'a> {
     /// so the caller passes that as `state`, for example from [`States`](super::States).
     pub(crate) fn consumed(record: &'a FetchedRecord, state: State, decoder: &'a Decoder) -> Self {
         let headers = Headers { encoded: None, consumed: &record.headers };
+        let key = record.key.as_deref();
         Self {
             partition: record.partition.partition,
             offset: record.offset,
             timestamp: record.timestamp,
             leader_epoch: record.leader_epoch,
             state,
-            key: Part::new(Role::Key, record.key.as_deref(), headers, Some(decoder)),
-            value: Part::new(Role::Value, record.value.as_deref(), headers, Some(decoder)),
+            key: Part::new(Role::Key, key, key, headers, Some(decoder)),
+            value: Part::new(Role::Value, record.value.as_deref(), key, headers, Some(decoder)),
             problem: None,
             headers,
         }
@@ -110,7 +118,7 @@ impl<'a> Record<'a> {
 
     /// Returns the same record, of which nothing is decoded.
     pub(crate) fn as_stored(&self) -> Self {
-        let stored = |part: &Part<'a>| Part::new(part.role, part.bytes, self.headers, None);
+        let stored = |part: &Part<'a>| Part::new(part.role, part.bytes, part.key, self.headers, None);
         Self { key: stored(&self.key), value: stored(&self.value), ..*self }
     }
 
@@ -120,7 +128,9 @@ impl<'a> Record<'a> {
         if filter.matches(self) || self.outage().is_some() {
             return true;
         }
-        if let (Some(decoder), Some(why)) = (self.value.decoder, self.value.why_undecoded()) {
+        if let (Some(decoder), Some(why)) =
+            (self.value.decoder, self.value.why_undecoded().or_else(|| self.key.failure()))
+        {
             decoder.untested.get_or_init(|| (self.partition, self.offset, why.to_owned()));
         }
         false
@@ -129,7 +139,7 @@ impl<'a> Record<'a> {
     /// Returns the registry's error, if the key or the value has been needed and the registry could not be used.
     pub(crate) fn outage(&self) -> Option<&str> {
         [&self.key, &self.value].into_iter().find_map(|part| match part.reading.get()? {
-            Reading::Decoded(Decoded { is_outage: true, json: Err(why), .. }) => Some(why.as_str()),
+            Reading::Decoded(Decoded { is_outage: true, text: Err(why), .. }) => Some(why.as_str()),
             _ => None,
         })
     }
@@ -137,30 +147,43 @@ impl<'a> Record<'a> {
     pub(crate) fn headers(&self) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         self.headers.iter()
     }
+
+    /// Returns the failure that the headers describe, if they name an original topic.
+    pub(crate) fn dead_letter(&self) -> Option<DeadLetter> {
+        DeadLetter::of(&Vec::from_iter(self.headers()))
+    }
 }
 
 /// A key or a value, which is decoded when that is first needed.
 pub(crate) struct Part<'a> {
     pub(crate) bytes: Option<&'a [u8]>,
     role: Role,
+    /// The record's key, which in an internal topic says what the value is.
+    key: Option<&'a [u8]>,
     headers: Headers<'a>,
     decoder: Option<&'a Decoder>,
     reading: OnceCell<Reading>,
 }
 
 impl<'a> Part<'a> {
-    fn new(role: Role, bytes: Option<&'a [u8]>, headers: Headers<'a>, decoder: Option<&'a Decoder>) -> Self {
-        Self { bytes, role, headers, decoder, reading: OnceCell::new() }
+    fn new(
+        role: Role,
+        bytes: Option<&'a [u8]>,
+        key: Option<&'a [u8]>,
+        headers: Headers<'a>,
+        decoder: Option<&'a Decoder>,
+    ) -> Self {
+        Self { bytes, role, key, headers, decoder, reading: OnceCell::new() }
     }
 
     fn reading(&self) -> &Reading {
         self.reading.get_or_init(|| match (self.decoder, self.bytes) {
-            (Some(decoder), Some(bytes)) => decoder.read(&self.headers, self.role, bytes),
+            (Some(decoder), Some(bytes)) => decoder.read(self.key, &self.headers, self.role, bytes),
             (None, _) | (_, None) => Reading::Plain,
         })
     }
 
-    /// Returns the result of decoding, or `None` if the bytes name no schema of the topic or there is no registry.
+    /// Returns the result of decoding, or `None` if no format is chosen and the bytes name no schema of the topic.
     pub(crate) fn decoded(&self) -> Option<&Decoded> {
         if let Reading::Decoded(decoded) = self.reading() { Some(decoded) } else { None }
     }
@@ -170,8 +193,13 @@ impl<'a> Part<'a> {
         match self.reading.get()? {
             Reading::Plain => self.bytes.and_then(lab_formats::schema_id).map(|_| "no Schema Registry is selected"),
             Reading::Foreign => Some("the topic uses no schema with its ID"),
-            Reading::Decoded(decoded) => decoded.json.as_ref().err().map(String::as_str),
+            Reading::Decoded(_) => self.failure(),
         }
+    }
+
+    /// Returns why bytes that have been needed are not in their format.
+    fn failure(&self) -> Option<&str> {
+        if let Reading::Decoded(Decoded { text: Err(why), .. }) = self.reading.get()? { Some(why) } else { None }
     }
 
     /// Whether the bytes begin with a schema ID that is not among the topic's schemas. They may also be binary data
@@ -180,10 +208,10 @@ impl<'a> Part<'a> {
         matches!(self.reading(), Reading::Foreign)
     }
 
-    /// Returns the decoded JSON, or else the stored bytes.
+    /// Returns the decoded text, or else the stored bytes.
     pub(crate) fn shown(&self) -> Option<&[u8]> {
         match self.decoded() {
-            Some(Decoded { json: Ok(json), .. }) => Some(json.as_bytes()),
+            Some(Decoded { text: Ok(text), .. }) => Some(text.as_bytes()),
             _ => self.bytes,
         }
     }

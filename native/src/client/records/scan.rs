@@ -3,6 +3,7 @@
 use std::{
     cmp::Reverse,
     collections::{BinaryHeap, VecDeque},
+    sync::Arc,
     thread::sleep,
     time::{Duration, Instant},
 };
@@ -10,12 +11,13 @@ use std::{
 use lab_browse::{
     Filter,
     records::{Cursor, Seek},
+    time::Clock,
 };
 use lab_common::sorted::SortedMap;
 use lab_protocol::wire::{error::ErrorCode, fetch::PartitionData};
 
 use super::{
-    Decoder,
+    Decoder, Latest,
     fetch::{self, PARTITION_BYTES, RESPONSE_BYTES},
     lane::{self, Lane, Selection, Turn},
     offsets::{self, Leaders, Which},
@@ -44,6 +46,8 @@ pub(crate) struct Query {
     pub(crate) skips_markers: bool,
     /// Whether to leave out aborted records and to end at the last stable offsets, as `read_committed` does (KIP-98).
     pub(crate) is_read_committed: bool,
+    /// The index by which to leave out the records that have a later one with their key.
+    pub(crate) latest: Option<Arc<Latest>>,
 }
 
 #[derive(Clone, Debug)]
@@ -58,7 +62,8 @@ pub(crate) enum Start {
 
 impl Query {
     pub(crate) fn new(topic: &str, partition: Option<i32>, seek: &Seek, filter: &str) -> Outcome<Self> {
-        let filter = Filter::parse(filter).map_err(|error| Failure::usage(format!("invalid filter: {error}")))?;
+        let filter =
+            Filter::parse(filter, &user_clock()).map_err(|error| Failure::usage(format!("invalid filter: {error}")))?;
         let (from, until) = match seek {
             Seek::Newest | Seek::Oldest => (Start::Offset(0), None),
             Seek::Offset(offset @ 0..) => (Start::Offset(*offset), None),
@@ -77,8 +82,44 @@ impl Query {
             is_backward: seek.is_backward(),
             skips_markers: false,
             is_read_committed: false,
+            latest: None,
         })
     }
+}
+
+/// Returns the clock by which a typed time is read: in UTC, unless the time names its zone.
+pub(crate) fn user_clock() -> Clock {
+    let local_offset_ms = |ms| {
+        let instant = jiff::Timestamp::from_millisecond(ms).unwrap_or_default();
+        i64::from(jiff::tz::TimeZone::system().to_offset(instant).seconds()) * 1000
+    };
+    Clock { now_ms: jiff::Timestamp::now().as_millisecond(), local_offset_ms, is_local: false }
+}
+
+/// Returns the entry at one position. If there is none, as after compaction, a usage error gives the reason.
+pub(crate) fn entry_at(
+    cluster: &mut Connections,
+    topic: &str,
+    partition: i32,
+    offset: i64,
+    patience: Duration,
+) -> Outcome<Entry> {
+    let until = Some(vec![(partition, offset.saturating_add(1))]);
+    let query = Query { until, ..Query::new(topic, Some(partition), &Seek::Offset(offset), "")? };
+    let decoder = Decoder::default();
+    let mut scan = Scan::start(cluster, &query, &decoder, 1, patience)?;
+    if let Step::Match(entry) = scan.next(Instant::now() + Duration::from_secs(60))? {
+        return Ok(entry);
+    }
+    if let Some((_, failure)) = scan.problems.pop() {
+        return Err(failure);
+    }
+    let why = match scan.earlier().0.first().map_or(offset, |(_, nearest)| *nearest) {
+        start if start > offset => format!("it was deleted, and the log now starts at offset {start}"),
+        end if end < offset || scan.later().0 == [(partition, offset)] => format!("the log ends at offset {end}"),
+        _ => "compaction has removed it".into(),
+    };
+    Err(Failure::usage(format!("{topic}-{partition} has no record at offset {offset}: {why}")))
 }
 
 /// Partitions that cannot be read, each with the reason.
@@ -164,6 +205,11 @@ impl<'a> Scan<'a> {
     pub(crate) fn remaining(&self) -> u64 {
         let goal = |lane: &Lane| if lane.is_backward { lane.left.start } else { lane.left.end };
         self.lanes.iter().filter(|lane| !lane.has_failed).map(|lane| lane.cursor().abs_diff(goal(lane))).sum()
+    }
+
+    /// Returns the end of the scan's range.
+    pub(crate) fn ends(&self) -> Cursor {
+        self.lanes.iter().map(|lane| (lane.partition, lane.range.end)).collect()
     }
 
     /// Returns the position before the records that the scan has passed, and whether the log has records before it.

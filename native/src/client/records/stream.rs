@@ -1,11 +1,12 @@
 //! Runs a scan to its end, oldest record first, for an export or for `consume`.
 
 use std::{
+    sync::Arc,
     thread::sleep,
     time::{Duration, Instant},
 };
 
-use super::{Decoder, Entry, Query, Record, Scan, Start, Step};
+use super::{Decoder, Entry, Latest, Query, Record, Scan, Start, Step};
 use crate::{base::failure::Outcome, client::admin::Connections};
 
 /// The time for which a partition is retried before the stream fails.
@@ -48,6 +49,23 @@ pub(crate) fn stream(
         (query.from, query.until) = (Start::Cursor(cursor.collect()), None);
         sleep(TICK);
     }
+}
+
+/// Reads all keys, and returns `query` for only the last record of each. `goes_on` gets the numbers of offsets that have
+/// been read and that are left, and the result is `None` if it cancels.
+pub(crate) fn only_latest(
+    cluster: &mut Connections,
+    query: Query,
+    goes_on: &mut dyn FnMut(u64, u64) -> bool,
+) -> Outcome<Option<Query>> {
+    let mut latest = Latest::default();
+    // On a busy topic, each step finds new records, but catches up with them.
+    while let Some((read, left)) = latest.extend(cluster, &query, PATIENCE, Instant::now() + 5 * TICK)? {
+        if !goes_on(read, left) {
+            return Ok(None);
+        }
+    }
+    Ok(Some(query.only_latest(Arc::new(latest))))
 }
 
 /// Returns whether the scan reached its end.

@@ -2,21 +2,11 @@
 //!
 //! A prefix alone proves nothing: Java's `LongSerializer`, among others, also writes a zero byte and a positive number.
 
-use lab_browse::records::Schemas;
+use lab_browse::{dead_letter::original_topic, records::Schemas};
 
 use super::{Role, record::Headers};
 use crate::registry::client::{Client, ClientError};
 
-/// The headers in which a dead letter names the topic that it came from: those of Spring's dead-letter and retry
-/// topics, Kafka Connect (KIP-298), Kafka Streams (KIP-1034), share groups (KIP-1191) and the lab's applications.
-const ORIGIN_HEADERS: [&str; 6] = [
-    "kafka_dlt-original-topic",
-    "kafka_original-topic",
-    "__connect.errors.topic",
-    "__streams.errors.topic",
-    "__dlq.errors.topic",
-    "original-topic",
-];
 /// The number of a record's original topics that count. Each costs requests to the registry.
 const MAX_ORIGINS: usize = 4;
 
@@ -38,9 +28,8 @@ impl<'a> Subjects<'a> {
         schemas: Schemas,
     ) -> Self {
         let mut topics = vec![topic];
-        let origins = headers.iter().filter(|(name, _)| ORIGIN_HEADERS.iter().any(|it| it.as_bytes() == *name));
-        for origin in origins.filter_map(|(_, value)| str::from_utf8(value?).ok()) {
-            if topics.len() <= MAX_ORIGINS && is_topic_name(origin) && !topics.contains(&origin) {
+        for origin in headers.iter().filter_map(original_topic) {
+            if topics.len() <= MAX_ORIGINS && !topics.contains(&origin) {
                 topics.push(origin);
             }
         }
@@ -100,8 +89,4 @@ fn is_of_topic(subject: &str, topic: &str, role: Role) -> bool {
         Some(name) => !name.contains('-'),
         None => false,
     }
-}
-
-fn is_topic_name(text: &str) -> bool {
-    (1..=249).contains(&text.len()) && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
 }

@@ -33,7 +33,7 @@ use crate::{
     },
     client::{
         admin::Connections,
-        records::{Query, Scan, lines, stream},
+        records::{Query, Scan, lines, only_latest, stream},
     },
 };
 
@@ -73,7 +73,7 @@ pub(super) fn download_route(browser: Browser) -> Router {
 fn prepare(session: &mut Session, request: Export) -> Outcome<Download> {
     let query = Query::new(&request.topic, request.partition, &request.seek, &request.filter)?;
     // The page can show an error now, whereas a failed download shows no reason.
-    let decoder = session.decoder(&request.topic, request.schemas);
+    let decoder = session.decoder(&request.topic, request.schemas, &request.formats)?;
     if let Some((_, failure)) = Scan::start(&mut session.cluster, &query, &decoder, 1, Duration::ZERO)?.problems.pop() {
         return Err(failure);
     }
@@ -122,11 +122,17 @@ fn download(browser: Browser, secret: String) -> Response {
 /// Sends the file to `chunks` no faster than the client reads it, and stops when the client has gone.
 fn write(browser: &Browser, ticket: Ticket, chunks: &mpsc::Sender<io::Result<Vec<u8>>>) -> Outcome {
     let Ticket { request, query, .. } = ticket;
-    let decoder = browser.session()?.decoder(&request.topic, request.schemas);
+    let decoder = browser.session()?.decoder(&request.topic, request.schemas, &request.formats)?;
     let mut chunk = lines::heading(request.format).to_vec();
     let send = |chunk: &mut Vec<u8>| chunk.is_empty() || chunks.blocking_send(Ok(std::mem::take(chunk))).is_ok();
     // Unlike a page, an export waits for a failover.
-    stream(&mut Connections::new(browser.target()?), query, &decoder, request.limit, false, &mut |record| {
+    let mut cluster = Connections::new(browser.target()?);
+    let query = match request.latest_per_key {
+        true => only_latest(&mut cluster, query, &mut |_, _| !chunks.is_closed())?,
+        false => Some(query),
+    };
+    let Some(query) = query else { return Ok(()) };
+    stream(&mut cluster, query, &decoder, request.limit, false, &mut |record| {
         let Some(record) = record else { return send(&mut chunk) && !chunks.is_closed() };
         chunk.append(&mut lines::line(request.format, &request.topic, record));
         chunk.len() < CHUNK_BYTES || send(&mut chunk)

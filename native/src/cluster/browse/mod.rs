@@ -5,8 +5,10 @@ mod cluster;
 mod content;
 mod export;
 mod groups;
+mod latest;
 mod produce;
 mod records;
+mod resend;
 mod routes;
 mod schemas;
 mod session;
@@ -25,6 +27,7 @@ pub(crate) fn router(browser: &Browser) -> Router {
         topics::routes,
         records::routes,
         produce::routes,
+        resend::routes,
         export::routes,
         schemas::routes,
         groups::routes,

@@ -1,7 +1,13 @@
 //! The calls that check and produce a record.
 
+use std::time::{Duration, Instant};
+
 use bytes::Bytes;
-use lab_browse::produce::{Acks, Payload, PreviewProduce, Produce, ProducePreview, Produced};
+use lab_browse::{
+    Filter,
+    produce::{Acks, FindKey, KeySearch, Payload, PreviewProduce, Produce, ProducePreview, Produced},
+    records::Seek,
+};
 use lab_client::client::{self, ProducerConfig, Record, partition_for_key};
 
 use super::{Routes, Session};
@@ -9,34 +15,57 @@ use crate::{
     base::failure::{Failure, Outcome},
     client::{
         clients::send_one,
-        records::{Encoder, Role, bytes_of_hex, offsets},
+        records::{Codec, Decoder, Encoder, Query, Role, Scan, Step, bytes_of_hex, offsets},
     },
 };
 
+/// The time for which the newest records are searched for a key.
+const KEY_SEARCH: Duration = Duration::from_millis(700);
+
 pub(super) fn routes(routes: Routes) -> Routes {
-    routes.call(preview).call(produce)
+    routes.call(preview).call(find_key).call(produce)
 }
 
 fn preview(session: &mut Session, PreviewProduce(request): PreviewProduce) -> Outcome<ProducePreview> {
     let partitions = count_partitions(session, &request)?;
-    let (key, value) = (encode(session, "key", &request.key), encode(session, "value", &request.value));
+    let mut notes = Vec::new();
+    let key = encode(session, "key", &request.key, &mut notes);
+    let value = encode(session, "value", &request.value, &mut notes);
     let by_key = key.as_ref().ok().and_then(Option::as_ref).map(|key| partition_for_key(key, partitions) as i32);
     let size = |bytes: Result<Option<Bytes>, String>| bytes.map(|bytes| bytes.map_or(0, |bytes| bytes.len()));
-    Ok(ProducePreview { partition: request.partition.or(by_key), key: size(key), value: size(value) })
+    Ok(ProducePreview { partition: request.partition.or(by_key), key: size(key), value: size(value), notes })
+}
+
+fn find_key(session: &mut Session, request: FindKey) -> Outcome<KeySearch> {
+    let Some(key) = encode(session, "key", &request.key, &mut Vec::new()).map_err(Failure::usage)? else {
+        return Ok(KeySearch::default());
+    };
+    let newest = Query::new(&request.topic, None, &Seek::Newest, "")?;
+    let query = Query { filter: Filter::for_key(&key), skips_markers: true, ..newest };
+    let decoder = Decoder::default();
+    let until = Instant::now() + KEY_SEARCH;
+    let mut scan = Scan::start(&mut session.cluster, &query, &decoder, 1, Duration::ZERO)?;
+    let found = match scan.next(until)? {
+        Step::Match(entry) if entry.record(&decoder).problem.is_none() => Some((entry.partition, entry.offset)),
+        Step::Match(_) | Step::Paused | Step::End => None,
+    };
+    Ok(KeySearch { found, is_partial: scan.remaining() > 0 || !scan.problems.is_empty() })
 }
 
 fn produce(session: &mut Session, request: Produce) -> Outcome<Produced> {
     // This also keeps the producer from creating the topic.
     count_partitions(session, &request)?;
+    // The preview has shown the notes.
+    let encode = |part: &str, payload: &Payload| encode(session, part, payload, &mut Vec::new());
     let header = |(name, value): &(String, Payload)| match value {
         Payload::Schema { .. } => Err(format!("the header {name} cannot have a schema")),
-        value => Ok((name.clone(), encode(session, &format!("header {name}"), value)?)),
+        value => Ok((name.clone(), encode(&format!("header {name}"), value)?)),
     };
     let mut record = Record {
         topic: request.topic.clone(),
         partition: request.partition,
-        key: encode(session, "key", &request.key).map_err(Failure::usage)?,
-        value: encode(session, "value", &request.value).map_err(Failure::usage)?,
+        key: encode("key", &request.key).map_err(Failure::usage)?,
+        value: encode("value", &request.value).map_err(Failure::usage)?,
         headers: request.headers.iter().map(header).collect::<Result<_, _>>().map_err(Failure::usage)?,
         timestamp: None,
     };
@@ -65,7 +94,7 @@ fn count_partitions(session: &mut Session, request: &Produce) -> Outcome<usize> 
     Ok(topic.partitions.len())
 }
 
-fn encode(session: &Session, part: &str, payload: &Payload) -> Result<Option<Bytes>, String> {
+fn encode(session: &Session, part: &str, payload: &Payload, notes: &mut Vec<String>) -> Result<Option<Bytes>, String> {
     let bytes = match payload {
         Payload::Null => return Ok(None),
         Payload::Text(text) => Ok(text.clone().into()),
@@ -73,8 +102,12 @@ fn encode(session: &Session, part: &str, payload: &Payload) -> Result<Option<Byt
         Payload::Schema { id, json, message } => {
             let schema = session.required_registry().and_then(|registry| Ok(registry.schema(*id)?));
             let schema = schema.map_err(|failure| format!("cannot get schema {id}: {}", failure.cause()))?;
-            Encoder { id: *id, schema, message: message.clone() }.encode(json.as_bytes())
+            Encoder::Registered { id: *id, schema, message: message.clone() }.encode(json.as_bytes(), notes)
         }
+        Payload::Formatted { format, text } => match Codec::new(format).map_err(|failure| failure.one_line())? {
+            codec if codec.is_fixed() => Encoder::Chosen(codec).encode(text.as_bytes(), notes),
+            _ => Err("needs the ID of a schema".into()),
+        },
     };
     bytes.map(Some).map_err(|why| format!("the {part} {why}"))
 }

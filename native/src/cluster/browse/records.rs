@@ -5,16 +5,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::records::{FoundRecord, GetRecord, GetSchemaText, MAX_CONTENT_BYTES, Page, ReadRecords, Seek};
+use lab_browse::{
+    formats::CheckSchemaFiles,
+    records::{FoundRecord, GetRecord, GetSchemaText, MAX_CONTENT_BYTES, Page, ReadRecords, Seek},
+};
 
 use super::{
     Routes, Session,
     content::{Detail, show},
-    subjects,
+    latest, subjects,
 };
 use crate::{
-    base::failure::{Failure, Outcome},
-    client::records::{Query, Scan, Step},
+    base::failure::Outcome,
+    client::records::{Query, Scan, Step, entry_at},
+    registry::files::{Source, load},
 };
 
 /// The time after which a call returns what it has found.
@@ -26,11 +30,17 @@ const LIVE_POLLS: (usize, Duration) = (4, Duration::from_millis(250));
 const DEFAULT_CONTENT_BYTES: usize = 64 << 10;
 
 pub(super) fn routes(routes: Routes) -> Routes {
-    routes.call(read).call(get).call(schema_text)
+    routes.call(read).call(get).call(schema_text).call(check_files)
 }
 
 pub(super) fn read(session: &mut Session, request: ReadRecords) -> Outcome<Page> {
     let query = Query::new(&request.topic, request.partition, &request.seek, &request.filter)?;
+    if request.latest_per_key {
+        return match latest::narrow(session, query, PATIENCE, Instant::now() + 2 * SLICE)? {
+            Ok(query) => read_page(session, &request, &query),
+            Err(progress) => Ok(Page { indexing: Some(progress), ..Page::default() }),
+        };
+    }
     if !matches!(request.seek, Seek::Since(_)) {
         return read_page(session, &request, &query);
     }
@@ -46,7 +56,8 @@ pub(super) fn read(session: &mut Session, request: ReadRecords) -> Outcome<Page>
 }
 
 fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Outcome<Page> {
-    let (decoder, command) = (session.decoder(&request.topic, request.schemas), request.command(&session.connection()));
+    let decoder = session.decoder(&request.topic, request.schemas, &request.formats)?;
+    let command = request.command(&session.connection());
     let expected = subjects::of_topic(session, &request.topic);
     let mut scan = Scan::start(&mut session.cluster, query, &decoder, request.limit() as u64, PATIENCE)?;
     let (mut records, until) = (Vec::new(), Instant::now() + SLICE);
@@ -56,26 +67,15 @@ fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Out
     let ((earlier, has_earlier), (later, has_later)) = (scan.earlier(), scan.later());
     let (scanned, remaining) = (scan.scanned(), scan.remaining());
     let problems = scan.problems.iter().map(|(_, failure)| failure.to_string()).collect();
-    Ok(Page { records, scanned, remaining, earlier, later, has_earlier, has_later, problems, command })
+    Ok(Page { records, scanned, remaining, indexing: None, earlier, later, has_earlier, has_later, problems, command })
 }
 
 pub(super) fn get(session: &mut Session, request: GetRecord) -> Outcome<FoundRecord> {
-    let GetRecord { ref topic, partition, offset, max_bytes, schemas } = request;
-    let mut query = Query::new(topic, Some(partition), &Seek::Offset(offset), "")?;
-    query.until = Some(vec![(partition, offset.saturating_add(1))]);
-    let (decoder, expected) = (session.decoder(topic, schemas), subjects::of_topic(session, topic));
-    let mut scan = Scan::start(&mut session.cluster, &query, &decoder, 1, PATIENCE)?;
-    let Step::Match(entry) = scan.next(Instant::now() + Duration::from_secs(60))? else {
-        if let Some((_, failure)) = scan.problems.pop() {
-            return Err(failure);
-        }
-        let why = match scan.earlier().0.first().map_or(offset, |(_, nearest)| *nearest) {
-            start if start > offset => format!("it was deleted, and the log now starts at offset {start}"),
-            end if end < offset || scan.later().0 == [(partition, offset)] => format!("the log ends at offset {end}"),
-            _ => "compaction has removed it".into(),
-        };
-        return Err(Failure::usage(format!("{topic}-{partition} has no record at offset {offset}: {why}")));
-    };
+    let GetRecord { ref topic, partition, offset, max_bytes, schemas, ref formats } = request;
+    let decoder = session.decoder(topic, schemas, formats)?;
+    let expected = subjects::of_topic(session, topic);
+    let entry = entry_at(&mut session.cluster, topic, partition, offset, PATIENCE)?;
+    decoder.records_arrived();
     let max_bytes = if max_bytes == 0 { DEFAULT_CONTENT_BYTES } else { max_bytes.min(MAX_CONTENT_BYTES) };
     let mut record = show(&entry, &decoder, &expected, Detail::whole(max_bytes));
     let schemas = [&mut record.key, &mut record.value].into_iter().filter_map(|part| part.as_mut()?.schema.as_mut());
@@ -87,4 +87,9 @@ pub(super) fn get(session: &mut Session, request: GetRecord) -> Outcome<FoundRec
 
 fn schema_text(session: &mut Session, request: GetSchemaText) -> Outcome<String> {
     Ok(session.required_registry()?.schema(request.id)?.pretty())
+}
+
+fn check_files(_: &mut Session, CheckSchemaFiles { files }: CheckSchemaFiles) -> Outcome<Vec<String>> {
+    let name = files.first().map_or("", |file| &file.name);
+    Ok(load(Source::Given(&files), name.as_ref())?.message_names())
 }

@@ -6,14 +6,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::{Connection, records::Schemas};
+use lab_browse::{Connection, formats::Formats, records::Schemas};
 
-use super::{export::Tickets, subjects::Subjects};
+use super::{export::Tickets, latest::Indexes, subjects::Subjects};
 use crate::{
     base::failure::{Failure, Outcome},
     client::{
         admin::{Connections, Target},
-        records::Decoder,
+        records::{Codec, Decoder},
     },
     cluster::supervisor::{Handle, SecuritySource},
     registry::client::Client,
@@ -37,6 +37,7 @@ struct Shared {
     idle: Mutex<Vec<(Instant, Connections)>>,
     subjects: Subjects,
     tickets: Tickets,
+    indexes: Indexes,
 }
 
 impl Browser {
@@ -61,6 +62,7 @@ impl Browser {
             idle: Mutex::default(),
             subjects: Subjects::default(),
             tickets: Tickets::default(),
+            indexes: Indexes::default(),
         }))
     }
 
@@ -78,6 +80,10 @@ impl Browser {
 
     pub(super) fn tickets(&self) -> &Tickets {
         &self.0.tickets
+    }
+
+    pub(super) fn indexes(&self) -> &Indexes {
+        &self.0.indexes
     }
 
     pub(super) fn target(&self) -> Outcome<Target> {
@@ -109,6 +115,7 @@ impl Browser {
             }
             (result, is_broken)
         };
+        self.0.indexes.evict_idle();
         let reused = {
             let mut idle = lock(&self.0.idle);
             idle.retain(|(since, _)| since.elapsed() < MAX_IDLE);
@@ -151,8 +158,9 @@ impl Session {
         })
     }
 
-    pub(super) fn decoder(&self, topic: &str, schemas: Schemas) -> Decoder {
-        Decoder::new(self.registry.clone(), topic, schemas)
+    pub(super) fn decoder(&self, topic: &str, schemas: Schemas, formats: &Formats) -> Outcome<Decoder> {
+        let codecs = [Codec::new(&formats.key)?, Codec::new(&formats.value)?];
+        Decoder::new(self.registry.clone(), topic, schemas).with_codecs(codecs)
     }
 }
 

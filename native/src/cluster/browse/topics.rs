@@ -1,4 +1,4 @@
-//! The calls that list, describe, create, change and delete topics.
+//! The calls that list, describe, create, change, empty and delete topics.
 
 mod rates;
 
@@ -7,8 +7,8 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 use lab_browse::{
     Command, Done,
     topics::{
-        AddPartitions, ChangeSettings, CreateTopic, DeleteTopic, DescribeTopic, ListTopics, MAX_TOPICS, Partition,
-        Topic, TopicList, TopicOrder, TopicSummary,
+        AddPartitions, ChangeSettings, CreateTopic, DeleteTopic, DescribeTopic, EmptyTopic, ListTopics, MAX_TOPICS,
+        Partition, Topic, TopicList, TopicOrder, TopicSummary,
     },
 };
 use lab_client::tool::admin::{TOPIC, alter_configs, delete_topic};
@@ -25,7 +25,10 @@ use crate::{
     base::failure::{Failure, Outcome},
     client::{
         admin::{self, Connections},
-        records::offsets::{self, Leaders, Which},
+        records::{
+            self,
+            offsets::{self, Leaders, Which},
+        },
     },
 };
 
@@ -38,6 +41,7 @@ pub(super) fn routes(routes: Routes) -> Routes {
         .call(create)
         .call(change_settings)
         .call(add_partitions)
+        .call(empty)
         .call(delete)
 }
 
@@ -169,6 +173,11 @@ fn change_settings(session: &mut Session, request: ChangeSettings) -> Outcome<Do
 
 fn add_partitions(session: &mut Session, request: AddPartitions) -> Outcome<Done> {
     admin::add_partitions(&mut session.cluster, &request.topic, request.partitions)?;
+    Ok(Done { command: request.command(&session.connection()) })
+}
+
+fn empty(session: &mut Session, request: EmptyTopic) -> Outcome<Done> {
+    records::empty(&mut session.cluster, &request.topic, request.partition)?;
     Ok(Done { command: request.command(&session.connection()) })
 }
 

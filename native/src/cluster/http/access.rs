@@ -52,7 +52,7 @@ impl Access {
         self.url_of("live")
     }
 
-    fn url_of(&self, section: &str) -> String {
+    pub(crate) fn url_of(&self, section: &str) -> String {
         let query = if self.is_required { format!("?token={}", self.token.expose()) } else { String::new() };
         format!("http://{}/{query}#{section}", self.address)
     }

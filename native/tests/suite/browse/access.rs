@@ -6,7 +6,9 @@ use lab_browse::{
     groups::ExportOffsets,
     produce::{PreviewProduce, Produce},
     records::{Export, ReadRecords, Seek, State},
-    topics::{AddPartitions, ChangeSettings, CreateTopic, DeleteTopic, DescribeTopic},
+    resend::{PreviewResend, Resend, StartResend},
+    schemas::{DeleteSchema, RegisterSchema},
+    topics::{AddPartitions, ChangeSettings, CreateTopic, DeleteTopic, DescribeTopic, EmptyTopic},
 };
 
 use super::{
@@ -27,7 +29,12 @@ fn attach_rejects_every_kind_of_write_by_default() {
     browser.assert_rejects(&ChangeSettings::default(), 403, words);
     browser.assert_rejects(&AddPartitions::default(), 403, words);
     browser.assert_rejects(&DeleteTopic { topic: topic.clone() }, 403, words);
+    browser.assert_rejects(&EmptyTopic { topic: topic.clone(), partition: None }, 403, words);
+    browser.assert_rejects(&StartResend::default(), 403, words);
+    browser.assert_rejects(&RegisterSchema::default(), 403, words);
+    browser.assert_rejects(&DeleteSchema::default(), 403, words);
     browser.call(&PreviewProduce(record));
+    browser.call(&PreviewResend(Resend { topic: topic.clone(), to: Some(topic.clone()), ..Resend::default() }));
 
     let (action, token) =
         (format!(r#""action":"produce","topic":"{topic}","value":"x""#), format!("Bearer {}", browser.token));

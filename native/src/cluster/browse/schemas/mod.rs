@@ -1,21 +1,21 @@
 //! The subjects of the Schema Registry and their versions, read through its REST API.
 
+mod change;
 mod difference;
 
 use std::thread;
 
 use lab_browse::{
-    command::quote,
+    Connection,
     schemas::{
         Comparison, DescribeSubject, DescribeVersions, FindSubjects, Line, ListSubjects, MAX_DETAILS, MAX_LINES,
         MAX_NAMES, ReadVersion, Reading, Reference, Subject, SubjectList, SubjectNames, SubjectSummary, Version,
-        VersionText,
+        VersionText, curl, subject_path,
     },
 };
 use lab_client::tool::admin::describe_topics;
 use lab_common::sorted::SortedSet;
-use lab_formats::{Format, Schema};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use lab_formats::{CompatibilityPolicy, Format, Schema};
 
 use super::{Routes, Session, subjects::schema_ref};
 use crate::{
@@ -27,11 +27,9 @@ use crate::{
 const CONCURRENCY: usize = 5;
 /// Kafka's limit, from `Topic.validate`.
 const MAX_TOPIC_LENGTH: usize = 249;
-/// The characters that a segment of a URL's path cannot have (RFC 3986, section 2.3).
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 pub(super) fn routes(routes: Routes) -> Routes {
-    routes.call(find).call(list).call(describe).call(describe_versions).call(read)
+    change::routes(routes).call(find).call(list).call(describe).call(describe_versions).call(read)
 }
 
 fn find(session: &mut Session, FindSubjects { search }: FindSubjects) -> Outcome<SubjectNames> {
@@ -42,7 +40,7 @@ fn find(session: &mut Session, FindSubjects { search }: FindSubjects) -> Outcome
 fn list(session: &mut Session, ListSubjects { search, skip }: ListSubjects) -> Outcome<SubjectList> {
     let names = matching(session.required_registry()?, &search)?;
     let page: Vec<String> = names.iter().skip(skip).take(MAX_DETAILS).cloned().collect();
-    let command = curl(session.required_registry()?, "/subjects");
+    let command = curl(&session.connection(), "/subjects");
     Ok(SubjectList { subjects: summaries(session, &page)?, matching: names.len(), command })
 }
 
@@ -68,26 +66,30 @@ fn read(session: &mut Session, ReadVersion { subject, version, base, skip }: Rea
     let registry = session.required_registry()?;
     let new = Loaded::load(registry, &subject, version)?;
     let old = base.map(|base| Loaded::load(registry, &subject, base)).transpose()?;
+    let connection = &session.connection();
     let (lines, command) = match &old {
-        None => (difference::whole(&new.text), curl(registry, &new.path())),
+        None => (difference::whole(&new.text), curl(connection, &new.path())),
         Some(old) => {
-            let command = format!("diff -u <({}) <({})", old.print(registry), new.print(registry));
+            let command = format!("diff -u <({}) <({})", old.print(connection), new.print(connection));
             (difference::between(&old.text, &new.text), command)
         }
     };
     let count = |is_counted: fn(&Line) -> bool| lines.iter().filter(|line| is_counted(line)).count();
+    // A user may be allowed to read schemas, but not settings. The default policy is the stricter one.
+    let policy = old.as_ref().and_then(|_| registry.policy(&subject).ok()).unwrap_or_default();
     let comparison = old.as_ref().map(|old| Comparison {
         base: brief(&old.version),
         added: count(|line| line.old.is_none() && line.new.is_some()),
         removed: count(|line| line.old.is_some() && line.new.is_none()),
-        readings: [new.reading(old), old.reading(&new)].into_iter().flatten().collect(),
+        readings: [new.reading(old, policy), old.reading(&new, policy)].into_iter().flatten().collect(),
     });
     let problem = [&new].into_iter().chain(&old).find_map(|it| {
         let (number, error) = (it.version.version, it.schema.as_ref().err()?);
         Some(format!("Version {number} is shown as it is stored, because it could not be parsed: {error}"))
     });
     let (total, lines) = (lines.len(), lines.into_iter().skip(skip).take(MAX_LINES).collect());
-    Ok(VersionText { version: brief(&new.version), comparison, lines, skip, total, problem, command })
+    let notes = new.schema.as_ref().map(Schema::unchecked_declarations).unwrap_or_default();
+    Ok(VersionText { version: brief(&new.version), comparison, lines, skip, total, notes, problem, command })
 }
 
 /// A version with its text as the page shows it.
@@ -106,20 +108,22 @@ impl Loaded {
         Ok(Self { version, schema, text })
     }
 
-    fn reading(&self, writer: &Self) -> Option<Reading> {
-        let violations = self.schema.as_ref().ok()?.violations_reading(writer.schema.as_ref().ok()?);
-        let violation = violations.first().map(ToString::to_string);
-        Some(Reading { reader: self.version.version, writer: writer.version.version, violation })
+    fn reading(&self, writer: &Self, policy: CompatibilityPolicy) -> Option<Reading> {
+        let schema = self.schema.as_ref().ok()?;
+        let written = writer.schema.as_ref().ok()?;
+        let violation = schema.violations_reading_with(written, policy).first().map(ToString::to_string);
+        let risks = if violation.is_none() { schema.risks_with(written, policy) } else { Vec::new() };
+        Some(Reading { reader: self.version.version, writer: writer.version.version, violation, risks })
     }
 
     fn path(&self) -> String {
-        format!("/subjects/{}/versions/{}", utf8_percent_encode(&self.version.subject, RESERVED), self.version.version)
+        format!("{}/versions/{}", subject_path(&self.version.subject), self.version.version)
     }
 
     /// Returns a command that prints the schema on several lines.
-    fn print(&self, registry: &Client) -> String {
+    fn print(&self, connection: &Connection) -> String {
         let indent = if self.version.format == Format::Protobuf { "" } else { " | jq ." };
-        curl(registry, &format!("{}/schema", self.path())) + indent
+        curl(connection, &format!("{}/schema", self.path())) + indent
     }
 }
 
@@ -164,10 +168,6 @@ fn brief(version: &client::Version) -> Version {
         format: schema_ref(version.id, version.format, None).format,
         references,
     }
-}
-
-fn curl(registry: &Client, path: &str) -> String {
-    format!("curl -sS {}", quote(&format!("{}{path}", registry.url())))
 }
 
 /// Maps `items` on several threads, so that the latency of a remote registry does not add up.

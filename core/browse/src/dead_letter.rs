@@ -1,0 +1,292 @@
+//! Reads the headers with which frameworks describe a failed record: its original position, and the cause.
+
+use serde::{Deserialize, Serialize};
+
+/// A record that a framework has moved to a dead-letter or retry topic.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeadLetter {
+    pub source: Source,
+    /// The topic of the original record.
+    pub topic: String,
+    pub partition: Option<i32>,
+    pub offset: Option<i64>,
+    /// The group or connector that failed to process it.
+    pub consumer: Option<String>,
+    /// The number of attempts, if the framework reports it.
+    pub attempts: Option<i64>,
+    /// The innermost exception with its message, or else the framework's own message.
+    pub cause: String,
+    pub stack_trace: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    #[default]
+    Spring,
+    Connect,
+    Streams,
+    ShareGroup,
+    /// An application of the lab's scenarios.
+    Lab,
+}
+
+impl Source {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Spring => "Spring for Apache Kafka",
+            Self::Connect => "Kafka Connect",
+            Self::Streams => "Kafka Streams",
+            Self::ShareGroup => "a share group",
+            Self::Lab => "an application of Kafka Lab",
+        }
+    }
+}
+
+/// The names of one framework's headers. A name is empty if the framework has no such header.
+struct Convention {
+    source: Source,
+    /// The names of all headers that it adds. One that ends in `-` or `.` stands for all that start with it.
+    added: &'static [&'static str],
+    /// The beginning of the names that end in `topic`, `partition` and `offset`.
+    origin: &'static str,
+    consumer: &'static str,
+    attempts: &'static str,
+    /// The names of the exception's class, message and stack trace. Spring has a second set for a key's exception.
+    exceptions: &'static [[&'static str; 3]],
+}
+
+/// A record that goes back with `retry_topic-attempts` would skip its retries.
+const SPRING_ADDED: &[&str] = &[
+    "kafka_dlt-",
+    "kafka_original-",
+    "kafka_exception-",
+    "kafka_key-exception-",
+    "retry_topic-",
+    "kafka_deliveryAttempt",
+    "kafka_listenerInfo",
+    "springDeserializerExceptionKey",
+    "springDeserializerExceptionValue",
+];
+
+const CONVENTIONS: [Convention; 6] = [
+    // `DeadLetterPublishingRecoverer`
+    Convention {
+        source: Source::Spring,
+        added: SPRING_ADDED,
+        origin: "kafka_dlt-original-",
+        consumer: "kafka_dlt-original-consumer-group",
+        attempts: "",
+        exceptions: &[
+            ["kafka_dlt-exception-fqcn", "kafka_dlt-exception-message", "kafka_dlt-exception-stacktrace"],
+            ["kafka_dlt-key-exception-fqcn", "kafka_dlt-key-exception-message", "kafka_dlt-key-exception-stacktrace"],
+        ],
+    },
+    // `DeadLetterPublishingRecovererFactory`, for retry topics
+    Convention {
+        source: Source::Spring,
+        added: SPRING_ADDED,
+        origin: "kafka_original-",
+        consumer: "kafka_dlt-original-consumer-group",
+        attempts: "",
+        exceptions: &[
+            ["kafka_exception-fqcn", "kafka_exception-message", "kafka_exception-stacktrace"],
+            ["kafka_key-exception-fqcn", "kafka_key-exception-message", "kafka_key-exception-stacktrace"],
+        ],
+    },
+    // KIP-298
+    Convention {
+        source: Source::Connect,
+        added: &["__connect.errors."],
+        origin: "__connect.errors.",
+        consumer: "__connect.errors.connector.name",
+        attempts: "",
+        exceptions: &[[
+            "__connect.errors.exception.class.name",
+            "__connect.errors.exception.message",
+            "__connect.errors.exception.stacktrace",
+        ]],
+    },
+    // KIP-1034
+    Convention {
+        source: Source::Streams,
+        added: &["__streams.errors."],
+        origin: "__streams.errors.",
+        consumer: "",
+        attempts: "",
+        exceptions: &[["__streams.errors.exception", "__streams.errors.message", "__streams.errors.stacktrace"]],
+    },
+    // KIP-1191
+    Convention {
+        source: Source::ShareGroup,
+        added: &["__dlq.errors."],
+        origin: "__dlq.errors.",
+        consumer: "__dlq.errors.group",
+        attempts: "__dlq.errors.delivery.count",
+        exceptions: &[["", "__dlq.errors.message", ""]],
+    },
+    Convention {
+        source: Source::Lab,
+        added: &["original-topic", "original-partition", "original-offset", "attempts", "exception", "retry-at"],
+        origin: "original-",
+        consumer: "",
+        attempts: "attempts",
+        exceptions: &[["exception", "", ""]],
+    },
+];
+
+/// A header's name and value.
+pub type Header<'a> = (&'a [u8], Option<&'a [u8]>);
+
+impl DeadLetter {
+    /// Returns the description in `headers`, if they name an original topic.
+    ///
+    /// A record that has failed several times may have several sets of headers. The last one describes the last failure.
+    pub fn of(headers: &[Header<'_>]) -> Option<Self> {
+        let (convention, topic) = headers.iter().rev().find_map(|header| origin_in(*header))?;
+        let bytes = |name: &str| headers.iter().rfind(|(it, _)| !name.is_empty() && *it == name.as_bytes())?.1;
+        let text = |name: &str| bytes(name).map(|value| String::from_utf8_lossy(value).into_owned());
+        let integer = |name: &str| match convention.source {
+            Source::Spring => binary_number(name.as_bytes(), bytes(name)?),
+            _ => text(name)?.parse().ok(),
+        };
+        let position = |name: &str| integer(&format!("{}{name}", convention.origin)).filter(|number| *number >= 0);
+        let mut exceptions = convention.exceptions.iter().map(|names| names.map(|name| text(name).unwrap_or_default()));
+        let [class, message, stack_trace] =
+            exceptions.find(|it| it.iter().any(|it| !it.is_empty())).unwrap_or_default();
+        let cause = match exceptions_in(&stack_trace).pop() {
+            Some(innermost) if innermost.is_cause => innermost.heading,
+            _ if class.is_empty() || message.is_empty() => class + &message,
+            _ => format!("{class}: {message}"),
+        };
+        Some(Self {
+            source: convention.source,
+            topic: topic.into(),
+            partition: position("partition").and_then(|number| number.try_into().ok()),
+            offset: position("offset"),
+            consumer: text(convention.consumer),
+            attempts: integer(convention.attempts),
+            cause,
+            stack_trace,
+        })
+    }
+
+    /// Whether the framework has added the header `name`, so that the original record did not have it.
+    pub fn has_added(&self, name: &str) -> bool {
+        let mut added = CONVENTIONS.iter().filter(|it| it.source == self.source).flat_map(|it| it.added);
+        added.any(|it| if it.ends_with(['-', '.']) { name.starts_with(it) } else { name == *it })
+    }
+
+    /// Returns the cause without the exception's package, for a table.
+    pub fn short_cause(&self) -> &str {
+        without_package(&self.cause)
+    }
+}
+
+/// Returns an exception's class and message without the class's package. Other text stays as it is.
+pub fn without_package(exception: &str) -> &str {
+    let class = exception.split(':').next().unwrap_or_default();
+    let is_class = class.chars().all(|c| c.is_alphanumeric() || "._$".contains(c)) && !class.ends_with('.');
+    &exception[class.rfind('.').filter(|_| is_class).map_or(0, |dot| dot + 1)..]
+}
+
+/// Returns the topic that `header` names as a record's origin, if it is such a header.
+pub fn original_topic(header: Header<'_>) -> Option<&str> {
+    origin_in(header).map(|(_, topic)| topic)
+}
+
+fn origin_in((name, value): Header<'_>) -> Option<(&'static Convention, &str)> {
+    let origin = name.strip_suffix(b"topic")?;
+    let convention = CONVENTIONS.iter().find(|it| it.origin.as_bytes() == origin)?;
+    Some((convention, str::from_utf8(value?).ok().filter(|topic| is_topic_name(topic))?))
+}
+
+/// Kafka's rule, from `Topic.validate`.
+fn is_topic_name(text: &str) -> bool {
+    (1..=249).contains(&text.len()) && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+}
+
+/// Returns the number in a header that Spring writes as big-endian bytes.
+pub fn binary_number(name: &[u8], value: &[u8]) -> Option<i64> {
+    let name = str::from_utf8(name).ok()?;
+    let is_number = ["-partition", "-offset", "-timestamp", "-attempts"].iter().any(|end| name.ends_with(end));
+    if !is_number || !SPRING_ADDED.iter().any(|start| name.starts_with(start)) || value.len() > 8 {
+        return None;
+    }
+    let (first, rest) = value.split_first()?;
+    Some(rest.iter().fold(i64::from(*first as i8), |number, byte| number << 8 | i64::from(*byte)))
+}
+
+/// One exception of a Java stack trace.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Exception<'a> {
+    /// The class and the message, which may have several lines.
+    pub heading: String,
+    /// Whether it caused the exception before it.
+    pub is_cause: bool,
+    /// The lines below the heading, including those of suppressed exceptions.
+    pub frames: Vec<&'a str>,
+}
+
+/// Splits the output of Java's `Throwable.printStackTrace` into its exceptions, outermost first.
+pub fn exceptions_in(stack_trace: &str) -> Vec<Exception<'_>> {
+    let mut exceptions: Vec<Exception<'_>> = Vec::new();
+    for line in stack_trace.lines() {
+        match (line.strip_prefix("Caused by: "), exceptions.last_mut()) {
+            (Some(heading), _) => {
+                exceptions.push(Exception { heading: heading.into(), is_cause: true, frames: vec![] })
+            }
+            (None, None) => exceptions.push(Exception { heading: line.into(), ..Exception::default() }),
+            (None, Some(last)) if last.frames.is_empty() && !line.starts_with('\t') => {
+                last.heading.push('\n');
+                last.heading.push_str(line);
+            }
+            (None, Some(last)) => last.frames.push(line.strip_prefix('\t').unwrap_or(line)),
+        }
+    }
+    exceptions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TRACE: &str = "a.Outer: failed\n\tat a.A.b(A.java:1)\n\tSuppressed: a.Other\n\tCaused by: a.Noise\n\
+                         Caused by: a.b.Inner: bad\ninput\n\tat a.A.c(A.java:2)\n\t... 1 more\n";
+
+    fn parse(headers: &[(&str, &[u8])]) -> Option<DeadLetter> {
+        DeadLetter::of(&Vec::from_iter(headers.iter().map(|(name, value)| (name.as_bytes(), Some(*value)))))
+    }
+
+    #[test]
+    fn the_cause_is_the_innermost_exception_that_was_not_suppressed() {
+        let letter = parse(&[("__streams.errors.topic", b"t"), ("__streams.errors.stacktrace", TRACE.as_bytes())]);
+        assert_eq!(letter.unwrap().short_cause(), "Inner: bad\ninput");
+        assert_eq!(Vec::from_iter(exceptions_in(TRACE).iter().map(|it| it.frames.len())), [3, 2]);
+        let letter = parse(&[("__dlq.errors.topic", b"t"), ("__dlq.errors.message", b"Offset rejected by client.")]);
+        assert_eq!(letter.unwrap().short_cause(), "Offset rejected by client.");
+    }
+
+    #[test]
+    fn the_last_failure_counts() {
+        let letter = parse(&[
+            ("__connect.errors.topic", b"first"),
+            ("kafka_dlt-original-topic", b"second"),
+            ("kafka_dlt-original-offset", &[0; 8]),
+            ("kafka_dlt-original-topic", b"third"),
+            ("kafka_dlt-original-offset", &4712_i64.to_be_bytes()),
+        ]);
+        let letter = letter.unwrap();
+        assert_eq!((letter.topic.as_str(), letter.partition, letter.offset), ("third", None, Some(4712)));
+        assert!(letter.has_added("retry_topic-attempts") && !letter.has_added("__connect.errors.topic"));
+    }
+
+    #[test]
+    fn invalid_headers_name_nothing() {
+        assert_eq!(parse(&[("kafka_dlt-original-topic", b"a/b"), ("topic", b"t")]), None);
+        for partition in [&b""[..], &[0xff; 4], &[1; 8], &[0; 9]] {
+            let letter = parse(&[("kafka_dlt-original-topic", b"t"), ("kafka_dlt-original-partition", partition)]);
+            assert_eq!(letter.unwrap().partition, None);
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! `resend`: sends dead letters back, or records to another topic.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU8, Ordering},
+        mpsc,
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use clap::Args;
+use indicatif::{ProgressBar, ProgressStyle};
+use lab_browse::{
+    Connection, Filter,
+    formats::Formats,
+    records::{Cursor, Schemas},
+    resend::{Places, Preview, Resend, Routes, Run, RunState},
+};
+use serde_json::json;
+
+use super::{
+    Bootstrap,
+    consume::{cursor, filter, which_schemas},
+    formats::FormatArgs,
+    print,
+    schemas::RegistryArgs,
+    signals::Signals,
+};
+use crate::{
+    base::failure::{Failure, Outcome},
+    client::{
+        admin::Target,
+        clients::block_on,
+        records::{Decoder, resend},
+    },
+};
+
+/// The time between two updates of the preview's progress.
+const SLICE: Duration = Duration::from_millis(500);
+/// The time between two lines of progress where there is no terminal, so that a log has a count even after SIGKILL.
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Args)]
+pub(super) struct ResendArgs {
+    /// The topic to read, such as a dead-letter topic
+    topic: String,
+    /// Send the records to this topic [default: the original topic in each dead letter's headers]
+    #[arg(long, value_name = "TOPIC")]
+    to: Option<String>,
+    /// Send only this record
+    #[arg(long, value_name = "PARTITION:OFFSET", value_parser = record)]
+    #[arg(conflicts_with_all = ["partition", "from_offsets", "until_offsets"])]
+    record: Option<(i32, i64)>,
+    /// Send only the records that match, as with `consume`
+    #[arg(long, value_parser = filter)]
+    filter: Option<Filter>,
+    /// Read only this partition
+    #[arg(long)]
+    partition: Option<i32>,
+    /// Start at these offsets. Other partitions are read from their start
+    #[arg(long, value_name = "PARTITION:OFFSET,...", value_parser = cursor)]
+    from_offsets: Option<Cursor>,
+    /// Stop before these offsets. Other partitions are not read [default: the present end]
+    #[arg(long, value_name = "PARTITION:OFFSET,...", value_parser = cursor)]
+    until_offsets: Option<Cursor>,
+    /// Leave out these records, such as 0:5,1:20-29
+    #[arg(long, value_name = "PARTITION:OFFSETS,...", value_parser = places)]
+    except: Option<Places>,
+    /// Keep the headers that describe the failure when a dead letter goes back to its original topic
+    #[arg(long)]
+    keep_headers: bool,
+    /// Choose each partition by the key's murmur2 hash, instead of keeping its number
+    #[arg(long)]
+    by_key: bool,
+    /// Count the records and show their destinations, without sending them
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    formats: FormatArgs,
+    /// The schemas with which --filter sees records, as with `consume`
+    #[arg(long, value_name = "WHICH", value_parser = which_schemas)]
+    schemas: Option<Schemas>,
+    #[command(flatten)]
+    registry: RegistryArgs,
+    #[command(flatten)]
+    bootstrap: Bootstrap,
+    /// Print the result as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+fn record(text: &str) -> Result<(i32, i64), String> {
+    match cursor(text).as_deref() {
+        Ok(&[record]) => Ok(record),
+        _ => Err("expected a partition and an offset, such as 0:120".into()),
+    }
+}
+
+fn places(text: &str) -> Result<Places, String> {
+    Places::parse(text).ok_or_else(|| "expected partitions with offsets or ranges, such as 0:5,1:20-29".into())
+}
+
+pub(super) fn run(args: &ResendArgs) -> Outcome {
+    let target = args.bootstrap.target_as(lab_client::tool::ClientRole::Producer)?;
+    let codecs = args.formats.codecs()?;
+    let registry = if args.filter.is_some() { args.registry.client(&args.bootstrap)? } else { None };
+    let connection = Connection {
+        bootstrap: target.bootstrap.clone(),
+        command_config: args.bootstrap.client_config()?.map(|file| file.display().to_string()),
+        schema_registry_url: registry.as_ref().map(|registry| registry.url().into()),
+    };
+    let [key, value] = codecs.each_ref().map(|codec| codec.format.clone());
+    let request = args.request(Formats { key, value });
+    let decoder = Decoder::new(registry, &args.topic, request.schemas).with_codecs(codecs)?;
+    let preview = preview(&target, &request, &decoder)?;
+    check(args, &preview)?;
+    let planned = preview.routes.records();
+    if args.dry_run && args.json {
+        print::json(&json!({ "dry_run": true, "records": planned, "destinations": preview.routes }));
+    } else if args.dry_run {
+        print_routes(&preview.routes);
+        print::line(&format!("would send {planned} of {} scanned record(s)", preview.scanned));
+    } else {
+        let signal = catch_signals()?;
+        let run = send(&target, &preview.fixed(&request), planned, &decoder, &signal);
+        return report(args, &run, &connection, signal.load(Ordering::Relaxed));
+    }
+    Ok(())
+}
+
+impl ResendArgs {
+    fn request(&self, formats: Formats) -> Resend {
+        let range = match self.record {
+            Some((partition, offset)) => Resend::record(&self.topic, partition, offset),
+            None => Resend {
+                topic: self.topic.clone(),
+                partition: self.partition,
+                from: self.from_offsets.clone().unwrap_or_default(),
+                until: self.until_offsets.clone(),
+                ..Resend::default()
+            },
+        };
+        Resend {
+            except: self.except.clone().unwrap_or_default(),
+            // An age must mean the same in the preview, the run and the command that continues it.
+            filter: self.filter.as_ref().map(Filter::absolute_text).unwrap_or_default(),
+            formats,
+            schemas: self.schemas.unwrap_or(self.registry.default_schemas()),
+            to: self.to.clone(),
+            keeps_headers: self.keep_headers,
+            by_key: self.by_key,
+            ..range
+        }
+    }
+}
+
+fn progress_bar(length: u64, verb: &'static str) -> ProgressBar {
+    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} records {msg}").expect("a fixed template");
+    ProgressBar::new(length).with_style(style).with_message(verb)
+}
+
+fn preview(target: &Target, request: &Resend, decoder: &Decoder) -> Outcome<Preview> {
+    let bar = progress_bar(0, "scanned");
+    let mut preview = Preview::default();
+    let mut next = Some(request.clone());
+    while let Some(slice) = next {
+        preview.add(resend::preview(target, &slice, decoder, Instant::now() + SLICE)?);
+        bar.set_length(preview.scanned + preview.remaining);
+        bar.set_position(preview.scanned);
+        next = preview.continuation(request);
+    }
+    bar.finish_and_clear();
+    Ok(preview)
+}
+
+/// Prints the preview's notes. Fails unless every selected record can be sent.
+fn check(args: &ResendArgs, preview: &Preview) -> Outcome {
+    for obstacle in &preview.obstacles {
+        let (partition, offset) = obstacle.first;
+        let first = format!("{}-{partition} offset {offset}", args.topic);
+        print::note(&format!(
+            "{} record(s) cannot be sent, the first at {first}: {}",
+            obstacle.records, obstacle.reason
+        ));
+    }
+    if !preview.obstacles.is_empty() {
+        let next =
+            "Leave those records out with --filter or --except, or change their destination with --to or --by-key.";
+        return Err(Failure::new("nothing was sent").next(next));
+    }
+    if let Some((partition, offset)) = args.record.filter(|_| preview.scanned == 0) {
+        return Err(Failure::new(format!("{}-{partition} has no committed record at offset {offset}", args.topic)));
+    }
+    preview.notes().iter().for_each(|note| print::note(note));
+    Ok(())
+}
+
+/// Returns a cell that gets the exit status of the first signal, which no longer ends the process.
+fn catch_signals() -> Outcome<Arc<AtomicU8>> {
+    let status = Arc::new(AtomicU8::new(0));
+    let (installed, is_installed) = mpsc::channel();
+    let caught = status.clone();
+    thread::spawn(move || {
+        block_on(async {
+            let mut signals = Signals::install()?;
+            let _ = installed.send(());
+            caught.store(signals.next().await, Ordering::Relaxed);
+            print::note("stopping after the records in flight");
+            Ok(())
+        })
+    });
+    is_installed.recv().map_err(|_| Failure::new("cannot listen for signals"))?;
+    Ok(status)
+}
+
+fn send(target: &Target, request: &Resend, planned: u64, decoder: &Decoder, signal: &AtomicU8) -> Run {
+    let bar = progress_bar(planned, "sent");
+    let mut logged_at = Instant::now();
+    let run = resend::send(target, request, planned, decoder, &mut |run| {
+        bar.set_position(run.sent.records());
+        if bar.is_hidden() && logged_at.elapsed() >= LOG_INTERVAL {
+            print::note(&run.summary());
+            logged_at = Instant::now();
+        }
+        signal.load(Ordering::Relaxed) == 0
+    });
+    bar.finish_and_clear();
+    run
+}
+
+fn report(args: &ResendArgs, run: &Run, connection: &Connection, signal_status: u8) -> Outcome {
+    let rest = run.rest.as_ref().map(|rest| rest.command(connection));
+    if args.json {
+        print::json(&json!({
+            "dry_run": false, "planned": run.planned, "records": run.sent.records(), "destinations": run.sent,
+            "unconfirmed": run.unconfirmed, "rest": rest,
+        }));
+    } else {
+        print_routes(&run.sent);
+        print::line(&run.summary());
+    }
+    let failure = match &run.state {
+        RunState::Failed(why) => Failure::new(why.clone()),
+        RunState::Stopped => Failure::new("interrupted").with_code(signal_status),
+        RunState::Running | RunState::Finished => return Ok(()),
+    };
+    Err(failure.next(format!("To send the rest: {}", rest.unwrap_or_default())))
+}
+
+fn print_routes(routes: &Routes) {
+    if !routes.0.is_empty() {
+        let rows = Vec::from_iter(routes.0.iter().map(|route| vec![route.name(), route.records.to_string()]));
+        print::table(&["DESTINATION", "RECORDS"], &rows);
+    }
+}
