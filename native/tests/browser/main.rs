@@ -14,6 +14,7 @@ mod challenges;
 mod console;
 mod contract;
 mod course;
+mod dead_letters;
 mod design;
 mod directed;
 mod feedback;

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::{page::Page, server::Server};
+use crate::{page::Page, server::Server, topics::fill};
 
 const NONE: Vec<String> = Vec::new();
 const MARKUP: &str = "<img src=x onerror=alert(1)>";
@@ -89,6 +89,19 @@ async fn subjects_are_found_read_and_compared() {
     page.press("Enter").await;
     until_text(&page, ".bs-sheet h2", "Version 2 schema ID 2").await;
     assert_eq!(page.console_errors().await, NONE);
+
+    page.press_button("New version").await;
+    until_text(&page, "dialog", "This schema is already version 2").await;
+    fill(&page, "Schema", "\"string\"").await;
+    until_text(&page, "dialog", "The registry rejects it as incompatible").await;
+    fill(&page, "Schema", r#"{"type": "record", "name": "Order", "fields": []}"#).await;
+    until_text(&page, "dialog", "The compatibility level BACKWARD accepts it").await;
+    assert_eq!(page.axe_violations().await, NONE);
+    page.press_button("Register").await;
+    until_text(&page, ".bs-sheet h2", "Version 4").await;
+    page.press_button("Delete").await;
+    page.press_button("Delete version 4").await;
+    until_text(&page, ".bs-sheet h2", "Version 3").await;
 
     page.eval("location.hash = 'schemas=orders-value&version=9'").await;
     until_text(&page, "[role=alert]", "no version 9 of the subject").await;

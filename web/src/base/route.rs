@@ -81,6 +81,14 @@ pub(crate) struct TopicPlace {
     pub partition: Option<i32>,
     pub offset: Option<i64>,
     pub filter: Option<String>,
+    /// The other names and values of the address, which the topic's page reads.
+    pub options: Vec<(String, String)>,
+}
+
+impl TopicPlace {
+    pub(crate) fn option(&self, name: &str) -> Option<&str> {
+        self.options.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
 }
 
 impl Browse {
@@ -109,6 +117,10 @@ impl Browse {
                 partition: value("partition").and_then(|number| number.parse().ok()),
                 offset: value("offset").and_then(|number| number.parse().ok()),
                 filter: value("filter"),
+                options: pairs()
+                    .filter(|(key, _)| !["topic", "partition", "offset", "filter"].contains(key))
+                    .filter_map(|(key, _)| Some((key.to_owned(), value(key)?)))
+                    .collect(),
             })),
             "groups" | "group" => Some(Self::Groups(value("group"))),
             "schemas" => Some(Self::Schemas {
@@ -202,7 +214,8 @@ mod tests {
     #[test]
     fn any_name_survives_its_address() {
         let name = "a&offset=1 #%/é";
-        let place = TopicPlace { name: Some(name.into()), partition: Some(2), offset: Some(i64::MAX), filter: None };
+        let place =
+            TopicPlace { name: Some(name.into()), partition: Some(2), offset: Some(i64::MAX), ..TopicPlace::default() };
         assert_eq!(Browse::of(&record_address(name, 2, i64::MAX)), Some(Browse::Topics(place)));
         assert_eq!(Browse::of(&group_address(name)), Some(Browse::Groups(Some(name.into()))));
         assert_eq!(Browse::of("#group=100%"), Some(Browse::Groups(Some("100%".into()))));

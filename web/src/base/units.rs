@@ -1,9 +1,7 @@
 //! Counts, sizes and durations as text.
 
-pub(crate) const DAY_MS: i64 = 86_400_000;
-/// The units of a duration: length, name and abbreviation.
-pub(crate) const UNITS: [(i64, &str, &str); 4] =
-    [(DAY_MS, "day", "d"), (3_600_000, "hour", "h"), (60_000, "minute", "m"), (1000, "second", "s")];
+/// The units of a duration, with their names.
+const UNITS: [(i64, &str); 4] = [(86_400_000, "day"), (3_600_000, "hour"), (60_000, "minute"), (1000, "second")];
 
 /// Formats a number with thousands separators: "48,317".
 pub(crate) fn number(value: i64) -> String {
@@ -38,8 +36,8 @@ pub(crate) fn size(bytes: i64) -> String {
 
 /// Formats a duration in the largest unit that equals it or fits twice, rounded down: "7 days", "90 minutes".
 pub(crate) fn duration(ms: i64) -> String {
-    match UNITS.iter().find(|(unit, ..)| ms == *unit || ms >= 2 * unit) {
-        Some((unit, name, _)) => counted(ms / unit, name),
+    match UNITS.iter().find(|(unit, _)| ms == *unit || ms >= 2 * unit) {
+        Some((unit, name)) => counted(ms / unit, name),
         None => format!("{} ms", number(ms)),
     }
 }

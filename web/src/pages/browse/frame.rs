@@ -6,13 +6,14 @@ use gloo::utils::document;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
-use super::widgets::{Tone, flag, sparkline};
+use super::widgets::{Tone, edit, flag, select, sparkline};
 use crate::{
     base::icon::Glyph,
     state::browse::{
         api::NO_TOKEN,
         format::{excerpt, number, visible},
         hooks::{Cluster, use_cluster},
+        kept,
     },
 };
 
@@ -51,6 +52,11 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
         let heading = document().query_selector(".br-work h1").ok().flatten();
         heading.map(wasm_bindgen::JsCast::unchecked_into::<HtmlElement>).iter().for_each(|it| drop(it.focus()));
     };
+    let zones = ["UTC".to_owned(), "Local time".to_owned()];
+    let on_zone = edit(&cluster.is_local_time, |is_local, index: usize| {
+        *is_local = index == 1;
+        kept::LOCAL_TIME.set(*is_local);
+    });
     html! {
         <div class="br-frame">
             <aside class="br-rail" aria-label="Sidebar">
@@ -62,6 +68,7 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
                     </b>
                     <span class="br-mono" title={info.connection.bootstrap.clone()}>{ info.connection.bootstrap.split(',').next() }</span>
                     if info.is_read_only { <span class="br-flag"><Glyph name="lock" />{ "Read-only" }</span> }
+                    <label class="br-zone"><Glyph name="clock" />{ select("Time zone", &zones, usize::from(*cluster.is_local_time), on_zone) }</label>
                 </header>
                 <nav aria-label="Cluster">
                     { link(Some(Tab::Topics), "#topics", "log", "Topics", Some(info.topics)) }

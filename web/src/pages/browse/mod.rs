@@ -13,7 +13,10 @@ use yew::prelude::*;
 use crate::{
     base::route::{Browse, Section},
     pages::site::SiteHeader,
-    state::browse::hooks::{Cluster, use_poll},
+    state::browse::{
+        hooks::{Cluster, use_poll},
+        kept,
+    },
 };
 
 /// The pause between two calls for something that changes by itself.
@@ -27,6 +30,7 @@ pub(crate) struct BrowseProps {
 #[component]
 pub(crate) fn BrowsePage(props: &BrowseProps) -> Html {
     let polled = use_poll(Some(DescribeCluster {}), POLL_MS);
+    let is_local_time = use_state(|| kept::LOCAL_TIME.get().unwrap_or(false));
     let page = match &props.place {
         Browse::Topics(place) => html! { <topics::TopicsPage place={place.clone()} /> },
         Browse::Groups(name) => html! { <groups::GroupsPage name={name.clone()} /> },
@@ -38,7 +42,7 @@ pub(crate) fn BrowsePage(props: &BrowseProps) -> Html {
         <div class="ui-site br-site">
             <SiteHeader section={Section::Live} />
             if let Some(info) = polled.data {
-                <ContextProvider<Cluster> context={Cluster { info, refresh: polled.refresh, problem: polled.problem }}>
+                <ContextProvider<Cluster> context={Cluster { info, refresh: polled.refresh, problem: polled.problem, is_local_time }}>
                     { page }
                 </ContextProvider<Cluster>>
             } else {

@@ -1,6 +1,7 @@
 //! A record that the user is composing.
 
 use lab_browse::{
+    formats::{DataFormat, Formats},
     json::pretty,
     produce::{Acks, Payload, Produce},
     records::{Content, Format, Record, SchemaRef},
@@ -9,7 +10,7 @@ use lab_browse::{
 
 use super::format::size;
 
-/// The largest key or value that can be edited.
+/// The largest key or value that can be edited, and the size of all headers together.
 pub(crate) const MAX_EDITED_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,6 +20,20 @@ pub(crate) enum Encoding {
     Hex,
     Null,
     Schema(SchemaRef),
+    /// A format that needs no registry.
+    Format(DataFormat),
+}
+
+impl Encoding {
+    /// Returns the encoding of a new key or value in a topic with this format and this latest `schema`.
+    pub(crate) fn of(format: &DataFormat, schema: Option<&SchemaRef>) -> Self {
+        match format {
+            DataFormat::Auto | DataFormat::Registry => schema.cloned().map_or(Self::Text, Self::Schema),
+            DataFormat::Text => Self::Text,
+            DataFormat::Hex => Self::Hex,
+            format => Self::Format(format.clone()),
+        }
+    }
 }
 
 /// A key, a value or a header's value.
@@ -28,23 +43,34 @@ pub(crate) struct Part {
     pub text: String,
     /// The Protobuf message type, or an empty string for the schema's first.
     pub message: String,
+    /// The part as it was decoded, with the hexadecimal digits of the bytes that it came from.
+    decoded: Option<Box<(Self, String)>>,
 }
 
 impl Part {
     fn new(encoding: Encoding, text: &str) -> Self {
-        Self { encoding, text: text.into(), message: String::new() }
+        Self { encoding, text: text.into(), ..Self::default() }
     }
 
     /// Returns the part that produces `content` again, in a field that keeps the control characters in `allowed`.
-    fn of(content: Option<&Content>, allowed: &str) -> Self {
+    fn of(content: Option<&Content>, format: &DataFormat, allowed: &str) -> Self {
         let Some(content) = content else { return Self::new(Encoding::Null, "") };
         let is_editable = !content.text.chars().any(|c| c.is_control() && !allowed.contains(c));
+        let decoded = |encoding: Encoding, message: Option<&String>| {
+            let is_indented = !allowed.is_empty() && content.format == Format::Json;
+            let text = if is_indented { pretty(&content.text) } else { content.text.clone() };
+            let part = Self { encoding, text, message: message.cloned().unwrap_or_default(), decoded: None };
+            // A schema can encode the same JSON as other bytes, and a key with other bytes is another key.
+            let is_exact = content.format == Format::Text;
+            Self { decoded: (!is_exact).then(|| Box::new((part.clone(), content.hex.clone()))), ..part }
+        };
         match (&content.schema, content.format) {
             (Some(schema), Format::Json) if content.problem.is_none() => {
-                let text = if allowed.is_empty() { content.text.clone() } else { pretty(&content.text) };
-                let encoding = Encoding::Schema(SchemaRef { message: None, ..schema.clone() });
-                Self { encoding, text, message: schema.message.clone().unwrap_or_default() }
+                decoded(Encoding::Schema(SchemaRef { message: None, ..schema.clone() }), schema.message.as_ref())
             }
+            // The formats of the internal topics are only read.
+            _ if content.decoded_as.is_some() && *format == DataFormat::Auto => Self::new(Encoding::Hex, &content.hex),
+            _ if content.decoded_as.is_some() => decoded(Encoding::Format(format.clone()), None),
             (_, Format::Text | Format::Json) if is_editable && content.size > 0 => {
                 Self::new(Encoding::Text, &content.text)
             }
@@ -53,7 +79,12 @@ impl Part {
     }
 
     fn payload(&self) -> Payload {
+        if let Some((_, hex)) = self.decoded.as_deref().filter(|(it, _)| *it == Self { decoded: None, ..self.clone() })
+        {
+            return Payload::Hex(hex.clone());
+        }
         match &self.encoding {
+            Encoding::Format(format) => Payload::Formatted { format: format.clone(), text: self.text.clone() },
             Encoding::Text => Payload::Text(self.text.clone()),
             Encoding::Hex => Payload::Hex(self.text.clone()),
             Encoding::Null => Payload::Null,
@@ -67,6 +98,8 @@ impl Part {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Draft {
+    /// The topic to produce to, if the user may change it, as for the copy of a record.
+    pub topic: Option<String>,
     /// The key, which is null if it is empty and not hexadecimal.
     pub key: Part,
     pub value: Part,
@@ -78,36 +111,52 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Returns an empty record that uses the topic's schemas.
-    pub(crate) fn new(topic: &Topic) -> Self {
-        let part = |schema: &Option<SchemaRef>| Part::new(schema.clone().map_or(Encoding::Text, Encoding::Schema), "");
-        Self { key: part(&topic.key_schema), value: part(&topic.value_schema), ..Self::default() }
+    /// Returns an empty record that uses the topic's formats and schemas.
+    pub(crate) fn new(topic: &Topic, formats: &Formats) -> Self {
+        let part = |format, schema: &Option<SchemaRef>| Part::new(Encoding::of(format, schema.as_ref()), "");
+        let key = part(&formats.key, &topic.key_schema);
+        Self { key, value: part(&formats.value, &topic.value_schema), ..Self::default() }
     }
 
-    /// Returns a copy of `record`, or the reason why the page does not have all of it.
-    pub(crate) fn of(record: &Record, topic: &Topic) -> Result<Self, String> {
-        let headers = record.headers.iter().filter_map(|(_, value)| value.as_ref());
-        let mut contents = record.key.iter().chain(&record.value).chain(headers);
-        if contents.any(|content| content.is_truncated) || record.headers.len() < record.header_count {
+    /// Returns a copy of `record` for `topic`, or the reason why the page does not have all of it. The record was read
+    /// in these `formats`.
+    pub(crate) fn of(record: &Record, topic: &Topic, formats: &Formats) -> Result<Self, String> {
+        let is_cut = |content: &Option<Content>| content.as_ref().is_some_and(|it| it.is_truncated);
+        let limit = size(MAX_EDITED_BYTES as i64);
+        let excess = match () {
+            () if is_cut(&record.key) => Some(format!("its key has more than {limit}")),
+            () if is_cut(&record.value) => Some(format!("its value has more than {limit}")),
+            () if record.headers.iter().any(|(_, it)| is_cut(it)) => {
+                Some(format!("its headers have more than {limit}"))
+            }
+            () if record.headers.len() < record.header_count => {
+                Some(format!("it has more than {} headers", record.headers.len()))
+            }
+            () => None,
+        };
+        if let Some(excess) = excess {
             return Err(format!(
-                "This record is too large to edit here, where a key or value may have {}. Export it, and send it with \
-                 kafka-lab produce --input json.",
-                size(MAX_EDITED_BYTES as i64)
+                "This record is too large to edit here: {excess}. Export it, and send it with kafka-lab produce --input json."
             ));
         }
-        let mut key = Part::of(record.key.as_ref(), "");
+        let mut key = Part::of(record.key.as_ref(), &formats.key, "");
         if key.encoding == Encoding::Null {
             key.encoding = Encoding::Text;
         }
-        let mut value = Part::of(record.value.as_ref(), "\n\t");
+        let mut value = Part::of(record.value.as_ref(), &formats.value, "\n\t");
         // Plain JSON in a topic with a schema is usually edited to repair it.
         let lacks_schema = record.value.as_ref().is_some_and(|it| it.problem.is_some() && it.format == Format::Json);
         if let Some(schema) = topic.value_schema.clone().filter(|_| lacks_schema && value.encoding == Encoding::Text) {
             value = Part::new(Encoding::Schema(schema), &pretty(&value.text));
         }
-        let headers = record.headers.iter().map(|(name, it)| (name.clone(), Part::of(it.as_ref(), ""))).collect();
+        let headers = record
+            .headers
+            .iter()
+            .map(|(name, it)| (name.clone(), Part::of(it.as_ref(), &DataFormat::Auto, "")))
+            .collect();
         // The original producer may not have used murmur2, and a key's records must stay in one partition.
         Ok(Self {
+            topic: Some(topic.summary.name.clone()),
             key,
             value,
             headers,
@@ -124,11 +173,12 @@ impl Draft {
         self.key = key;
     }
 
+    /// Returns the request, which goes to `topic` unless the draft names another.
     pub(crate) fn request(&self, topic: &str) -> Produce {
         let has_key = !self.key.text.is_empty() || self.key.encoding == Encoding::Hex;
         let is_used = |(name, value): &&(String, Part)| !name.is_empty() || *value != Part::default();
         Produce {
-            topic: topic.into(),
+            topic: self.topic.as_deref().unwrap_or(topic).trim().into(),
             partition: self.partition,
             key: if has_key { self.key.payload() } else { Payload::Null },
             value: self.value.payload(),
@@ -150,13 +200,25 @@ mod tests {
     }
 
     #[test]
+    fn a_decoded_part_keeps_its_bytes_until_it_is_edited() {
+        let formats = Formats { key: DataFormat::File(Default::default()), value: DataFormat::Auto };
+        let decoded =
+            Content { format: Format::Json, decoded_as: Some("a".into()), hex: "08".into(), ..text("{}").unwrap() };
+        let record = Record { key: Some(decoded.clone()), value: Some(decoded), ..Record::default() };
+        let mut draft = Draft::of(&record, &Topic::default(), &formats).unwrap();
+        assert_eq!([draft.request("t").key, draft.request("t").value], ["08", "08"].map(|it| Payload::Hex(it.into())));
+        draft.key.text.push(' ');
+        assert_eq!(draft.request("t").key, Payload::Formatted { format: formats.key, text: "{} ".into() });
+    }
+
+    #[test]
     fn a_copy_keeps_what_a_text_field_would_change() {
         let headers = vec![("a".into(), None), ("a".into(), text("x\ny"))];
         let mut record = Record { key: text(""), value: text("1\r\n"), headers, header_count: 2, ..Record::default() };
-        let request = Draft::of(&record, &Topic::default()).unwrap().request("t");
+        let request = Draft::of(&record, &Topic::default(), &Formats::default()).unwrap().request("t");
         assert_eq!([request.key, request.value], [Payload::Hex(String::new()), Payload::Hex("310d0a".into())]);
         assert_eq!(request.headers, [("a".into(), Payload::Null), ("a".into(), Payload::Hex("780a79".into()))]);
         record.header_count = 3;
-        assert!(Draft::of(&record, &Topic::default()).is_err());
+        assert!(Draft::of(&record, &Topic::default(), &Formats::default()).is_err());
     }
 }

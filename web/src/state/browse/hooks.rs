@@ -10,7 +10,7 @@ use std::{
 };
 
 use gloo::timers::callback::Timeout;
-use lab_browse::{Call, Connection};
+use lab_browse::{Call, Connection, time::Clock};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
@@ -201,9 +201,15 @@ pub(crate) struct Cluster {
     pub refresh: Callback<()>,
     /// The reason why `info` is out of date.
     pub problem: Option<Problem>,
+    pub is_local_time: UseStateHandle<bool>,
 }
 
 impl Cluster {
+    /// Returns the clock with the time zone that the user has chosen.
+    pub(crate) fn clock(&self) -> Clock {
+        super::format::clock(*self.is_local_time)
+    }
+
     pub(crate) fn connection(&self) -> &Connection {
         &self.info.connection
     }

@@ -6,5 +6,8 @@ pub(crate) mod content;
 pub(crate) mod draft;
 pub(crate) mod format;
 pub(crate) mod hooks;
+pub(crate) mod kept;
+pub(crate) mod place;
+pub(crate) mod resend;
 pub(crate) mod ruler;
 pub(crate) mod scan;

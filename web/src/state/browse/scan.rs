@@ -4,13 +4,14 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_browse::{
     Filter,
-    records::{Cursor, Page, ReadRecords, Record, Schemas, Seek, State},
+    formats::Formats,
+    records::{Cursor, Page, ReadRecords, Record, Seek, State},
+    time::{self, Clock},
 };
 use yew::prelude::*;
 
 use super::{
     api::{self, NO_RESPONSE, Problem},
-    format::{now_ms, parse_time},
     hooks::{RETRY_MS, TYPING_MS, Task, rest, sleep},
 };
 
@@ -36,7 +37,10 @@ pub(crate) struct Reading {
     pub position: String,
     pub partition: Option<i32>,
     pub filter: String,
-    pub schemas: Schemas,
+    pub formats: Formats,
+    pub latest_per_key: bool,
+    /// The number of times that the user has asked to read the same records again.
+    pub refreshes: u32,
     /// The page that Earlier or Later has led to.
     pub page: Option<Seek>,
     /// Whether the last change was a key press, which more may follow.
@@ -45,8 +49,9 @@ pub(crate) struct Reading {
 
 impl Reading {
     /// Returns the first call to make, or the mistake in a field.
-    pub(crate) fn request(&self, topic: &str) -> Result<ReadRecords, String> {
-        Filter::parse(&self.filter).map_err(|error| format!("The filter is not valid: {error}."))?;
+    pub(crate) fn request(&self, topic: &str, clock: &Clock) -> Result<ReadRecords, String> {
+        let filter =
+            Filter::parse(&self.filter, clock).map_err(|error| format!("The filter is not valid: {error}."))?;
         let seek = match (&self.page, self.mode) {
             (Some(page), _) => page.clone(),
             (None, Mode::Live) => Seek::Newest,
@@ -56,18 +61,18 @@ impl Reading {
                 Seek::Offset(offset.ok_or("Type an offset: a whole number from 0.")?)
             }
             (None, Mode::Time) => Seek::Time(
-                parse_time(&self.position, now_ms())
-                    .ok_or("Type a time in UTC, such as 10:38:06 or 2026-01-31 10:38, or an age such as -15m.")?,
+                clock.parse(&self.position).filter(|ms| *ms >= 0).ok_or_else(|| format!("Type {}.", time::FORMS))?,
             ),
         };
-        let filter = self.filter.trim().to_owned();
         Ok(ReadRecords {
             topic: topic.into(),
             partition: self.partition,
             seek,
-            filter,
+            filter: filter.absolute_text(),
             limit: PAGE_RECORDS,
-            schemas: self.schemas,
+            formats: self.formats.clone(),
+            latest_per_key: self.latest_per_key,
+            ..ReadRecords::default()
         })
     }
 }
@@ -99,17 +104,25 @@ pub(crate) struct Listing {
     pub remaining: u64,
     /// The number of offsets that arrived faster than a live list could examine them.
     pub skipped: u64,
+    /// See [`Page::indexing`].
+    pub indexing: Option<(u64, u64)>,
     /// The failure of the last call, or the partitions that it could not read.
     pub problem: Option<Problem>,
 }
 
 impl Listing {
+    /// Whether the list follows the end of the topic. That of the latest records does not, because a new record also
+    /// replaces a row that may be on any page.
     pub(crate) fn is_live(&self) -> bool {
-        self.request.seek == Seek::Newest
+        self.request.seek == Seek::Newest && !self.request.latest_per_key
     }
 
     /// Adds a response of the scan that fills the page.
     fn add_scanned(&mut self, page: Page) {
+        self.indexing = page.indexing;
+        if page.indexing.is_some() {
+            return;
+        }
         let (is_first, is_backward) = (self.earlier.is_empty(), self.request.seek.is_backward());
         if is_first || is_backward {
             (self.earlier, self.has_earlier) = (page.earlier.clone(), page.has_earlier);
@@ -189,15 +202,17 @@ pub(crate) struct Scan {
 
 /// A hook that reads the records that `reading` selects.
 #[hook]
-pub(crate) fn use_scan(topic: &str, reading: &Reading) -> Scan {
+pub(crate) fn use_scan(topic: &str, reading: &Reading, clock: Clock) -> Scan {
     let shared = Shared(use_mut_ref(Rc::default), use_force_update());
-    let request = use_memo((topic.to_owned(), reading.clone()), |(topic, it)| it.request(topic).map(Rc::new));
+    let request = use_memo((topic.to_owned(), reading.clone(), clock.is_local), |(topic, it, _)| {
+        it.request(topic, &clock).map(Rc::new)
+    });
     let valid = use_mut_ref(|| None);
     if let Ok(request) = &*request {
         valid.replace(Some(Rc::clone(request)));
     }
     let (tasks, delay_ms) = (shared.clone(), if reading.is_typing { TYPING_MS } else { 0 });
-    use_effect_with(valid.borrow().clone(), move |request| {
+    use_effect_with((valid.borrow().clone(), reading.refreshes), move |(request, _)| {
         let task = request.clone().map(|request| Task::spawn(read(request, delay_ms, tasks)));
         move || drop(task)
     });
@@ -231,7 +246,7 @@ async fn read(request: Rc<ReadRecords>, delay_ms: u32, shared: Shared) {
                 let is_stuck = page.scanned == 0 && !page.problems.is_empty();
                 next = page.next(&seek);
                 shared.change(|listing| listing.add_scanned(page));
-                if request.seek == Seek::Newest {
+                if shared.get().is_live() {
                     tail.get_or_insert_with(|| Task::spawn(follow(shared.clone())));
                 }
                 if is_stuck {

@@ -1,14 +1,17 @@
 //! The chart of one partition's end offset and committed offset. The gap between them is the lag.
 
-use lab_browse::groups::{GetSamples, Kind, Partition, Sample};
+use lab_browse::{
+    groups::{GetSamples, Kind, Partition, Sample},
+    time::Clock,
+};
 use yew::prelude::*;
 
 use super::is_problem;
 use crate::{
     pages::browse::POLL_MS,
     state::browse::{
-        format::{clock, duration, number, prefix},
-        hooks::use_poll,
+        format::{duration, number, prefix},
+        hooks::{use_cluster, use_poll},
     },
 };
 
@@ -28,19 +31,20 @@ pub(super) struct ChartProps {
 pub(super) fn Chart(ChartProps { group, kind, partition }: &ChartProps) -> Html {
     let request = GetSamples { group: group.clone(), topic: partition.topic.clone(), partition: partition.partition };
     let polled = use_poll(Some(request), POLL_MS / 2);
+    let clock = use_cluster().clock();
     let samples = polled.data.as_deref().map_or(&[][..], Vec::as_slice);
     html! {
         <figure class={classes!("ui-card", "gr-chart", is_problem(partition.status).then_some("is-problem"))}>
-            <figcaption><b>{ partition.name() }</b>{ " · offsets over time (UTC)" }</figcaption>
+            <figcaption><b>{ partition.name() }</b>{ format!(" · offsets over time ({})", clock.zone()) }</figcaption>
             if let [first, .., last] = samples {
-                { plot(samples, first, last) }
+                { plot(samples, first, last, &clock) }
                 { legend(samples, last, *kind, partition) }
             }
         </figure>
     }
 }
 
-fn plot(samples: &[Sample], first: &Sample, last: &Sample) -> Html {
+fn plot(samples: &[Sample], first: &Sample, last: &Sample, clock: &Clock) -> Html {
     let span_ms = (last.at_ms - first.at_ms).max(MIN_SPAN_MS);
     let low = samples.iter().map(|it| it.offset.min(it.end)).min().unwrap_or(0);
     let high = samples.iter().map(|it| it.offset.max(it.end)).max().unwrap_or(0).max(low.saturating_add(1));
@@ -58,7 +62,7 @@ fn plot(samples: &[Sample], first: &Sample, last: &Sample) -> Html {
         number(first.offset),
         number(last.offset)
     );
-    let time = |ago_ms: i64| prefix(&clock(last.at_ms - ago_ms), 8).to_owned();
+    let time = |ago_ms: i64| prefix(&clock.time_of_day(last.at_ms - ago_ms), 8).to_owned();
     html! {
         <div class="gr-plot" role="img" aria-label={label}>
             <div class="gr-y"><span>{ number(high) }</span><span>{ number(low) }</span></div>

@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_browse::groups::{Finding, Group, Kind, Method, PreviewReset, ResetOffsets, Target};
+use lab_browse::{
+    groups::{Finding, Group, Kind, Method, PreviewReset, ResetOffsets, Target},
+    time::Clock,
+};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -14,7 +17,7 @@ use crate::{
         widgets::{Equivalent, Panel, ReadOnlyNote, edit, loading, problem, segments, select, text_field},
     },
     state::browse::{
-        format::{counted, now_ms, parse_time},
+        format::{clock, counted},
         hooks::{use_action, use_cluster, use_poll},
     },
 };
@@ -73,13 +76,13 @@ impl Form {
 
     fn enter(&mut self, value: String) {
         self.value = value;
-        self.typed_at_ms = now_ms();
+        self.typed_at_ms = clock(false).now_ms;
         // The agreement to skip other records was for the previous value.
         self.others = 0;
     }
 
     /// Returns the request for the preview, or else what the user must still enter.
-    fn request(&self, group: &str) -> Result<PreviewReset, &'static str> {
+    fn request(&self, group: &str, clock: Clock) -> Result<PreviewReset, &'static str> {
         let (topic, partition) = self.scope.clone();
         let number = self.value.trim().replace(',', "").parse::<i64>().ok();
         let offset = number.filter(|offset| *offset >= 0).ok_or("Enter an offset.");
@@ -92,8 +95,9 @@ impl Form {
             Mode::Earliest => Target::Earliest,
             Mode::Latest => Target::Latest,
             Mode::Time => Target::Time(
-                parse_time(&self.value, self.typed_at_ms)
-                    .ok_or("Enter a time in UTC, such as 10:30, 2026-01-31 10:30 or -15m.")?,
+                Clock { now_ms: self.typed_at_ms, ..clock }
+                    .parse(&self.value)
+                    .ok_or("Enter a time such as 10:30, 2026-01-31 10:30 or -15m.")?,
             ),
             Mode::Offset => Target::Offset(offset?),
             Mode::Shift => Target::Shift(number.ok_or("Enter a number of offsets, such as 1 or -100.")?),
@@ -123,7 +127,7 @@ pub(super) fn ResetPanel(props: &ResetProps) -> Html {
         (true, false) => Method::WhenEmpty,
         (true, true) => Method::RemoveMembers,
     };
-    let (request, is_file) = (form.request(&group.summary.name), form.mode == Mode::File);
+    let (request, is_file) = (form.request(&group.summary.name, cluster.clock()), form.mode == Mode::File);
     let polled = use_poll(request.clone().ok(), if is_file || confirming.is_some() { 0 } else { POLL_MS });
     let plan = polled.data.filter(|_| polled.problem.is_none());
     let reset = plan.as_deref().map(|plan| ResetOffsets { plan: plan.clone(), method });
@@ -144,7 +148,7 @@ pub(super) fn ResetPanel(props: &ResetProps) -> Html {
     html! {
         <Panel title={if is_file { "Restore offsets" } else { "Reset offsets" }} on_close={props.on_close.clone()} {footer}>
             if is_file { <FileField on_read={edit(&form, |form, bytes| form.file = bytes)} /> }
-            else { { fields(group, &form) } }
+            else { { fields(group, &form, *cluster.is_local_time) } }
             { match (request, &plan) {
                 (Err(missing), _) => html! { <p class="br-note">{ missing }</p> },
                 (_, Some(plan)) => preview(plan),
@@ -161,7 +165,7 @@ pub(super) fn ResetPanel(props: &ResetProps) -> Html {
     }
 }
 
-fn fields(group: &Group, form: &UseStateHandle<Form>) -> Html {
+fn fields(group: &Group, form: &UseStateHandle<Form>, is_local_time: bool) -> Html {
     let mut scopes: Vec<Scope> = vec![(None, None)];
     scopes.extend(group.topics.iter().map(|topic| (Some(topic.clone()), None)));
     scopes.extend(group.partitions.iter().map(|it| (Some(it.topic.clone()), Some(it.partition))));
@@ -190,7 +194,7 @@ fn fields(group: &Group, form: &UseStateHandle<Form>) -> Html {
     let on_topic = edit(form, |form, text: String| form.scope.0 = Some(text.trim().into()));
     let value = match form.mode {
         Mode::Skip => Some(("past", "Offset of the record to skip", "the next record")),
-        Mode::Time => Some(("to", "Time in UTC", "10:30 or -15m")),
+        Mode::Time => Some(("to", if is_local_time { "Local time" } else { "Time in UTC" }, "10:30 or -15m")),
         Mode::Offset => Some(("to", "New offset", "offset")),
         Mode::Shift => Some(("by", "Offsets to shift by", "+1 or -100")),
         Mode::Earliest | Mode::Latest | Mode::File => None,

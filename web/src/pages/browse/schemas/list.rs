@@ -1,11 +1,14 @@
 //! The table of subjects.
 
-use lab_browse::schemas::{ListSubjects, MAX_DETAILS, SubjectSummary};
+use lab_browse::schemas::{ListSubjects, MAX_DETAILS, RegisterSchema, SubjectSummary};
 use yew::prelude::*;
 
-use super::POLL_MS;
+use super::{POLL_MS, change::RegisterDialog};
 use crate::{
-    base::route::{subject_address, topic_address},
+    base::{
+        icon::Glyph,
+        route::{subject_address, topic_address},
+    },
     pages::browse::{
         frame::{Heading, search_field},
         widgets::{CommandButton, edit, loading, pager, problem},
@@ -33,6 +36,8 @@ pub(super) fn Subjects(props: &SubjectsProps) -> Html {
             text
         }
     });
+    let is_registering = use_state(|| false);
+    let on_close = edit(&is_registering, |it, ()| *it = false);
     let url = cluster.connection().schema_registry_url.clone();
     let content = match &polled.data {
         None if polled.problem.is_some() => Html::default(),
@@ -61,12 +66,15 @@ pub(super) fn Subjects(props: &SubjectsProps) -> Html {
     };
     html! {
         <>
-            <Heading icon="schema" title="Schemas" summary={html! { <span class="br-mono bs-url">{ url }</span> }} />
+            <Heading icon="schema" title="Schemas" summary={html! { <span class="br-mono bs-url">{ url }</span> }}>
+                <button class="ui-button is-primary" onclick={edit(&is_registering, |it, _| *it = true)}><Glyph name="plus" />{ "New schema" }</button>
+            </Heading>
             <section class="ui-card br-sheet">
                 <div class="br-tools">{ search_field("Find a subject", &props.search, on_search) }</div>
                 { problem(polled.problem.as_ref()) }
                 { content }
             </section>
+            if *is_registering { <RegisterDialog base={None::<RegisterSchema>} on_done={cluster.refresh} {on_close} /> }
         </>
     }
 }

@@ -1,5 +1,6 @@
 //! `/#schemas`: the subjects of the cluster's Schema Registry, their versions, and the difference between two of them.
 
+mod change;
 mod list;
 mod subject;
 mod text;

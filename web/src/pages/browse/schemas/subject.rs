@@ -1,18 +1,27 @@
 //! One subject: the text of a version or its changes, beside the list of versions.
 
-use lab_browse::schemas::{DescribeSubject, DescribeVersions, MAX_LINES, ReadVersion, Subject, VersionText};
+use lab_browse::schemas::{
+    CopyVersion, DescribeSubject, DescribeVersions, MAX_LINES, ReadVersion, RegisterSchema, Subject, VersionText,
+};
 use yew::prelude::*;
 
-use super::{POLL_MS, text};
+use super::{
+    POLL_MS,
+    change::{DeleteDialog, RegisterDialog},
+    text,
+};
 use crate::{
-    base::route::{subject_address, topic_address},
+    base::{
+        icon::Glyph,
+        route::{subject_address, topic_address},
+    },
     pages::browse::{
         frame::Heading,
-        widgets::{Equivalent, edit, loading, pager, problem, segments, select},
+        widgets::{Equivalent, edit, loading, pager, problem, segments, select, write},
     },
     state::browse::{
         format::counted,
-        hooks::{use_poll, use_search},
+        hooks::{use_action, use_poll, use_search},
     },
 };
 
@@ -26,16 +35,43 @@ pub(super) struct SubjectProps {
     pub version: Option<i32>,
 }
 
+#[derive(Clone)]
+enum Asking {
+    Register(RegisterSchema),
+    Delete,
+}
+
 #[component]
 pub(super) fn SubjectView(props: &SubjectProps) -> Html {
     let polled = use_poll(Some(DescribeSubject { subject: props.subject.clone() }), POLL_MS);
+    let action = use_action();
+    let asking = use_state(|| None);
+    let versions = polled.data.as_ref().map(|subject| subject.versions.clone());
+    let version =
+        props.version.filter(|it| *it > 0).or(versions.as_ref().and_then(|it| it.last().copied())).unwrap_or(1);
+    let copy = CopyVersion { subject: props.subject.clone(), version };
+    let on_new = write(&action, Some(copy), edit(&asking, |asking, base| *asking = Some(Asking::Register(base))));
+    let on_close = edit(&asking, |asking, ()| *asking = None);
+    let refresh = polled.refresh.clone();
+    let on_done = on_close.reform(move |()| refresh.emit(()));
+    let dialog = (*asking).clone().map(|asking| match asking {
+        Asking::Register(base) => html! { <RegisterDialog base={Some(base)} {on_done} {on_close} /> },
+        Asking::Delete => html! {
+            <DeleteDialog subject={props.subject.clone()} {version} versions={versions.as_ref().map_or(0, Vec::len)} {on_done} {on_close} />
+        },
+    });
     html! {
         <>
-            <Heading icon="schema" title={props.subject.clone()} summary={polled.data.as_deref().map(summary).unwrap_or_default()} />
-            { problem(polled.problem.as_ref()) }
-            if let Some(Subject { versions, .. }) = polled.data.as_deref() {
-                <Versions subject={props.subject.clone()} versions={versions.clone()}
-                    version={props.version.filter(|it| *it > 0).or(versions.last().copied()).unwrap_or(1)} />
+            <Heading icon="schema" title={props.subject.clone()} summary={polled.data.as_deref().map(summary).unwrap_or_default()}>
+                if versions.is_some() {
+                    <button class="ui-button" onclick={edit(&asking, |it, _| *it = Some(Asking::Delete))}><Glyph name="trash" />{ "Delete" }</button>
+                    <button class="ui-button is-primary" onclick={on_new.reform(drop)}><Glyph name="plus" />{ "New version" }</button>
+                }
+            </Heading>
+            <>{ dialog }</>
+            { problem(polled.problem.as_ref().or(action.problem.as_ref())) }
+            if let Some(versions) = versions {
+                <Versions subject={props.subject.clone()} {versions} {version} />
             } else if polled.problem.is_none() {
                 { loading("the subject") }
             } else {

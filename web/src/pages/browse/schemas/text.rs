@@ -10,6 +10,7 @@ use crate::{
 };
 
 const MAX_MESSAGE_CHARS: usize = 400;
+const MAX_NOTES: usize = 5;
 
 pub(super) fn view(text: &VersionText) -> Html {
     let is_difference = text.comparison.is_some();
@@ -18,6 +19,7 @@ pub(super) fn view(text: &VersionText) -> Html {
         <>
             <div class="bs-notes" role="status">
                 { text.comparison.as_ref().map(|it| notes(it, &text.version)) }
+                { for text.notes.iter().take(MAX_NOTES).map(|it| html! { <p>{ flag(Tone::Blue, "info", &excerpt(it, MAX_MESSAGE_CHARS)) }</p> }) }
                 if let Some(problem) = &text.problem { <p>{ flag(Tone::Warn, "alert", &excerpt(problem, MAX_MESSAGE_CHARS)) }</p> }
             </div>
             <div class={classes!("br-scroll", "bs-lines", is_difference.then_some("is-difference"))} tabindex="0" role="region" aria-label={label}>
@@ -34,7 +36,19 @@ fn notes(comparison: &Comparison, version: &Version) -> Html {
         _ => format!("{} added and {removed} removed", counted(*added as i64, "line")),
     };
     let references = if base.references == version.references { "" } else { " The references differ." };
-    let reading = |Reading { reader, writer, violation }: &Reading| match violation {
+    let reading = |Reading { reader, writer, violation, risks }: &Reading| match violation {
+        None if let Some(first) = risks.first() => {
+            let risk = excerpt(first.trim_end_matches('.'), MAX_MESSAGE_CHARS);
+            let more = if risks.len() > 1 {
+                format!(" ({})", counted(risks.len() as i64 - 1, "further risk"))
+            } else {
+                String::new()
+            };
+            let text = format!(
+                "The registry accepts it, but version {reader} may not read all data written with version {writer}: {risk}{more}."
+            );
+            flag(Tone::Warn, "alert", &text)
+        }
         None => flag(Tone::Ok, "check", &format!("Version {reader} can read data written with version {writer}.")),
         Some(violation) => {
             let reason = excerpt(violation, MAX_MESSAGE_CHARS);

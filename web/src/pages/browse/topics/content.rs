@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use crate::{
     base::route::subject_address,
-    pages::browse::widgets::{Tone, choice, code, edit, flag, loading, problem},
+    pages::browse::widgets::{Tone, choice, code, edit, flag, loading, problem, quiet_button},
     state::browse::{
         content::{dump, spaced},
         format::{excerpt, prefix, size},
@@ -27,13 +27,15 @@ const PREFIX_BYTES: usize = 5;
 pub(super) struct ContentProps {
     pub name: &'static str,
     pub content: Content,
+    pub on_formats: Callback<MouseEvent>,
 }
 
 #[component]
-pub(super) fn ContentView(ContentProps { name, content }: &ContentProps) -> Html {
+pub(super) fn ContentView(ContentProps { name, content, on_formats }: &ContentProps) -> Html {
     let views: &[&str] = match (&content.schema, content.format) {
         (Some(_), Format::Json) => &["Decoded", "Bytes", "Schema"],
         (Some(_), _) => &["Bytes", "Text", "Schema"],
+        (None, _) if content.decoded_as.is_some() => &["Decoded", "Bytes"],
         (None, Format::Json) => &["JSON", "Text", "Bytes"],
         (None, Format::Text) => &["Text", "Bytes"],
         (None, Format::Bytes) => &["Bytes", "Text"],
@@ -43,6 +45,7 @@ pub(super) fn ContentView(ContentProps { name, content }: &ContentProps) -> Html
     let bytes = from_hex(prefix(&content.hex, 2 * MAX_DUMPED_BYTES)).unwrap_or_default();
     let body = match (views[index], &content.schema) {
         ("Schema", Some(schema)) => html! { <SchemaText id={schema.id} /> },
+        ("Decoded", _) if content.format == Format::Text => code(&content.text, false),
         ("Decoded" | "JSON", _) => code(&pretty(&content.text), true),
         ("Text", _) if content.format == Format::Bytes => code(&String::from_utf8_lossy(&bytes), false),
         ("Text", _) => code(&content.text, false),
@@ -54,7 +57,11 @@ pub(super) fn ContentView(ContentProps { name, content }: &ContentProps) -> Html
         () if content.is_truncated && views[index] != "Schema" => "The beginning of ".into(),
         () => String::new(),
     } + &size(content.size as i64);
-    let encoding = if content.format == Format::Bytes { ", not text" } else { "" };
+    let encoding = match &content.decoded_as {
+        Some(format) => format!(", decoded as {}", excerpt(format, 60)),
+        None if content.format == Format::Bytes => ", not text".into(),
+        None => String::new(),
+    };
     let label =
         format!("Copy the {}{}", name.to_lowercase(), if content.format == Format::Bytes { " as hex" } else { "" });
     let (copy, copied) = use_copy_button(&content.text.clone().into(), &label.into(), "copy");
@@ -64,7 +71,11 @@ pub(super) fn ContentView(ContentProps { name, content }: &ContentProps) -> Html
             if let Some(problem) = &content.problem { <p class="br-note br-cause">{ flag(Tone::Warn, "alert", &excerpt(problem, 1000)) }</p> }
             if let Some(schema) = &content.schema { { wire_format(schema, &bytes, content.size) } }
             { body }
-            <div class="br-line br-size"><p class="br-note">{ note }{ encoding }</p>if !content.is_truncated { { copy } }</div>
+            <div class="br-line br-size">
+                <p class="br-note">{ note }{ encoding }</p>
+                if content.format == Format::Bytes && content.schema.is_none() { { quiet_button("schema", "Choose a format", on_formats.clone()) } }
+                if !content.is_truncated { { copy } }
+            </div>
             { copied }
         </>
     }

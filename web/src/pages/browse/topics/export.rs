@@ -75,6 +75,8 @@ fn ExportDialog(DialogProps { listing, on_close }: &DialogProps) -> Html {
         limit: limit.map(|it| it as u64),
         format: FORMATS[format].0,
         schemas: read.schemas,
+        formats: read.formats.clone(),
+        latest_per_key: read.latest_per_key,
     };
     let commands = vec![request.command(cluster.connection())];
     html! {
@@ -83,6 +85,7 @@ fn ExportDialog(DialogProps { listing, on_close }: &DialogProps) -> Html {
             { segments("Records to export", &SCOPES, scope, edit(&chosen, |chosen, index| chosen.0 = index)) }
             <p class="br-note">
                 { format!("Exports {amount}, oldest first") }
+                if read.latest_per_key { { ", only the latest of each key" } }
                 { partition.map(|partition| format!(", of partition {partition}")) }
                 if !read.filter.is_empty() { { ", with the filter " }<code>{ excerpt(&read.filter, 200) }</code> }{ "." }
             </p>

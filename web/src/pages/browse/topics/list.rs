@@ -3,7 +3,7 @@
 use lab_browse::topics::{ListTopics, TopicList, TopicOrder, TopicSummary};
 use yew::prelude::*;
 
-use super::{fault, is_compacted, known, rate, trend};
+use super::{count_bound, fault, is_compacted, known, rate, trend};
 use crate::{
     base::{icon::Glyph, route::topic_address},
     pages::browse::{
@@ -98,7 +98,7 @@ fn row(topic: &TopicSummary) -> Html {
             </td>
             <td class="is-number">{ number(topic.partitions as i64) }</td>
             <td class="is-number br-wide">{ topic.replication_factor }</td>
-            <td class="is-number">{ known(topic.records, number) }</td>
+            <td class="is-number"><span class="dim">{ count_bound(topic) }</span>{ known(topic.records, number) }</td>
             <td class="is-number br-wide">{ known(topic.size_bytes, size) }</td>
             <td class="is-number br-wide">{ retention }</td>
             <td class="is-number br-wide">{ sparkline(&trend(topic), None) }<span class="br-rate">{ rate(topic) }</span></td>

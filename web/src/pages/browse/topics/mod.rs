@@ -2,18 +2,22 @@
 
 mod content;
 mod create;
+mod dead_letter;
 pub(super) mod export;
+mod formats;
 mod list;
 mod partitions;
 mod produce;
 mod record;
 mod records;
+mod resend;
 mod settings;
 mod table;
 mod topic;
 
 use std::rc::Rc;
 
+use gloo::{events::EventListener, utils::window};
 use lab_browse::topics::{ListTopics, TopicSummary};
 use yew::prelude::*;
 
@@ -23,7 +27,7 @@ use super::{
     widgets::{Tone, edit, quiet_button},
 };
 use crate::{
-    base::route::{TopicPlace, topic_address},
+    base::route::{Browse, TopicPlace, topic_address},
     state::browse::{
         format::{counted, number},
         hooks::{use_cluster, use_search},
@@ -41,6 +45,7 @@ pub(super) fn TopicsPage(TopicsProps { place }: &TopicsProps) -> Html {
     let query = use_state(|| ListTopics { limit: MAX_NAMES, ..ListTopics::default() });
     let request = ListTopics { search: query.search.trim().into(), ..(*query).clone() };
     let request = if place.name.is_some() { ListTopics { skip: 0, ..request } } else { request };
+    let visits = use_visits(place);
     let topics = use_search(Some(request), POLL_MS);
     let on_search = edit(&query, |query, search| (query.search, query.skip) = (search, 0));
     let on_create = edit(&is_creating, |is_creating, _: MouseEvent| *is_creating = true);
@@ -55,7 +60,7 @@ pub(super) fn TopicsPage(TopicsProps { place }: &TopicsProps) -> Html {
             let matching = topics.data.as_ref().map_or(0, |list| list.matching);
             let search = Search { text: query.search.clone(), on_input: on_search, matching };
             // Another address, or another cluster behind the same server, starts afresh.
-            let key = format!("{place:?}{}", cluster.info.cluster_id);
+            let key = format!("{place:?}{visits}{}", cluster.info.cluster_id);
             (
                 html! {
                     <>
@@ -73,6 +78,29 @@ pub(super) fn TopicsPage(TopicsProps { place }: &TopicsProps) -> Html {
             if *is_creating { <create::CreateDialog on_close={edit(&is_creating, |it, ()| *it = false)} {on_change} /> }
         </>
     }
+}
+
+/// A hook that counts the returns to `place`. A topic's page changes its address without navigating, so a link to the
+/// place where it began must start it again.
+#[hook]
+fn use_visits(place: &TopicPlace) -> u32 {
+    let visits = use_state(|| 0);
+    use_effect_with((place.clone(), visits.clone()), |(place, visits)| {
+        let place = Some(Browse::Topics(place.clone()));
+        let visits = visits.clone();
+        let listener = EventListener::new(&window(), "hashchange", move |_| {
+            if Browse::of(&window().location().hash().unwrap_or_default()) == place {
+                visits.set(*visits + 1);
+            }
+        });
+        move || drop(listener)
+    });
+    *visits
+}
+
+/// Returns the words before a topic's record count. Compaction leaves gaps, so the offsets give only an upper bound.
+fn count_bound(topic: &TopicSummary) -> &'static str {
+    if is_compacted(topic) && topic.records.is_some_and(|records| records > 0) { "at most " } else { "" }
 }
 
 fn entry(topic: &TopicSummary) -> Entry {

@@ -8,12 +8,13 @@ use lab_browse::{
 };
 use yew::prelude::*;
 
-use super::{known, table::key_class};
+use super::{fault, known, table::key_class};
 use crate::{
     base::{hooks::use_size, icon::Glyph, route::group_address},
-    pages::browse::widgets::{edit, pager},
+    pages::browse::widgets::{Tone, edit, flag, pager},
     state::browse::{
-        format::{excerpt, number, size},
+        format::{counted, excerpt, number, size},
+        kept::FOLDED_PARTITIONS,
         ruler::{Label, MARK_PX, Mark, Ruler},
         scan::{Listing, offset_in},
     },
@@ -24,8 +25,10 @@ const PAGE_PARTITIONS: usize = 50;
 /// The widths of the labels for the start offset and for the listed records.
 const START_PX: f64 = 150.0;
 const HERE_PX: f64 = 104.0;
+/// The height of the window below which the table starts folded, so that the records have space.
+const SHORT_WINDOW_PX: f64 = 700.0;
 
-#[derive(Properties, PartialEq)]
+#[derive(Clone, Properties, PartialEq)]
 pub(super) struct PartitionsProps {
     pub topic: Rc<Topic>,
     pub groups: Rc<Vec<TopicGroup>>,
@@ -34,6 +37,27 @@ pub(super) struct PartitionsProps {
 
 #[component]
 pub(super) fn Partitions(props: &PartitionsProps) -> Html {
+    let is_short = || gloo::utils::window().inner_height().ok().and_then(|it| it.as_f64()) < Some(SHORT_WINDOW_PX);
+    let is_folded = use_state(|| FOLDED_PARTITIONS.get().unwrap_or_else(is_short));
+    let onclick = edit(&is_folded, |is_folded, _| {
+        *is_folded ^= true;
+        FOLDED_PARTITIONS.set(*is_folded);
+    });
+    let summary = &props.topic.summary;
+    let label = if *is_folded { counted(summary.partitions as i64, "partition") } else { "Partitions".into() };
+    html! {
+        <div class={classes!("ui-card", "br-sheet", "br-strip", is_folded.then_some("is-folded"))}>
+            <div class="br-fold">
+                <button aria-expanded={(!*is_folded).to_string()} {onclick}><Glyph name={if *is_folded { "right" } else { "down" }} />{ label }</button>
+                if let Some(fault) = fault(summary).filter(|_| *is_folded) { { flag(Tone::Warn, "alert", &fault) } }
+            </div>
+            if !*is_folded { <Table ..props.clone() /> }
+        </div>
+    }
+}
+
+#[component]
+fn Table(props: &PartitionsProps) -> Html {
     let (axis, skip, all) = (use_node_ref(), use_state(|| 0), &props.topic.partitions);
     let (width_px, _) = use_size(&axis);
     let length = |partition: &Partition| Some(partition.end_offset? - partition.start_offset?);
@@ -51,11 +75,11 @@ pub(super) fn Partitions(props: &PartitionsProps) -> Html {
         }
     };
     html! {
-        <div class="ui-card br-sheet br-strip">
+        <>
             <div class="br-scroll" tabindex="0" role="group" aria-label="Partitions">
                 <table class="br-table" aria-label="Partitions">
                     <thead><tr>
-                        <th>{ "Partition" }</th><th>{ "Replicas" }</th>
+                        <th><span class="hide">{ "Partition" }</span></th><th>{ "Replicas" }</th>
                         <th class="br-axis br-wide"><div ref={axis}>{ "Records behind the end" }{ for ruler.ticks(190.0).into_iter().map(tick) }</div></th>
                         <th class="is-number">{ "Size" }</th><th class="is-number">{ "End offset" }</th>
                     </tr></thead>
@@ -65,7 +89,7 @@ pub(super) fn Partitions(props: &PartitionsProps) -> Html {
             if all.len() > PAGE_PARTITIONS {
                 <footer>{ pager("partition", *skip, PAGE_PARTITIONS, all.len(), &edit(&skip, |skip, to| *skip = to)) }</footer>
             }
-        </div>
+        </>
     }
 }
 

@@ -3,16 +3,17 @@
 use std::{cell::RefCell, rc::Rc};
 
 use lab_browse::{
-    produce::{Acks, PreviewProduce, ProducePreview, Produced},
+    formats::{DataFormat, Formats},
+    produce::{Acks, FindKey, KeySearch, Payload, PreviewProduce, ProducePreview, Produced},
     records::SchemaRef,
-    topics::Topic,
+    topics::{DescribeTopic, Topic},
 };
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use super::{content::schema_name, records::partition_name};
 use crate::{
-    base::icon::Glyph,
+    base::{icon::Glyph, route::record_address},
     pages::browse::widgets::{
         Equivalent, Panel, ReadOnlyNote, Tone, edit, flag, icon_button, problem, quiet_button, select, text_field,
         write,
@@ -20,7 +21,7 @@ use crate::{
     state::browse::{
         draft::{Draft, Encoding, Part},
         format::{excerpt, number, size},
-        hooks::{use_action, use_cluster, use_search, use_settled},
+        hooks::{use_action, use_cluster, use_poll, use_search, use_settled},
     },
 };
 
@@ -29,6 +30,7 @@ const ACKS: [(Acks, &str); 3] = [(Acks::All, "acks=all"), (Acks::Leader, "acks=1
 #[derive(Properties, PartialEq)]
 pub(super) struct ProduceProps {
     pub topic: Rc<Topic>,
+    pub formats: Formats,
     /// The record to start from.
     pub draft: Rc<Draft>,
     /// Receives the record as it is edited, so that closing the panel does not lose it.
@@ -41,15 +43,22 @@ pub(super) struct ProduceProps {
 #[component]
 pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
     let (cluster, action, name) = (use_cluster(), use_action(), &props.topic.summary.name);
-    let (draft, produced) = (use_state(|| (*props.draft).clone()), use_state(|| None::<Produced>));
+    let (draft, produced) = (use_state(|| (*props.draft).clone()), use_state(|| None::<(String, Produced)>));
     props.kept.replace(Some((*draft).clone()));
     let request = draft.request(name);
     let settled = use_settled(request.clone());
+    let other = use_poll((settled.topic != *name).then(|| DescribeTopic { topic: settled.topic.clone() }), 0);
+    // Until another topic has been described, the form offers neither its partitions nor its schemas.
+    let target = if request.topic == *name { props.topic.clone() } else { other.data.unwrap_or_default() };
+    let is_searched = target.partitions.len() > 1 && settled.key != Payload::Null;
+    let search = use_poll(is_searched.then(|| FindKey { topic: settled.topic.clone(), key: settled.key.clone() }), 0);
     let preview = use_search(Some(PreviewProduce(settled)), 0);
     let commands = vec![request.command(cluster.connection())];
     let on_change = props.on_change.clone();
+    let heading = html! { <>{ "Produce " }<span>{ format!("to {}", excerpt(&request.topic, 249)) }</span></> };
+    let topic = request.topic.clone();
     let on_done = edit(&produced, move |produced, result| {
-        *produced = Some(result);
+        *produced = Some((topic.clone(), result));
         on_change.emit(());
     });
     let acks = ACKS.iter().position(|(acks, _)| *acks == draft.acks).unwrap_or_default();
@@ -57,19 +66,28 @@ pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
         <>
             <div class="br-outcome">
                 <ReadOnlyNote />{ problem(action.problem.as_ref()) }
-                <p role="status">if let Some(it) = produced.as_ref().filter(|_| action.problem.is_none() && !action.is_busy) { { outcome(name, it, &props.on_open) } }</p>
+                <p role="status">
+                    if let Some((topic, it)) = produced.as_ref().filter(|_| action.problem.is_none() && !action.is_busy) {
+                        { outcome(topic, it, (topic == name).then_some(&props.on_open)) }
+                    }
+                </p>
             </div>
             { select("Acknowledgements", &ACKS.map(|(_, name)| name.into()), acks, edit(&draft, |it, index: usize| it.acks = ACKS[index].0)) }
             <button class="ui-button is-primary" disabled={!cluster.can_write()} aria-disabled={action.is_busy.then_some("true")}
                 onclick={write(&action, Some(request), on_done).reform(drop)}><Glyph name="producer" />{ "Produce 1 record" }</button>
         </>
     };
-    let heading = html! { <>{ "Produce " }<span>{ format!("to {name}") }</span></> };
     let checked = preview.data.as_deref().filter(|_| preview.problem.is_none());
     html! {
         <Panel title="Produce" {heading} {footer} on_close={props.on_close.clone()}>
-            { key_fields(props, &draft, checked) }
-            { value_fields(props, &draft, checked) }
+            if let Some(topic) = &draft.topic {
+                <div class="ui-label"><h3>{ "Topic" }</h3></div>
+                <div class="br-line">{ text_field("Target topic", topic, "", edit(&draft, |draft, text| draft.topic = Some(text))) }</div>
+            }
+            { key_fields(props, &target, &draft, checked) }
+            { search.data.zip(checked.and_then(|it| it.partition)).map(|(search, to)| key_warning(&target, &search, to, &draft)) }
+            { value_fields(props, &target, &draft, checked) }
+            { for checked.iter().flat_map(|it| &it.notes).map(|it| html! { <p class="br-note">{ flag(Tone::Blue, "info", &excerpt(it, 400)) }</p> }) }
             { header_fields(&draft) }
             { problem(preview.problem.as_ref()) }
             <Equivalent {commands} />
@@ -77,7 +95,8 @@ pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
     }
 }
 
-fn outcome(topic: &str, produced: &Produced, on_open: &Callback<(i32, i64)>) -> Html {
+/// Describes the produced record. `on_open` is `None` if it is in another topic.
+fn outcome(topic: &str, produced: &Produced, on_open: Option<&Callback<(i32, i64)>>) -> Html {
     let partition = produced.partition;
     let Some(offset) = produced.offset else {
         return flag(
@@ -89,24 +108,64 @@ fn outcome(topic: &str, produced: &Produced, on_open: &Callback<(i32, i64)>) -> 
     html! {
         <>
             { flag(Tone::Ok, "check", &format!("Produced to {topic}-{partition} at offset {}.", number(offset))) }
-            { quiet_button("arrow", "Show", on_open.reform(move |_| (partition, offset))) }
+            if let Some(on_open) = on_open {
+                { quiet_button("arrow", "Show", on_open.reform(move |_| (partition, offset))) }
+            } else {
+                <a class="ui-quiet" href={record_address(topic, partition, offset)}><Glyph name="arrow" />{ "Show" }</a>
+            }
         </>
     }
 }
 
-fn key_fields(props: &ProduceProps, draft: &UseStateHandle<Draft>, preview: Option<&ProducePreview>) -> Html {
-    let (topic, on_part) = (&props.topic, edit(draft, Draft::set_key));
+/// Warns if the key's newest record is in another partition than `target`, which this record would go to.
+fn key_warning(topic: &Topic, search: &KeySearch, target: i32, draft: &UseStateHandle<Draft>) -> Html {
+    let is_tombstone = draft.value.encoding == Encoding::Null;
+    match search.found {
+        Some((found, _)) if found != target => {
+            let name = partition_name(&topic.summary.name, found);
+            let effect =
+                if is_tombstone { "a tombstone elsewhere does not delete it" } else { "its order holds only there" };
+            let on_use = edit(draft, move |draft, _| {
+                draft.partition = Some(found);
+                draft.is_partition_inherited = true;
+            });
+            html! {
+                <div class="br-note br-elsewhere" role="status">
+                    { flag(Tone::Warn, "alert", &format!("This key's newest record is in {name}, and {effect}. Clients hash keys differently.")) }
+                    { quiet_button("arrow", &format!("Use {name}"), on_use) }
+                </div>
+            }
+        }
+        None if search.is_partial && draft.partition.is_none() => html! {
+            <p class="br-note">{ "The newest records do not have this key. An older one may be in another partition, since clients hash keys differently." }</p>
+        },
+        Some(_) | None => Html::default(),
+    }
+}
+
+fn key_fields(
+    props: &ProduceProps,
+    topic: &Topic,
+    draft: &UseStateHandle<Draft>,
+    preview: Option<&ProducePreview>,
+) -> Html {
+    let on_part = edit(draft, Draft::set_key);
     let name = |partition: i32| partition_name(&topic.summary.name, partition);
     let by_key = match preview.and_then(|preview| preview.partition).filter(|_| draft.partition.is_none()) {
         Some(partition) => format!("{}, by murmur2", name(partition)),
         None if draft.key.text.is_empty() => "Any partition".into(),
         None => "By the key".into(),
     };
-    let partitions: Vec<String> = std::iter::once(by_key).chain((0..topic.partitions.len() as i32).map(name)).collect();
-    let on_partition = edit(draft, |draft, index: usize| {
-        (draft.partition, draft.is_partition_inherited) = (index.checked_sub(1).map(|it| it as i32), false);
+    let existing = (0..topic.partitions.len() as i32).map(Some);
+    let missing = draft.partition.filter(|it| *it as usize >= topic.partitions.len()).map(Some);
+    let choices: Vec<Option<i32>> = std::iter::once(None).chain(existing).chain(missing).collect();
+    let partitions: Vec<String> = choices.iter().map(|it| it.map_or_else(|| by_key.clone(), name)).collect();
+    let current = choices.iter().position(|it| *it == draft.partition).unwrap_or_default();
+    let on_partition = edit(draft, move |draft, index: usize| {
+        draft.partition = choices[index];
+        draft.is_partition_inherited = false;
     });
-    let offered = encodings(&props.draft.key, topic.key_schema.as_ref(), false);
+    let offered = encodings(&props.draft.key, &props.formats.key, topic.key_schema.as_ref(), false);
     let hint = if draft.key.encoding == Encoding::Hex { "empty" } else { "null" };
     let mistake = preview.and_then(|preview| preview.key.as_ref().err());
     html! {
@@ -115,7 +174,7 @@ fn key_fields(props: &ProduceProps, draft: &UseStateHandle<Draft>, preview: Opti
             <div class="br-line br-route">
                 { text_field("Key", &draft.key.text, hint, change(&draft.key, &on_part, |part, text| part.text = text)) }
                 <Glyph name="arrow" class="br-blue" />
-                { select("Target partition", &partitions, draft.partition.map_or(0, |it| it as usize + 1), on_partition) }
+                { select("Target partition", &partitions, current, on_partition) }
             </div>
             { message_field("Key message type", &draft.key, &on_part) }
             <p class="br-note" role="status">if let Some(mistake) = mistake { { flag(Tone::Warn, "alert", &excerpt(mistake, 1000)) } }</p>
@@ -123,9 +182,14 @@ fn key_fields(props: &ProduceProps, draft: &UseStateHandle<Draft>, preview: Opti
     }
 }
 
-fn value_fields(props: &ProduceProps, draft: &UseStateHandle<Draft>, preview: Option<&ProducePreview>) -> Html {
+fn value_fields(
+    props: &ProduceProps,
+    topic: &Topic,
+    draft: &UseStateHandle<Draft>,
+    preview: Option<&ProducePreview>,
+) -> Html {
     let (value, on_part) = (&draft.value, edit(draft, |draft, part| draft.value = part));
-    let offered = encodings(&props.draft.value, props.topic.value_schema.as_ref(), true);
+    let offered = encodings(&props.draft.value, &props.formats.value, topic.value_schema.as_ref(), true);
     let oninput = change(value, &on_part, |part, event: InputEvent| {
         part.text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
     });
@@ -148,7 +212,8 @@ fn value_fields(props: &ProduceProps, draft: &UseStateHandle<Draft>, preview: Op
     let hint = match value.encoding {
         Encoding::Hex => "Hexadecimal digits, such as 00 ff",
         Encoding::Schema(_) => "JSON, which is encoded with the schema",
-        Encoding::Text | Encoding::Null => "",
+        Encoding::Format(DataFormat::File(_)) => "JSON, which is encoded with the schema",
+        Encoding::Text | Encoding::Null | Encoding::Format(_) => "",
     };
     html! {
         <>
@@ -192,13 +257,17 @@ fn change<T: 'static>(part: &Part, on_part: &Callback<Part>, change: impl Fn(&mu
     })
 }
 
-/// Returns the encodings to offer: the plain ones, the schema that the record started with, and the topic's latest.
-fn encodings(first: &Part, latest: Option<&SchemaRef>, is_nullable: bool) -> Vec<Encoding> {
+/// Returns the encodings to offer: the plain ones, the topic's latest schema, the named formats, the chosen one, and
+/// the one that the record started with.
+fn encodings(first: &Part, chosen: &DataFormat, latest: Option<&SchemaRef>, is_nullable: bool) -> Vec<Encoding> {
     let mut all = vec![Encoding::Text, Encoding::Hex];
     all.extend(is_nullable.then_some(Encoding::Null));
     all.extend(latest.cloned().map(Encoding::Schema));
-    if !all.contains(&first.encoding) {
-        all.push(first.encoding.clone());
+    let formats = DataFormat::NAMED.iter().chain([chosen]).map(|format| Encoding::of(format, None)).collect::<Vec<_>>();
+    for encoding in formats.into_iter().chain([first.encoding.clone()]) {
+        if !all.contains(&encoding) {
+            all.push(encoding);
+        }
     }
     all
 }
@@ -213,6 +282,7 @@ fn encoding_select(label: &str, mut offered: Vec<Encoding>, part: &Part, on_part
         Encoding::Hex => "Hex".into(),
         Encoding::Null if label.starts_with("Value") => "Null (tombstone)".into(),
         Encoding::Null => "Null".into(),
+        Encoding::Format(format) => excerpt(format.label(), 60),
         Encoding::Schema(schema) => format!("{}: {}", schema.format, schema_name(schema)),
     };
     let names: Vec<String> = offered.iter().map(name).collect();

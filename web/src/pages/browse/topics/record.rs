@@ -3,27 +3,36 @@
 use std::rc::Rc;
 
 use lab_browse::{
+    dead_letter::{DeadLetter, Source, binary_number},
     filter::literal,
+    formats::Formats,
     groups::TopicGroup,
-    records::{Content, Export, ExportFormat, Format, GetRecord, Record, Schemas, Seek, State},
-    topics::Topic,
+    records::{Content, Export, ExportFormat, Format, GetRecord, Record, Seek, State},
+    resend::Resend,
+    time::Clock,
+    topics::{DescribeTopic, Topic},
 };
+use lab_runtime::live::from_hex;
 use yew::prelude::*;
 
 use super::{
     content::ContentView,
+    dead_letter::{self, StackTrace},
     export::download,
     partitions::positions_in,
+    resend::Selection,
     table::{key, kind},
+    topic::Asking,
 };
 use crate::{
     base::route::{group_address, record_address},
-    pages::browse::widgets::{Equivalent, Panel, Tone, button, edit, flag, loading, problem, quiet_button},
+    pages::browse::widgets::{Equivalent, Panel, Tone, button, code, edit, flag, loading, problem, quiet_button},
     state::browse::{
-        api,
+        api::{self, Problem},
         draft::{Draft, MAX_EDITED_BYTES},
-        format::{counted, date_time, excerpt, number, size},
-        hooks::{use_action, use_search},
+        format::{counted, excerpt, number, size},
+        hooks::{use_action, use_cluster, use_search},
+        place::format_options,
     },
     views::widgets::command::use_copy_button,
 };
@@ -32,7 +41,8 @@ use crate::{
 const SHORT_KEY_BYTES: usize = 28;
 /// The size of the headers beyond which they are folded, so that the value stays in view.
 const MAX_OPEN_HEADER_BYTES: usize = 400;
-const MAX_HEADER_CHARACTERS: usize = 2000;
+/// The length of a header's name, and that up to which its value is shown on its line.
+const MAX_LINE_CHARACTERS: usize = 200;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct RecordProps {
@@ -40,7 +50,8 @@ pub(super) struct RecordProps {
     pub groups: Rc<Vec<TopicGroup>>,
     pub partition: i32,
     pub offset: i64,
-    pub schemas: Schemas,
+    pub formats: Formats,
+    pub on_ask: Callback<Asking>,
     /// Receives the filter that selects the record's key.
     pub on_follow: Callback<String>,
     pub on_edit: Callback<Draft>,
@@ -51,9 +62,12 @@ pub(super) struct RecordProps {
 pub(super) fn RecordPanel(props: &RecordProps) -> Html {
     let (name, partition, offset) = (&props.topic.summary.name, props.partition, props.offset);
     let (max_bytes, action) = (use_state(|| 0), use_action());
-    let request = GetRecord { topic: name.clone(), partition, offset, max_bytes: *max_bytes, schemas: props.schemas };
+    let clock = use_cluster().clock();
+    let formats = props.formats.clone();
+    let request =
+        GetRecord { topic: name.clone(), partition, offset, max_bytes: *max_bytes, formats, ..GetRecord::default() };
     let found = use_search(Some(request.clone()), 0);
-    let link = link(name, partition, offset).into();
+    let link = (link(name, partition, offset) + &format_options(&props.formats)).into();
     let (tools, copied) = use_copy_button(&link, &"Copy a link to this record".into(), "link");
     let on_edit = Callback::from({
         let (action, topic, on_edit) = (action.clone(), props.topic.clone(), props.on_edit.clone());
@@ -61,20 +75,21 @@ pub(super) fn RecordPanel(props: &RecordProps) -> Html {
             let (topic, on_edit) = (topic.clone(), on_edit.clone());
             let request = GetRecord { max_bytes: MAX_EDITED_BYTES, ..request.clone() };
             action.run(async move {
-                on_edit.emit(Draft::of(&api::call(&request).await?.record, &topic)?);
+                on_edit.emit(draft(request, &topic).await?);
                 Ok(())
             });
         }
     });
     let record = found.data.as_ref().map(|found| &found.record);
     let footer = record.filter(|it| !it.state.is_marker() && it.state != State::Corrupt).map(|record| {
-        let filter = record.key.as_ref().filter(|key| !key.is_truncated).map(key_filter);
-        let follow =
-            filter.map(|filter| button("filter", "Follow this key", props.on_follow.reform(move |_| filter.clone())));
+        let has_dead_letters = record.dead_letter.is_some();
+        let selection = Rc::new(Selection { request: Resend::record(name, partition, offset), here: None, has_dead_letters });
+        let on_resend = props.on_ask.reform(move |_| Asking::Resend(selection.clone()));
+        let [resend, edit] = if has_dead_letters { ["Send back", "Edit and send back"] } else { ["Resend to a topic", "Edit and produce"] };
         html! {
             <>
                 <div class="br-outcome">{ problem(action.problem.as_ref()) }</div>
-                { follow.unwrap_or_default() }{ button("producer", "Edit and produce", on_edit) }
+                { button(if has_dead_letters { "replay" } else { "arrow" }, resend, on_resend) }{ button("producer", edit, on_edit) }
             </>
         }
     });
@@ -87,13 +102,42 @@ pub(super) fn RecordPanel(props: &RecordProps) -> Html {
         <Panel title="Record" {heading} {tools} {footer} on_close={props.on_close.clone()}>
             { copied }{ problem(found.problem.as_ref()) }
             if let Some(found) = &found.data {
-                { facts(&found.record, &props.groups) }
-                { contents(&found.record, on_more, on_save) }
+                { found.record.dead_letter.as_ref().map(dead_letter::summary) }
+                { facts(&found.record, props, &clock) }
+                { contents(&found.record, on_more, on_save, &props.on_ask.reform(|_| Asking::Formats)) }
                 <Equivalent commands={vec![found.command.clone()]} />
             } else if found.problem.is_none() {
                 { loading("the record") }
             }
         </Panel>
+    }
+}
+
+/// Returns an editable copy of a record. That of a dead letter goes to the original partition, without the headers that
+/// describe the failure.
+async fn draft(request: GetRecord, topic: &Topic) -> Result<Draft, Problem> {
+    let mut record = api::call(&request).await?.record;
+    let Some(letter) = record.dead_letter.clone() else { return Ok(Draft::of(&record, topic, &request.formats)?) };
+    let origin = api::call(&DescribeTopic { topic: letter.topic.clone() }).await?;
+    if letter.source == Source::ShareGroup {
+        record = original(&letter, record, &request).await?;
+    }
+    let listed = record.headers.len();
+    record.headers.retain(|(name, _)| !letter.has_added(name));
+    record.header_count -= listed - record.headers.len();
+    Ok(Draft { partition: letter.partition, ..Draft::of(&record, &origin, &request.formats)? })
+}
+
+/// Returns the record that a share group's dead letter stands for. The `copy` lacks its headers, and by default also its
+/// key and value (KIP-1191).
+async fn original(letter: &DeadLetter, copy: Record, request: &GetRecord) -> Result<Record, Problem> {
+    let bytes = |record: &Record| [&record.key, &record.value].map(|part| part.as_ref().map(|it| it.hex.clone()));
+    let is_empty = bytes(&copy) == [None, None];
+    let Some((partition, offset)) = letter.partition.zip(letter.offset) else { return Ok(copy) };
+    match api::call(&GetRecord { topic: letter.topic.clone(), partition, offset, ..request.clone() }).await {
+        Ok(found) if is_empty || bytes(&found.record) == bytes(&copy) => Ok(found.record),
+        Err(problem) if is_empty => Err(format!("This dead letter has neither key nor value, and {problem}").into()),
+        Ok(_) | Err(_) => Ok(copy),
     }
 }
 
@@ -112,49 +156,73 @@ fn key_filter(key: &Content) -> String {
     }
 }
 
-fn facts(record: &Record, groups: &[TopicGroup]) -> Html {
-    let positions = positions_in(groups, record.partition);
-    let lagging: Vec<_> = positions.iter().filter(|(_, position)| position.offset <= record.offset).collect();
+fn facts(record: &Record, props: &RecordProps, clock: &Clock) -> Html {
+    let positions = positions_in(&props.groups, record.partition);
+    let (lagging, past): (Vec<_>, Vec<_>) =
+        positions.iter().partition(|(_, position)| position.offset <= record.offset);
+    let filter = record.key.as_ref().filter(|key| !key.is_truncated).map(key_filter);
+    let follow =
+        filter.map(|it| quiet_button("filter", "Follow this key", props.on_follow.reform(move |_| it.clone())));
     let link = |(index, (group, _)): (usize, &&(&TopicGroup, _))| {
         html! { <>{ if index > 0 { ", " } else { "" } }<a href={group_address(&group.group)}>{ excerpt(&group.group, 60) }</a></> }
     };
     let pair = |name: &str, value: Html| html! { <><dt>{ name }</dt><dd>{ value }</dd></> };
-    let time = if record.timestamp < 0 { "none".into() } else { date_time(record.timestamp) + " UTC" };
+    let time = if record.timestamp < 0 {
+        "none".into()
+    } else {
+        format!("{} {}", clock.date_time(record.timestamp), clock.zone())
+    };
     let is_transactional = !matches!(record.state, State::Plain | State::Corrupt);
     html! {
         <>
             if let Some((tone, glyph, name, meaning)) = kind(record) { <p class="br-cause">{ flag(tone, glyph, name) }<br />{ meaning }</p> }
             <dl class="br-pairs">
-                if !record.state.is_marker() { { pair("Key", key(record)) } }
+                if !record.state.is_marker() { { pair("Key", html! { <div class="br-follow">{ key(record) }{ follow }</div> }) } }
                 { pair(if record.is_log_append_time { "LogAppendTime" } else { "CreateTime" }, time.into()) }
                 if record.state == State::Committed { { pair("Transaction", flag(Tone::Ok, "check", "Committed")) } }
                 if let Some(id) = record.producer_id.filter(|_| is_transactional) { { pair("Producer ID", id.to_string().into()) } }
                 if !matches!(record.compression.as_str(), "" | "none") { { pair("Compression", record.compression.clone().into()) } }
                 if !lagging.is_empty() { { pair("In the lag of", lagging.iter().enumerate().map(link).collect()) } }
+                if !past.is_empty() { { pair("Committed by", past.iter().enumerate().map(link).collect()) } }
             </dl>
         </>
     }
 }
 
-fn contents(record: &Record, on_more: Option<Callback<MouseEvent>>, on_save: Callback<MouseEvent>) -> Html {
-    let header = |(name, value): &(String, Option<Content>)| {
-        let value = match value {
-            None => html! { <span class="dim">{ "null" }</span> },
-            Some(value) => {
-                let (start, end) =
-                    (if value.format == Format::Bytes { "0x" } else { "" }, if value.is_truncated { "…" } else { "" });
-                format!("{start}{}{end}", excerpt(&value.text, MAX_HEADER_CHARACTERS)).into()
-            }
-        };
-        html! { <><dt>{ excerpt(name, MAX_HEADER_CHARACTERS) }</dt><dd>{ value }</dd></> }
+fn header((name, value): &(String, Option<Content>)) -> Html {
+    let value = value.as_ref().map_or(html! { <span class="dim">{ "null" }</span> }, |value| {
+        let start = if value.format == Format::Bytes { "0x" } else { "" };
+        let text = format!("{start}{}{}", value.text, if value.is_truncated { "…" } else { "" });
+        let line = excerpt(text.lines().next().unwrap_or_default(), MAX_LINE_CHARACTERS);
+        match from_hex(&value.hex).and_then(|bytes| binary_number(name.as_bytes(), &bytes)) {
+            Some(number) => html! { <>{ number }<span class="dim">{ format!(" (0x{})", value.hex) }</span></> },
+            None if text.len() <= MAX_LINE_CHARACTERS => excerpt(&text, MAX_LINE_CHARACTERS).into(),
+            None => html! { <details><summary>{ line }</summary>{ code(&text, false) }</details> },
+        }
+    });
+    html! { <><dt>{ excerpt(name, MAX_LINE_CHARACTERS) }</dt><dd>{ value }</dd></> }
+}
+
+fn contents(
+    record: &Record,
+    on_more: Option<Callback<MouseEvent>>,
+    on_save: Callback<MouseEvent>,
+    on_formats: &Callback<MouseEvent>,
+) -> Html {
+    let is_cut = record.headers.iter().any(|(_, value)| value.as_ref().is_some_and(|it| it.is_truncated));
+    let stack_trace = record.dead_letter.as_ref().map(|letter| letter.stack_trace.clone()).filter(|it| !it.is_empty());
+    let is_complex = |key: &&Content| {
+        key.format != Format::Text || key.size > SHORT_KEY_BYTES || key.problem.is_some() || key.decoded_as.is_some()
     };
-    let is_complex = |key: &&Content| key.format != Format::Text || key.size > SHORT_KEY_BYTES || key.problem.is_some();
     let omitted = record.header_count.saturating_sub(record.headers.len());
     let header_bytes: usize =
         record.headers.iter().map(|(name, it)| name.len() + it.as_ref().map_or(0, |it| it.size)).sum();
     let headers = html! {
         <>
-            <dl class="br-pairs br-mono">{ for record.headers.iter().map(header) }</dl>
+            <dl class={classes!("br-pairs", "br-mono", (header_bytes > MAX_OPEN_HEADER_BYTES).then_some("is-stacked"))}>
+                { for record.headers.iter().map(header) }
+            </dl>
+            if let Some(on_more) = on_more.clone().filter(|_| is_cut) { { quiet_button("down", "Show more of the headers", on_more) } }
             if omitted > 0 { <p class="br-note">{ format!("{} more are in an export.", number(omitted as i64)) }</p> }
         </>
     };
@@ -173,12 +241,16 @@ fn contents(record: &Record, on_more: Option<Callback<MouseEvent>>, on_save: Cal
                         { quiet_button("consumer", "Download the value", on_save) }
                     </div>
                 }
-                <ContentView name="Value" content={value.clone()} />
+                <ContentView name="Value" content={value.clone()} {on_formats} />
+            } else if record.key.is_none() && record.dead_letter.as_ref().is_some_and(|it| it.source == Source::ShareGroup) {
+                <h3 class="ui-label">{ "Value" }</h3>
+                <p>{ "A share group copies the key and value only with errors.deadletterqueue.copy.record.enable. The original record has them." }</p>
             } else if !record.state.is_marker() {
                 <h3 class="ui-label">{ "Value" }</h3>
                 <p>{ flag(Tone::Blue, "trash", "Tombstone") }<br />{ "The value is null. In a compacted topic, that deletes the key's earlier records." }</p>
             }
-            if let Some(key) = record.key.as_ref().filter(is_complex) { <ContentView name="Key" content={key.clone()} /> }
+            if let Some(key) = record.key.as_ref().filter(is_complex) { <ContentView name="Key" content={key.clone()} {on_formats} /> }
+            if let Some(text) = stack_trace { <StackTrace {text} /> }
         </>
     }
 }

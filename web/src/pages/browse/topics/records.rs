@@ -4,19 +4,22 @@ use std::rc::Rc;
 
 use lab_browse::{
     filter::EXAMPLES,
-    records::{Schemas, Seek},
+    formats::{DataFormat, Formats},
+    records::Seek,
+    resend::Resend,
+    time::Clock,
     topics::Topic,
 };
 use yew::prelude::*;
 
-use super::{export::ExportButton, table::Table};
+use super::{export::ExportButton, resend::Selection, table::Table, topic::Asking};
 use crate::{
     base::icon::Glyph,
     pages::browse::widgets::{
         CommandButton, Dialog, choice, edit, icon_button, problem, quiet_button, select, step_button, text_field,
     },
     state::browse::{
-        format::{counted, moment, now_ms, number},
+        format::{counted, excerpt, number},
         hooks::use_cluster,
         scan::{Listing, Mode, Progress, Reading, Scan},
     },
@@ -39,6 +42,7 @@ pub(super) struct RecordsProps {
     pub open: Option<(i32, i64)>,
     pub on_open: Callback<(i32, i64)>,
     pub on_close: Callback<()>,
+    pub on_ask: Callback<Asking>,
 }
 
 #[component]
@@ -68,10 +72,16 @@ pub(super) fn Records(props: &RecordsProps) -> Html {
     html! {
         <div class="ui-card br-sheet br-records">
             <div class="br-tools">
-                { controls(reading, &props.topic.summary.name, props.topic.partitions.len()) }
-                if cluster.connection().schema_registry_url.is_some() { { schemas(reading) } }
+                { controls(reading, &props.topic.summary.name, props.topic.partitions.len(), &cluster.clock()) }
                 <FilterField reading={reading.clone()} />
                 if latest.is_live() { { icon_button(glyph, label, edit(&is_paused, |it, _| *it = !*it)) } }
+                <div class="br-options">
+                    { formats_button(&reading.formats, &props.on_ask) }
+                    <label>
+                        <input type="checkbox" checked={reading.latest_per_key} onchange={restart(reading, false, |it, _: Event| it.latest_per_key ^= true)} />
+                        { "Latest per key" }
+                    </label>
+                </div>
             </div>
             { problem(props.scan.mistake.clone().map(Into::into).or_else(|| latest.problem.clone()).as_ref()) }
             if latest.is_live() { { arrivals(latest, &shown, is_held.then_some(*is_paused), on_resume) } } else { { way_back(reading) } }
@@ -79,9 +89,10 @@ pub(super) fn Records(props: &RecordsProps) -> Html {
             <Table key={format!("{:?}", shown.request)} {rows} filter={shown.request.filter.clone()} is_live={shown.is_live() && !is_held}
                 open={props.open} on_open={props.on_open.clone()}>if props.scan.mistake.is_none() { { emptiness(&shown) } }</Table>
             <footer>
-                { progress(latest, &props.scan.toggle) }
+                { progress(latest, &props.scan.toggle, &cluster.clock()) }
                 { paging(reading, &shown, &props.topic) }
                 <ExportButton listing={shown.clone()} />
+                if !shown.request.latest_per_key && !props.topic.summary.is_internal { { resend_button(&shown, reading, &props.on_ask) } }
                 <CommandButton command={request.command(cluster.connection())} />
             </footer>
         </div>
@@ -96,7 +107,7 @@ fn restart<T: 'static>(reading: &UseStateHandle<Reading>, is_typing: bool, chang
     })
 }
 
-fn controls(reading: &UseStateHandle<Reading>, topic: &str, partitions: usize) -> Html {
+fn controls(reading: &UseStateHandle<Reading>, topic: &str, partitions: usize, clock: &Clock) -> Html {
     let mode = MODES.iter().position(|(mode, ..)| *mode == reading.mode).unwrap_or_default();
     let on_mode = restart(reading, false, |reading, index: usize| {
         if reading.mode != MODES[index].0 {
@@ -109,31 +120,47 @@ fn controls(reading: &UseStateHandle<Reading>, topic: &str, partitions: usize) -
     let names =
         std::iter::once("All partitions".into()).chain((0..partitions).map(|it| partition_name(topic, it as i32)));
     let field = match reading.mode {
-        Mode::Offset => Some(("mark", "Offset")),
-        Mode::Time => Some(("clock", "Time (UTC)")),
+        Mode::Offset => Some(("mark", "Offset".to_owned())),
+        Mode::Time => Some(("clock", format!("Time ({})", clock.zone()))),
         Mode::Live | Mode::Oldest => None,
     };
+    let modes = MODES.map(|(mode, name, _)| if mode == Mode::Live && reading.latest_per_key { "Newest" } else { name });
+    let is_live = reading.page.is_none() && !reading.latest_per_key;
     html! {
         <>
-            { choice(if reading.page.is_none() { "br-seg br-live" } else { "br-seg" }, "Read from", &MODES.map(|(_, name, _)| name), mode, &on_mode) }
+            { choice(if is_live { "br-seg br-live" } else { "br-seg" }, "Read from", &modes, mode, &on_mode) }
             if let Some((glyph, label)) = field {
-                <div class="br-marked br-position"><Glyph name={glyph} />{ text_field(label, &reading.position, label, on_position) }</div>
+                <div class="br-marked br-position"><Glyph name={glyph} />{ text_field(&label, &reading.position, &label, on_position) }</div>
             }
             { select("Partition", &names.collect::<Vec<_>>(), reading.partition.map_or(0, |it| it.max(0) as usize + 1), on_partition) }
         </>
     }
 }
 
-/// Renders the choice of the schemas that may decode the records.
-fn schemas(reading: &UseStateHandle<Reading>) -> Html {
-    let name = |schemas| match schemas {
-        Schemas::Topic => "Topic's schemas".to_owned(),
-        Schemas::Shared => "Shared schemas".to_owned(),
-        Schemas::Any => "Any schema".to_owned(),
+/// Renders the button that opens the choice of formats, and names those that are chosen.
+fn formats_button(formats: &Formats, on_ask: &Callback<Asking>) -> Html {
+    let parts =
+        [("key", &formats.key), ("value", &formats.value)].into_iter().filter(|(_, it)| **it != DataFormat::Auto);
+    let chosen = Vec::from_iter(parts.map(|(part, format)| format!("{part} {}", excerpt(format.label(), 20))));
+    let label = if chosen.is_empty() { "Formats".into() } else { format!("Formats: {}", chosen.join(", ")) };
+    quiet_button("schema", &label, on_ask.reform(|_| Asking::Formats))
+}
+
+fn resend_button(listing: &Listing, reading: &Reading, on_ask: &Callback<Asking>) -> Html {
+    let read = &listing.request;
+    let starts_here = matches!(reading.mode, Mode::Offset | Mode::Time);
+    let request = Resend {
+        topic: read.topic.clone(),
+        partition: read.partition,
+        from: if starts_here { listing.earlier.clone() } else { Vec::new() },
+        filter: read.filter.clone(),
+        formats: read.formats.clone(),
+        ..Resend::default()
     };
-    let current = Schemas::ALL.iter().position(|it| *it == reading.schemas).unwrap_or_default();
-    let on_choose = edit(reading, |reading, index: usize| reading.schemas = Schemas::ALL[index]);
-    select("Decode with", &Schemas::ALL.map(name), current, on_choose)
+    let has_dead_letters = listing.rows.iter().any(|row| row.dead_letter.is_some());
+    let selection = Rc::new(Selection { request, here: Some(listing.earlier.clone()), has_dead_letters });
+    let onclick = (!listing.rows.is_empty()).then(|| on_ask.reform(move |_| Asking::Resend(selection.clone())));
+    step_button("producer", "Resend", onclick)
 }
 
 /// Returns Kafka's name of a partition, or a shorter one if that would not fit in a control.
@@ -195,8 +222,17 @@ fn arrivals(latest: &Listing, shown: &Listing, is_paused: Option<bool>, on_resum
     }
 }
 
-/// Renders the line above an earlier page of a live list.
+/// Renders the line above a list that does not move: the latest records, or an earlier page of a live list.
 fn way_back(reading: &UseStateHandle<Reading>) -> Html {
+    if reading.latest_per_key {
+        let onclick = restart(reading, false, |reading, _: MouseEvent| reading.refreshes += 1);
+        return html! {
+            <div class="br-held">
+                <button {onclick}><Glyph name="replay" />{ "Refresh" }</button>
+                <span>{ "· the last committed record of each key, as compaction would leave it" }</span>
+            </div>
+        };
+    }
     if reading.mode != Mode::Live {
         return Html::default();
     }
@@ -209,14 +245,22 @@ fn emptiness(listing: &Listing) -> Html {
         () if !listing.rows.is_empty() || listing.problem.is_some() => return Html::default(),
         () if listing.progress == Progress::Scanning => "Reading …",
         () if listing.progress == Progress::Cancelled => "No record has matched so far.",
-        () if listing.scanned > 0 => "No record matches the filter.",
+        () if listing.scanned > 0 && !listing.request.filter.is_empty() => "No record matches the filter.",
         () if listing.has_earlier => "There are no records from this position on.",
         () => "There are no records here yet.",
     };
     html! { <p class="br-empty" role="status">{ text }</p> }
 }
 
-fn progress(listing: &Listing, toggle: &Callback<()>) -> Html {
+fn progress(listing: &Listing, toggle: &Callback<()>, clock: &Clock) -> Html {
+    if let Some((read, left)) = listing.indexing.filter(|_| listing.problem.is_none()) {
+        return html! {
+            <>
+                <progress aria-label="Keys" max={(read + left).to_string()} value={read.to_string()} />
+                <p>{ format!("Read the keys of {} of {} records.", number(read as i64), number((read + left) as i64)) }</p>
+            </>
+        };
+    }
     let [scanned, matched, total] =
         [listing.scanned, listing.matched, listing.scanned + listing.remaining].map(|it| number(it as i64));
     let first = listing.rows.first().filter(|_| listing.request.partition.is_some());
@@ -237,9 +281,9 @@ fn progress(listing: &Listing, toggle: &Callback<()>) -> Html {
             html! { <><b>{ matched }</b>{ format!(" of {scanned} scanned records matched.") }</> }
         }
         (_, Seek::Time(ms), Some(first)) => {
-            html! { <>{ format!("The first offset at or after {} is ", moment(*ms, now_ms())) }<b>{ number(first.offset) }</b>{ "." }</> }
+            html! { <>{ format!("The first offset at or after {} is ", clock.moment(*ms)) }<b>{ number(first.offset) }</b>{ "." }</> }
         }
-        _ => "Reading here commits no offsets.".into(),
+        _ => html! { <span class="br-aside">{ "Reading here commits no offsets." }</span> },
     };
     html! { <p>{ text }</p> }
 }

@@ -1,20 +1,21 @@
-//! The panel of a topic's settings, and the dialogs that change or delete the topic.
+//! The panel of a topic's settings, and the dialogs that change, empty or delete the topic.
 
 use std::rc::Rc;
 
 use lab_browse::{
     Done,
     cluster::{DescribeSettings, Setting},
-    topics::{AddPartitions, ChangeSettings, DeleteTopic, Topic},
+    topics::{AddPartitions, ChangeSettings, DeleteTopic, EmptyTopic, Topic},
 };
 use yew::prelude::*;
 
+use super::{count_bound, records::partition_name};
 use crate::{
-    base::{icon::Glyph, route::go},
+    base::route::go,
     pages::browse::{
         frame::search_field,
         widgets::{
-            Confirm, Equivalent, Panel, ReadOnlyNote, Tone, button, edit, flag, icon_button, loading, problem,
+            Confirm, Equivalent, Panel, ReadOnlyNote, Tone, button, edit, flag, icon_button, loading, problem, select,
             text_field, write,
         },
     },
@@ -31,6 +32,7 @@ const DELETING: [&str; 3] = ["cleanup.policy", "retention.bytes", "retention.ms"
 enum Asking {
     Change(Setting),
     Grow,
+    Empty,
     Delete,
 }
 
@@ -58,8 +60,9 @@ pub(super) fn SettingsPanel(SettingsProps { topic, on_change, on_close }: &Setti
     let (own, inherited): (Vec<_>, Vec<_>) = all.partition(|setting| setting.source == "topic");
     let footer = html! {
         <>
-            { button("plus", "Add partitions", ask(Asking::Grow)) }
-            <button class="ui-button is-small is-danger" onclick={ask(Asking::Delete)}><Glyph name="trash" />{ "Delete topic" }</button>
+            { button("", "Add partitions", ask(Asking::Grow)) }
+            <button class="ui-button is-small is-danger" onclick={ask(Asking::Empty)}>{ "Empty topic" }</button>
+            <button class="ui-button is-small is-danger" onclick={ask(Asking::Delete)}>{ "Delete topic" }</button>
         </>
     };
     let heading = html! { <>{ "Settings " }<span>{ format!("of {}", topic.summary.name) }</span></> };
@@ -78,6 +81,7 @@ pub(super) fn SettingsPanel(SettingsProps { topic, on_change, on_close }: &Setti
                 None => Html::default(),
                 Some(Asking::Change(setting)) => html! { <ChangeDialog {form} {setting} /> },
                 Some(Asking::Grow) => html! { <GrowDialog ..form /> },
+                Some(Asking::Empty) => html! { <EmptyDialog ..form /> },
                 Some(Asking::Delete) => html! { <DeleteDialog ..form /> },
             } }
         </Panel>
@@ -109,7 +113,7 @@ fn value(name: &str, value: Option<&str>) -> String {
     }
 }
 
-/// The properties that the three dialogs share.
+/// The properties that the dialogs share.
 #[derive(Clone, Properties, PartialEq)]
 struct Form {
     topic: Rc<Topic>,
@@ -159,6 +163,37 @@ fn GrowDialog(form: &Form) -> Html {
             <label>{ format!("New total, more than {current}") }{ text_field("New total", &text, "", edit(&text, |it, text| *it = text)) }</label>
             <p>{ "Partitions cannot be removed again. Many keys will map to another partition, while their existing records \
                   stay where they are, so a key's order is not guaranteed across the change." }</p>
+        </Confirm>
+    }
+}
+
+#[component]
+fn EmptyDialog(form: &Form) -> Html {
+    let cluster = use_cluster();
+    let action = use_action();
+    let Topic { summary, partitions, .. } = &*form.topic;
+    let request = use_state(|| EmptyTopic { topic: summary.name.clone(), partition: None });
+    let commands = vec![request.command(cluster.connection())];
+    let names = partitions.iter().map(|it| partition_name(&summary.name, it.partition));
+    let names: Vec<String> = std::iter::once("All partitions".into()).chain(names).collect();
+    let on_choose =
+        edit(&request, |request, index: usize| request.partition = index.checked_sub(1).map(|it| it as i32));
+    let chosen = partitions.iter().filter(|it| request.partition.is_none_or(|partition| partition == it.partition));
+    let records: Option<i64> = chosen.map(|it| Some(it.end_offset? - it.start_offset?)).sum();
+    let amount =
+        records.map_or("all records".into(), |it| format!("{}{}", count_bound(summary), counted(it, "record")));
+    let is_compact_only = summary.cleanup_policy.as_ref().is_some_and(|policy| !policy.contains("delete"));
+    html! {
+        <Confirm title={format!("Empty {}?", summary.name)} verb="Delete the records" typed={AttrValue::from(summary.name.clone())}
+            on_confirm={write(&action, Some((*request).clone()), form.on_done.clone())} {action} on_close={form.on_close.clone()} {commands}>
+            <label>{ "Partitions" }{ select("Partitions to empty", &names, request.partition.map_or(0, |it| it as usize + 1), on_choose) }</label>
+            <p>{ format!(
+                "This deletes {amount}, and any that arrive until then. It cannot be undone. The settings remain and the offsets \
+                 continue, so a group that has not read the records falls back on auto.offset.reset."
+            ) }</p>
+            if is_compact_only {
+                <p class="br-note">{ flag(Tone::Warn, "alert", "Kafka rejects this unless cleanup.policy includes delete.") }</p>
+            }
         </Confirm>
     }
 }

@@ -2,7 +2,10 @@
 
 use std::rc::Rc;
 
-use lab_browse::records::{Content, Format, Record, State};
+use lab_browse::{
+    records::{Content, Format, Record, State},
+    time::Clock,
+};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -12,7 +15,8 @@ use crate::{
     state::{
         browse::{
             columns::{CHARACTER_PX, Column, PADDING_PX, columns, field},
-            format::{excerpt, moment, now_ms, number, size},
+            format::{excerpt, number, size},
+            hooks::use_cluster,
         },
         model::key::KeyStyle,
     },
@@ -22,6 +26,8 @@ use crate::{
 const MAX_CHARACTERS: usize = 200;
 /// The width below which the table leaves out the time, and gives each value a line of its own.
 const NARROW_PX: usize = 520;
+/// The width beside the key from which the table shows the causes of dead letters.
+const MIN_CAUSE_PX: usize = 320;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct TableProps {
@@ -37,23 +43,31 @@ pub(super) struct TableProps {
 
 #[component]
 pub(super) fn Table(props: &TableProps) -> Html {
-    let (node, now) = (use_node_ref(), now_ms());
+    let node = use_node_ref();
+    let clock = use_cluster().clock();
     let width_px = use_size(&node).0 as usize;
     let is_narrow = width_px < NARROW_PX;
     let longest =
         |length: &dyn Fn(&Record) -> usize| props.rows.iter().map(|row| length(row)).max().unwrap_or_default();
     let key = longest(&|row| row.key.as_ref().map_or(0, |key| key.text.len())).next_multiple_of(3);
-    let fixed = [
+    let time_name = format!("Time ({})", clock.zone());
+    let mut fixed = vec![
         (
-            "Time (UTC)",
+            time_name.as_str(),
             "",
-            if is_narrow { 0 } else { longest(&|row| moment(row.timestamp, now).len()).max(12) * 15 / 2 + 30 },
+            if is_narrow { 0 } else { longest(&|row| clock.moment(row.timestamp).len()).max(12) * 15 / 2 + 30 },
         ),
         ("Partition", "is-number", 76),
         ("Offset", "is-number", longest(&|row| number(row.offset).len()).max(6) * CHARACTER_PX + 22),
         ("Key", "", (key.max(3) * CHARACTER_PX + PADDING_PX + 18).min(width_px * 3 / 10)),
     ];
-    let free_px = width_px.saturating_sub(fixed.iter().map(|(.., width)| width).sum());
+    let mut free_px = width_px.saturating_sub(fixed.iter().map(|(.., width)| width).sum());
+    let has_causes = free_px >= MIN_CAUSE_PX && props.rows.iter().any(|row| row.dead_letter.is_some());
+    if has_causes {
+        fixed.push(("Cause", "", free_px * 3 / 5));
+        free_px -= free_px * 3 / 5;
+    }
+    let layout = Layout { clock: (!is_narrow).then_some(clock), has_causes };
     let columns = if is_narrow { Vec::new() } else { columns(&props.rows, &props.filter, free_px) };
     let header = |name: &str, class: Classes, width_px: Option<usize>| {
         html! { <th {class} style={width_px.map(|px| format!("width:{px}px"))}>{ excerpt(name, MAX_CHARACTERS) }</th> }
@@ -80,7 +94,7 @@ pub(super) fn Table(props: &TableProps) -> Html {
                     if columns.is_empty() { <th>{ "Value" }</th> } else { { for columns.iter().enumerate().map(field_header) } }
                 </tr></thead>
                 <tbody data-roving="" {onkeydown}>
-                    { for props.rows.iter().enumerate().map(|(index, it)| row(props, it, &columns, (!is_narrow).then_some(now), index == stop)) }
+                    { for props.rows.iter().enumerate().map(|(index, it)| row(props, it, &columns, &layout, index == stop)) }
                 </tbody>
             </table>
             { props.children.clone() }
@@ -88,8 +102,14 @@ pub(super) fn Table(props: &TableProps) -> Html {
     }
 }
 
-/// Renders one record, with its time unless `now_ms` is `None`.
-fn row(props: &TableProps, record: &Record, columns: &[Column], now_ms: Option<i64>, is_tab_stop: bool) -> Html {
+/// The optional columns of the table.
+struct Layout {
+    /// The clock of the column of times, which a narrow table lacks.
+    clock: Option<Clock>,
+    has_causes: bool,
+}
+
+fn row(props: &TableProps, record: &Record, columns: &[Column], layout: &Layout, is_tab_stop: bool) -> Html {
     let place = (record.partition, record.offset);
     let is_bad = record.value.as_ref().is_some_and(|value| value.problem.is_some());
     // A live row may move before the button is released, and the click would then be lost.
@@ -100,15 +120,17 @@ fn row(props: &TableProps, record: &Record, columns: &[Column], now_ms: Option<i
             on_open.emit(place);
         }
     });
+    let cause = record.dead_letter.as_ref().map(|letter| excerpt(letter.short_cause(), MAX_CHARACTERS));
     let name = format!("Open offset {} of partition {}", number(record.offset), record.partition);
     html! {
         <tr key={format!("{place:?}")} data-partition={record.partition.to_string()} data-offset={record.offset.to_string()}
             class={classes!(is_bad.then_some("is-bad"), (record.state == State::Aborted).then_some("is-aborted"))}
             aria-current={(props.open == Some(place)).then_some("true")} onclick={props.on_open.reform(move |_| place)} {onmousedown}>
-            if let Some(now_ms) = now_ms { <td class="is-dim">{ moment(record.timestamp, now_ms) }</td> }
+            if let Some(clock) = &layout.clock { <td class="is-dim">{ clock.moment(record.timestamp) }</td> }
             <td class="is-number">{ record.partition }</td>
             <td class="is-number"><button aria-label={name} tabindex={if is_tab_stop { "0" } else { "-1" }}>{ number(record.offset) }</button></td>
             <td>if !record.state.is_marker() { { key(record) } }</td>
+            if layout.has_causes { <td class="br-warn" title={cause.clone()}>{ cause }</td> }
             { value_cells(record, columns) }
         </tr>
     }

@@ -3,13 +3,25 @@
 use std::{cell::RefCell, rc::Rc};
 
 use lab_browse::{
+    formats::Formats,
     groups::{TopicGroup, TopicGroups},
+    records::ReadRecords,
+    resend::Run,
     topics::{DescribeTopic, Topic},
 };
+use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use super::{
-    is_compacted, partitions::Partitions, produce::ProducePanel, rate, record::RecordPanel, records::Records,
+    count_bound,
+    formats::FormatsDialog,
+    is_compacted,
+    partitions::Partitions,
+    produce::ProducePanel,
+    rate,
+    record::RecordPanel,
+    records::Records,
+    resend::{ResendDialog, RunNotice, Selection},
     settings::SettingsPanel,
 };
 use crate::{
@@ -23,8 +35,9 @@ use crate::{
         api::{NO_RESPONSE, NOT_FOUND, Problem},
         draft::Draft,
         format::{duration, number, size},
-        hooks::use_poll,
-        scan::{Mode, Reading, use_scan},
+        hooks::{use_cluster, use_poll, use_settled},
+        kept, place,
+        scan::{Reading, use_scan},
     },
 };
 
@@ -35,6 +48,13 @@ enum Side {
     Record(i32, i64),
     Produce(Rc<Draft>),
     Settings,
+}
+
+/// The dialog above the page.
+#[derive(Clone, PartialEq)]
+pub(super) enum Asking {
+    Formats,
+    Resend(Rc<Selection>),
 }
 
 #[derive(Properties, PartialEq)]
@@ -82,15 +102,19 @@ struct DescribedProps {
 
 #[component]
 fn Described(DescribedProps { topic, groups, place, failure, on_change }: &DescribedProps) -> Html {
-    let reading = use_state(|| Reading {
-        mode: if place.offset.is_some() { Mode::Offset } else { Mode::Live },
-        position: place.offset.map(|offset| offset.to_string()).unwrap_or_default(),
-        partition: place.partition,
-        filter: place.filter.clone().unwrap_or_default(),
-        ..Reading::default()
-    });
-    let side = use_state(|| place.partition.zip(place.offset).map_or(Side::Closed, |(it, at)| Side::Record(it, at)));
-    let (scan, kept) = (use_scan(&topic.summary.name, &reading), use_mut_ref(|| None));
+    let cluster = use_cluster();
+    let name = &topic.summary.name;
+    let reading = use_state(|| place::reading(place, kept::formats(&cluster.info, name)));
+    let side = use_state(|| place::open_record(place).map_or(Side::Closed, |(it, at)| Side::Record(it, at)));
+    let open = if let Side::Record(partition, offset) = *side { Some((partition, offset)) } else { None };
+    let scan = use_scan(name, &reading, cluster.clock());
+    let kept = use_mut_ref(|| None::<Draft>);
+    let asking = use_state(|| None);
+    let started = use_state(|| (0, None));
+    use_address(place::address(name, &reading, open, &cluster.clock()));
+    let listed = ReadRecords { topic: name.clone(), ..(*scan.listing.request).clone() };
+    let on_ask = edit(&asking, |asking, question| *asking = Some(question));
+    let dialog = asking.as_ref().map(|question| dialog(question, &asking, &reading, &listed, &started));
     let on_close = edit(&side, |side, ()| *side = Side::Closed);
     let on_open = edit(&side, |side, (partition, offset)| *side = Side::Record(partition, offset));
     let (topic, groups, on_change) = (topic.clone(), groups.clone(), on_change.clone());
@@ -100,34 +124,88 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
             let on_edit = edit(&side, |side, draft| *side = Side::Produce(Rc::new(draft)));
             let close = on_close.clone();
             let on_follow = edit(&reading, move |reading, filter| {
-                *reading = Reading { filter, schemas: reading.schemas, ..Reading::default() };
+                *reading = Reading { filter, formats: reading.formats.clone(), ..Reading::default() };
                 close.emit(());
             });
             let (key, on_close) = (format!("{partition}@{offset}"), on_close.clone());
-            html! { <RecordPanel {key} topic={topic.clone()} groups={groups.clone()} {partition} {offset} schemas={reading.schemas} {on_follow} {on_edit} {on_close} /> }
+            html! { <RecordPanel {key} topic={topic.clone()} groups={groups.clone()} {partition} {offset} formats={reading.formats.clone()}
+            on_ask={on_ask.clone()} {on_follow} {on_edit} {on_close} /> }
         }
         Side::Produce(draft) => html! {
-            <ProducePanel topic={topic.clone()} {draft} kept={kept.clone()} {on_change} on_open={on_open.clone()} on_close={on_close.clone()} />
+            <ProducePanel topic={topic.clone()} formats={reading.formats.clone()} {draft} kept={kept.clone()} {on_change}
+                on_open={on_open.clone()} on_close={on_close.clone()} />
         },
         Side::Settings => html! { <SettingsPanel topic={topic.clone()} {on_change} on_close={on_close.clone()} /> },
     };
-    let open = if let Side::Record(partition, offset) = *side { Some((partition, offset)) } else { None };
     html! {
         <>
-            { heading(&topic, &side, &kept) }
+            { heading(&topic, &reading.formats, &side, &kept) }
             { problem(failure.as_ref()) }
+            <><RunNotice key={started.0} topic={name.clone()} started={started.1.clone()} /></>
             <Partitions topic={topic.clone()} {groups} listing={scan.listing.clone()} />
             <div class="br-split">
-                <Records {reading} {scan} {topic} {open} {on_open} {on_close} />
+                <Records {reading} {scan} {topic} {open} {on_open} {on_close} {on_ask} />
                 <>{ panel }</>
             </div>
+            <>{ dialog }</>
         </>
     }
 }
 
-fn heading(topic: &Rc<Topic>, side: &UseStateHandle<Side>, kept: &Rc<RefCell<Option<Draft>>>) -> Html {
+/// A hook that keeps `address` in the address bar, without an entry in the history for each change.
+#[hook]
+fn use_address(address: String) {
+    let hash = || gloo::utils::window().location().hash().unwrap_or_default();
+    let shown = use_mut_ref(|| (address.clone(), hash()));
+    let settled = use_settled(address);
+    use_effect_with(settled, move |address| {
+        let (known, written) = shown.borrow().clone();
+        // The user may just have followed a link, which must not be overwritten.
+        if *address != known && hash() == written {
+            let _ = gloo::utils::history().replace_state_with_url(&JsValue::NULL, "", Some(address));
+            shown.replace((address.clone(), hash()));
+        }
+    });
+}
+
+/// Renders the dialog of `question`. `started` counts the runs that it has started, and has the last one.
+fn dialog(
+    question: &Asking,
+    asking: &UseStateHandle<Option<Asking>>,
+    reading: &UseStateHandle<Reading>,
+    listed: &ReadRecords,
+    started: &UseStateHandle<(u32, Option<Rc<Run>>)>,
+) -> Html {
+    let on_close = edit(asking, |asking, ()| *asking = None);
+    match question {
+        Asking::Formats => {
+            let request = ReadRecords { formats: reading.formats.clone(), ..listed.clone() };
+            html! { <FormatsDialog {request} on_apply={edit(reading, |it, formats| it.formats = formats)} {on_close} /> }
+        }
+        Asking::Resend(selection) => {
+            let close = on_close.clone();
+            let on_start = edit(started, move |started, run| {
+                *started = (started.0 + 1, Some(Rc::new(run)));
+                close.emit(());
+            });
+            html! { <ResendDialog selection={selection.clone()} {on_start} {on_close} /> }
+        }
+    }
+}
+
+fn heading(
+    topic: &Rc<Topic>,
+    formats: &Formats,
+    side: &UseStateHandle<Side>,
+    kept: &Rc<RefCell<Option<Draft>>>,
+) -> Html {
     let (is_producing, has_settings) = (matches!(**side, Side::Produce(_)), **side == Side::Settings);
-    let draft = Rc::new(kept.borrow().clone().unwrap_or_else(|| Draft::new(topic)));
+    // An untouched draft gives way to the formats that have been chosen since.
+    let edited = kept
+        .borrow()
+        .clone()
+        .filter(|it| !it.key.text.is_empty() || !it.value.text.is_empty() || !it.headers.is_empty());
+    let draft = Rc::new(edited.unwrap_or_else(|| Draft::new(topic, formats)));
     let toggle =
         |is_open: bool, to: Side| edit(side, move |side, _| *side = if is_open { Side::Closed } else { to.clone() });
     html! {
@@ -145,10 +223,8 @@ fn heading(topic: &Rc<Topic>, side: &UseStateHandle<Side>, kept: &Rc<RefCell<Opt
 fn summary(topic: &Topic) -> Html {
     let it = &topic.summary;
     let expires = it.cleanup_policy.as_ref().is_some_and(|policy| policy.contains("delete"));
-    // Compaction leaves gaps, so the offsets give only an upper bound.
-    let bound = if is_compacted(it) && it.records != Some(0) { "at most " } else { "" };
     let facts = [
-        it.records.map(|records| (bound, number(records), if records == 1 { " record" } else { " records" })),
+        it.records.map(|records| (count_bound(it), number(records), if records == 1 { " record" } else { " records" })),
         it.size_bytes.map(|bytes| ("", size(bytes), "")),
         rate(it).map(|rate| ("", rate, " per second")),
         is_compacted(it).then(|| ("", "compacted".into(), "")),

@@ -123,6 +123,8 @@ pub(crate) struct ConfirmProps {
     pub typed: Option<AttrValue>,
     #[prop_or(true)]
     pub is_ready: bool,
+    #[prop_or(true)]
+    pub is_command_open: bool,
     /// The consequences, or a form.
     pub children: Html,
 }
@@ -148,7 +150,7 @@ pub(crate) fn Confirm(props: &ConfirmProps) -> Html {
                     <p class="ui-label"><span>{ "Type " }<code>{ name }</code>{ " to confirm" }</span></p>
                     { text_field("Name to confirm", &text, "", Callback::from(move |text| typed.set(text))) }
                 }
-                <Equivalent commands={props.commands.clone()} open=true />
+                <Equivalent commands={props.commands.clone()} open={props.is_command_open} />
                 <ReadOnlyNote />
                 { problem(props.action.problem.as_ref()) }
                 <footer>

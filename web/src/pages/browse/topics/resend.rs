@@ -1,0 +1,233 @@
+//! The dialog that previews and starts the sending of stored records, and the notice of its progress and result.
+
+use std::rc::Rc;
+
+use lab_browse::{
+    records::Cursor,
+    resend::{DescribeResend, Obstacle, Preview, Resend, Routes, Run, RunState, StartResend, StopResend},
+};
+use yew::prelude::*;
+
+use crate::{
+    base::{icon::Glyph, route::record_address},
+    pages::browse::{
+        POLL_MS,
+        widgets::{
+            CommandButton, Confirm, Tone, edit, flag, icon_button, problem, quiet_button, segments, text_field, write,
+        },
+    },
+    state::browse::{
+        api::NO_RESPONSE,
+        format::{counted, excerpt, number},
+        hooks::{use_action, use_cluster, use_poll},
+        resend::{Previewed, use_preview},
+    },
+};
+
+/// The pause between two calls for the progress of a run.
+const PROGRESS_MS: u32 = 300;
+const MAX_LISTED_ROUTES: usize = 8;
+
+/// The records from which the dialog starts.
+#[derive(Clone, PartialEq)]
+pub(super) struct Selection {
+    pub request: Resend,
+    /// The start of the listed page, from which the user may send instead.
+    pub here: Option<Cursor>,
+    pub has_dead_letters: bool,
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct ResendProps {
+    pub selection: Rc<Selection>,
+    pub on_start: Callback<Run>,
+    pub on_close: Callback<()>,
+}
+
+#[component]
+pub(super) fn ResendDialog(ResendProps { selection, on_start, on_close }: &ResendProps) -> Html {
+    let cluster = use_cluster();
+    let action = use_action();
+    let form =
+        use_state(|| Resend { to: (!selection.has_dead_letters).then(String::new), ..selection.request.clone() });
+    let request = Resend { to: form.to.as_ref().map(|to| to.trim().into()), ..(*form).clone() };
+    let has_target = request.to.as_deref() != Some("");
+    let previewed = use_preview(has_target.then(|| request.clone()));
+    let complete = previewed.as_ref().filter(|it| it.is_complete).map(|it| &it.preview);
+    let planned = complete.map_or(0, |preview| preview.routes.records());
+    let start = complete
+        .filter(|preview| preview.obstacles.is_empty() && planned > 0)
+        .map(|preview| StartResend { request: preview.fixed(&request), planned });
+    let shown = start.as_ref().map_or(&request, |start| &start.request);
+    let commands = Vec::from_iter(has_target.then(|| shown.command(cluster.connection())));
+    let verb = if start.is_some() { format!("Send {}", counted(planned as i64, "record")) } else { "Send".into() };
+    let title = match request.only_record() {
+        Some((partition, offset)) => format!("Resend {}-{partition} offset {}", request.topic, number(offset)),
+        None => format!("Resend records of {}", request.topic),
+    };
+    let is_returning = form.to.is_none() || complete.is_some_and(|preview| preview.returning > 0);
+    html! {
+        <Confirm {title} {verb} is_ready={start.is_some()} on_confirm={write(&action, start, on_start.clone())} {action}
+            on_close={on_close.clone()} {commands}>
+            if let Some(here) = &selection.here { { scope(&form, here) } }
+            <p class="ui-label">{ "Destination" }</p>
+            { segments("Destination", &["The original topic", "Another topic"], usize::from(form.to.is_some()),
+                edit(&form, |form, index: usize| form.to = (index == 1).then(|| form.to.take().unwrap_or_default()))) }
+            if let Some(to) = &form.to {
+                <div class="br-line br-target">{ text_field("Destination topic", to, "The topic's name", edit(&form, |form, to| form.to = Some(to))) }</div>
+            }
+            <div class="br-target">
+                if is_returning || form.keeps_headers {
+                    { tick("Keep the headers that describe the failure", form.keeps_headers, edit(&form, |it, _| it.keeps_headers ^= true)) }
+                }
+                { tick("Choose partitions by key, instead of keeping them", form.by_key, edit(&form, |it, _| it.by_key ^= true)) }
+            </div>
+            <div class="br-preview" role="status">if has_target { { preview(previewed.as_deref()) } }</div>
+        </Confirm>
+    }
+}
+
+fn tick(label: &'static str, checked: bool, onchange: Callback<Event>) -> Html {
+    html! { <label class="br-tick"><input type="checkbox" {checked} {onchange} />{ label }</label> }
+}
+
+fn scope(form: &UseStateHandle<Resend>, here: &Cursor) -> Html {
+    let here = here.clone();
+    let on_choose =
+        edit(form, move |form, index: usize| form.from = if index == 0 { Vec::new() } else { here.clone() });
+    html! {
+        <>
+            <p class="ui-label">{ "Records" }</p>
+            { segments("Records to send", &["From the oldest", "From this page on"], usize::from(!form.from.is_empty()), on_choose) }
+            <p class="br-note">
+                { "All committed records up to the present end" }
+                { form.partition.map(|partition| format!(", of partition {partition}")) }
+                if !form.filter.is_empty() { { ", with the filter " }<code>{ excerpt(&form.filter, 200) }</code> }{ "." }
+            </p>
+        </>
+    }
+}
+
+fn preview(previewed: Option<&Previewed>) -> Html {
+    let Some(Previewed { request, preview, is_complete, problem: failure }) = previewed else {
+        return html! { <p class="br-note">{ "Counting the records …" }</p> };
+    };
+    let Preview { routes, obstacles, scanned, remaining, .. } = preview;
+    let obstacle = |Obstacle { reason, records, first: (partition, offset) }: &Obstacle| {
+        let first = if *records == 1 { "" } else { "the first " };
+        let text = format!(
+            "{} cannot be sent, {first}at {}-{partition} offset {}: {}.",
+            counted(*records as i64, "record"),
+            request.topic,
+            number(*offset),
+            excerpt(reason.trim_end_matches('.'), 400)
+        );
+        html! { <p class="br-note">{ flag(Tone::Warn, "alert", &text) }</p> }
+    };
+    if failure.is_some() {
+        return problem(failure.as_ref());
+    }
+    html! {
+        <>
+            { destinations(routes) }
+            { for obstacles.iter().map(obstacle) }
+            if !is_complete {
+                <p class="br-note">
+                    <progress aria-label="Preview" max={(scanned + remaining).to_string()} value={scanned.to_string()} />
+                    { format!(" Scanned {} of {} records.", number(*scanned as i64), number((scanned + remaining) as i64)) }
+                </p>
+            } else if !obstacles.is_empty() {
+                <p class="br-note">{ "Nothing is sent while a record cannot be. Narrow the filter, or change the destination." }</p>
+            } else if routes.0.is_empty() {
+                <p class="br-note">{ "No committed record is selected." }</p>
+            } else {
+                <p class="br-note">
+                    { "Keys and values keep their bytes, and get a new timestamp. " }
+                    { for preview.notes().into_iter().map(|note| excerpt(&note, 600) + " ") }
+                    { format!("The records also stay in {}, so sending them twice writes duplicates.", request.topic) }
+                </p>
+            }
+        </>
+    }
+}
+
+fn destinations(routes: &Routes) -> Html {
+    let (listed, others) = routes.0.split_at(routes.0.len().min(MAX_LISTED_ROUTES));
+    let row =
+        |name: String, records: u64| html! { <><dt>{ name }</dt><dd>{ counted(records as i64, "record") }</dd></> };
+    html! {
+        if !listed.is_empty() {
+            <dl class="br-pairs">
+                { for listed.iter().map(|route| row(format!("To {}", route.name()), route.records)) }
+                if !others.is_empty() {
+                    { row(format!("To {}", counted(others.len() as i64, "other partition")), others.iter().map(|it| it.records).sum()) }
+                }
+            </dl>
+        }
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct NoticeProps {
+    pub topic: AttrValue,
+    /// The run that the page has just started.
+    pub started: Option<Rc<Run>>,
+}
+
+/// Shows the topic's latest run.
+#[component]
+pub(super) fn RunNotice(props: &NoticeProps) -> Html {
+    let cluster = use_cluster();
+    let action = use_action();
+    let known = use_mut_ref(|| props.started.as_deref().cloned());
+    let was_running = known.borrow().as_ref().is_some_and(|run| run.state == RunState::Running);
+    let polled = use_poll(
+        Some(DescribeResend { topic: props.topic.to_string() }),
+        if was_running { PROGRESS_MS } else { POLL_MS },
+    );
+    let is_gone = polled.data.as_deref() == Some(&None);
+    // A server that was stopped during a run cannot report it, so the page keeps the last progress.
+    let is_lost = was_running && (is_gone || polled.problem.as_ref().is_some_and(|it| it.status == NO_RESPONSE));
+    if let Some(run) = polled.data.as_deref().filter(|_| !is_lost) {
+        known.replace(run.clone());
+    }
+    let Some(run) = known.borrow().clone() else { return Html::default() };
+    let is_running = run.state == RunState::Running && !is_lost;
+    let stop = |dismisses| {
+        write(&action, Some(StopResend { topic: props.topic.to_string(), dismisses }), polled.refresh.clone())
+    };
+    let rest = run.rest.clone().filter(|_| !is_running);
+    let resume = rest.clone().map(|request| StartResend { request, planned: run.planned - run.sent.records() });
+    let is_good = is_running || run.state == RunState::Finished;
+    html! {
+        <section class={classes!("br-run", (!is_good).then_some("is-problem"))} aria-label="Resend">
+            <Glyph name={if is_running { "producer" } else if is_good { "check" } else { "alert" }} />
+            <p role="status">{ outcome(&run, is_lost) }</p>
+            if is_running {
+                <progress aria-label="Sent" max={run.planned.to_string()} value={run.sent.records().to_string()} />
+                { quiet_button("stop", "Stop", stop(false).reform(drop)) }
+            }
+            if let Some((topic, partition, offset)) = run.last.as_ref().filter(|_| !is_running) {
+                <a href={record_address(topic, *partition, *offset)}>{ if run.sent.records() == 1 { "Show it" } else { "Show the last" } }</a>
+            }
+            if let Some(rest) = rest {
+                if !is_lost { { quiet_button("play", "Send the rest", write(&action, resume, polled.refresh.reform(drop)).reform(drop)) } }
+                <CommandButton command={rest.command(cluster.connection())} />
+            }
+            if !is_running && !is_lost { { icon_button("x", "Dismiss", stop(true).reform(drop)) } }
+            { problem(action.problem.as_ref()) }
+        </section>
+    }
+}
+
+fn outcome(run: &Run, is_lost: bool) -> Html {
+    let detail = match (&run.state, &run.sent.0[..]) {
+        _ if is_lost => {
+            " The server has stopped reporting, and may have sent more. The command continues from this count.".into()
+        }
+        (RunState::Failed(why), _) => format!(" {}", excerpt(why, 1000)),
+        (RunState::Finished, [only]) => format!(" Stored in {}.", only.name()),
+        _ => String::new(),
+    };
+    html! { <><b>{ run.summary() }</b>{ detail }</> }
+}
