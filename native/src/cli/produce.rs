@@ -89,6 +89,8 @@ enum Input {
 enum Property {
     Partition,
     Timestamp,
+    /// "key" and "value", where "key_hex" and "value_hex" are present
+    Text,
 }
 
 impl ProduceArgs {

@@ -42,7 +42,8 @@ impl Parser {
             return self.record(Some(line)).map(Some);
         }
         let mut notes = Vec::new();
-        let Some(mut record) = lines::parse(&line, &self.encoders, &mut notes)? else { return Ok(None) };
+        let prefers_hex = self.args.ignore.contains(&Property::Text);
+        let Some(mut record) = lines::parse(&line, &self.encoders, prefers_hex, &mut notes)? else { return Ok(None) };
         self.print_once(notes);
         record.partition.take_if(|_| self.args.ignore.contains(&Property::Partition));
         record.timestamp.take_if(|_| self.args.ignore.contains(&Property::Timestamp));

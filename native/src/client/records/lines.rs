@@ -122,9 +122,11 @@ const UNUSED: [&str; 5] = ["topic", "offset", "leader_epoch", "key_error", "valu
 
 /// Parses a JSON line to a record without a topic. Returns `None` for a marker, and for a record whose transaction is
 /// not known to be committed. A key or value that has an encoder is encoded from its text, which can add `notes`.
+/// With `prefers_hex`, a text is ignored if its hexadecimal field is present.
 pub(crate) fn parse(
     line: &[u8],
     encoders: &[Option<Encoder>; 2],
+    prefers_hex: bool,
     notes: &mut Vec<String>,
 ) -> Result<Option<NewRecord>, String> {
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
@@ -170,6 +172,7 @@ pub(crate) fn parse(
         }
     }
     let mut bytes = |part: usize, name: &str| match (texts[part].take().flatten(), &encoders[part]) {
+        _ if prefers_hex && exact[part].is_some() => Ok(exact[part].take()),
         (Some(text), Some(encoder)) => {
             encoder.encode(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
         }
@@ -202,13 +205,13 @@ fn check_agreement(
             return Ok(());
         }
     };
-    match expected.is_ok_and(|expected| expected.as_bytes() == text) {
-        true => Ok(()),
-        false if format.is_some() => {
-            Err(format!("{name:?} and \"{name}_hex\" differ; pass --{name}-format to encode the text"))
-        }
-        false => Err(format!("{name:?} and \"{name}_hex\" differ; delete the one that you did not edit")),
+    if expected.is_ok_and(|expected| expected.as_bytes() == text) {
+        return Ok(());
     }
+    let use_text = if format.is_some() { format!("pass --{name}-format") } else { format!("delete \"{name}_hex\"") };
+    Err(format!(
+        "{name:?} and \"{name}_hex\" differ; {use_text} to send the text, or pass --ignore text to send the bytes"
+    ))
 }
 
 fn field<T: DeserializeOwned>(name: &str, json: &[u8]) -> Result<T, String> {

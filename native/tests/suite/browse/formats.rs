@@ -76,12 +76,11 @@ fn the_page_filters_and_commands_take_the_same_formats() {
         Vec::from_iter(printed(&keys).iter().map(|it| it["key"].clone())),
         ["0x0000000001818203", "0x0000000000000007"]
     );
+    let stale = format!(r#"echo '{{"value":"stale","value_hex":"6869"}}' | {produce} --ignore text"#);
+    assert_eq!(browser.shell(&format!("{stale}; kafka-lab consume {topic} --from 5 --exit --bootstrap $B")), "hi\n");
     for (script, words) in [
         (format!("{export} | sed s/25264643/7/ | {produce}"), "pass --key-format"),
-        (
-            format!(r#"echo '{{"value":"edited","value_hex":"ff"}}' | {produce}"#),
-            "delete the one that you did not edit",
-        ),
+        (format!(r#"echo '{{"value":"edited","value_hex":"ff"}}' | {produce}"#), "--ignore text"),
         (format!("kafka-lab produce {topic} --value 1.5 --value-format int --bootstrap $B"), "whole number"),
         (format!("kafka-lab consume {topic} --exit --value-format order.proto --bootstrap $B"), "--value-message"),
         (format!("kafka-lab consume {topic} --exit --value-format registry --bootstrap $B"), "needs a Schema Registry"),

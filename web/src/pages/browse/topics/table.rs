@@ -62,7 +62,7 @@ pub(super) fn Table(props: &TableProps) -> Html {
         ("Key", "", (key.max(3) * CHARACTER_PX + PADDING_PX + 18).min(width_px * 3 / 10)),
     ];
     let mut free_px = width_px.saturating_sub(fixed.iter().map(|(.., width)| width).sum());
-    let has_causes = free_px >= MIN_CAUSE_PX && props.rows.iter().any(|row| row.dead_letter.is_some());
+    let has_causes = !is_narrow && free_px >= MIN_CAUSE_PX && props.rows.iter().any(|row| row.dead_letter.is_some());
     if has_causes {
         fixed.push(("Cause", "", free_px * 3 / 5));
         free_px -= free_px * 3 / 5;
@@ -223,6 +223,10 @@ pub(super) fn key(record: &Record) -> Html {
         None => return html! { <span class="dim">{ "null" }</span> },
         Some(key) if key.size == 0 => return html! { <span class="dim">{ "empty" }</span> },
         Some(key) if key.format == Format::Bytes => format!("0x{}", excerpt(&key.text, MAX_CHARACTERS)),
+        // The names of a decoded key's fields would fill the chip, and are the same in every row.
+        Some(key) if key.decoded_as.is_some() && !key.fields.is_empty() => {
+            excerpt(&Vec::from_iter(key.fields.iter().map(|(_, value)| value.as_str())).join(" · "), MAX_CHARACTERS)
+        }
         Some(key) => excerpt(&key.text, MAX_CHARACTERS),
     };
     html! { <bdi class={classes!("br-key", key_class(record))} title={text.clone()}>{ text }</bdi> }
