@@ -29,6 +29,13 @@ pub fn parse_cursor(text: &str) -> Option<Cursor> {
     text.split_terminator(',').map(position).collect()
 }
 
+/// Returns a sentence about the `offsets` that a reader of committed records has left out, unless there are none.
+pub fn held_back_note(offsets: u64) -> Option<String> {
+    let count = crate::groups::counted(offsets as i64, "offset");
+    (offsets > 0)
+        .then(|| format!("A transaction is still open, so the {count} from its first record on cannot be read yet."))
+}
+
 /// Reads one page of records, merging the partitions by timestamp.
 ///
 /// A call scans for a fraction of a second, and may return before it has found `limit` records. The caller continues

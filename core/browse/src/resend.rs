@@ -8,7 +8,7 @@ use crate::{
     Command, Connection,
     api::call,
     formats::Formats,
-    records::{Cursor, Schemas, cursor_text},
+    records::{Cursor, Schemas, cursor_text, held_back_note},
 };
 
 /// The most different obstacles that a preview lists.
@@ -19,6 +19,8 @@ pub const MAX_OBSTACLES: usize = 10;
 #[serde(default, deny_unknown_fields)]
 pub struct Resend {
     pub topic: String,
+    /// The ID that the topic had in the preview.
+    pub topic_id: Option<String>,
     /// The partition to read, or `None` for all.
     pub partition: Option<i32>,
     /// The start. A partition that is not listed is read from its start.
@@ -143,6 +145,9 @@ pub struct Preview {
     pub remaining: u64,
     /// The position after the examined records.
     pub next: Cursor,
+    /// The number of offsets that are left out because they follow an open transaction.
+    pub held_back: u64,
+    pub topic_id: String,
     /// The end of the range.
     pub until: Cursor,
 }
@@ -207,6 +212,8 @@ impl Preview {
         self.scanned += later.scanned;
         self.remaining = later.remaining;
         self.next = later.next;
+        self.held_back = self.held_back.max(later.held_back);
+        self.topic_id = later.topic_id;
         self.until = later.until;
     }
 
@@ -228,12 +235,12 @@ impl Preview {
 
     /// Returns `request` with the end that this preview found, so that a run selects the same records.
     pub fn fixed(&self, request: &Resend) -> Resend {
-        Resend { until: Some(self.until.clone()), ..request.clone() }
+        Resend { topic_id: Some(self.topic_id.clone()), until: Some(self.until.clone()), ..request.clone() }
     }
 
     /// Returns a sentence for each effect that the routes do not show.
     pub fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::new();
+        let mut notes = Vec::from_iter(held_back_note(self.held_back));
         if self.restored > 0 {
             notes.push(format!(
                 "For {} of a share group, the key, value and headers are read from the original record.",
@@ -266,24 +273,38 @@ pub struct DescribeResend {
 }
 call!(DescribeResend, "resend/describe", reads, Option<Run>);
 
-/// Stops a run after the records in flight, or dismisses one that has ended.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Changes a run. It is rejected if the topic has another run by now, as it may in a second tab.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct StopResend {
+pub struct ControlResend {
     pub topic: String,
-    /// Whether to dismiss. The caller says so, because the run may have ended since it last looked.
-    pub dismisses: bool,
+    /// See [`Run::id`].
+    pub run: u64,
+    pub control: Control,
 }
-call!(StopResend, "resend/stop", writes, ());
+call!(ControlResend, "resend/control", writes, ());
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Control {
+    /// Ends the run after the records in flight.
+    Stop,
+    /// Sends the rest of a run that has ended early. Its counts continue.
+    Resume,
+    /// Removes a run that has ended.
+    Dismiss,
+}
 
 /// The progress or the result of sending.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
+    /// A number that differs for each start and each resumption on one server.
+    pub id: u64,
     pub state: RunState,
     pub planned: u64,
     /// The records that the brokers have acknowledged.
     pub sent: Routes,
-    /// The number of records that got no response. They may have been stored, and are also part of `rest`.
+    /// The number of records that got no response. They may have been stored, and `rest` sends them again.
     pub unconfirmed: u64,
     /// The destination's topic, partition and offset of the last acknowledged record.
     pub last: Option<(String, i32, i64)>,
@@ -303,6 +324,11 @@ pub enum RunState {
 }
 
 impl Run {
+    /// Returns a run that is about to send the `planned` records of `request`.
+    pub fn new(request: Resend, planned: u64) -> Self {
+        Self { planned, rest: Some(request), ..Self::default() }
+    }
+
     /// Returns sentences that say how many records were sent.
     pub fn summary(&self) -> String {
         let count = |records: u64| crate::groups::counted(records as i64, "record");
@@ -317,7 +343,7 @@ impl Run {
         };
         match self.unconfirmed {
             0 => summary,
-            unconfirmed => format!("{summary} A further {} got no response, and may be stored.", count(unconfirmed)),
+            unconfirmed => format!("{summary} {} got no response, and may be stored in addition.", count(unconfirmed)),
         }
     }
 }

@@ -90,8 +90,8 @@ pub(super) struct ConsumeArgs {
     #[arg(long, conflicts_with = "group")]
     transactions: bool,
     /// Print only the last committed record of each key in each partition, as compaction would leave it, and exit.
-    /// --filter is applied afterwards
-    #[arg(long, conflicts_with_all = ["group", "transactions", "isolation_level"])]
+    /// --filter and the positions select among those
+    #[arg(long, conflicts_with_all = ["group", "transactions", "isolation_level", "until"])]
     latest_per_key: bool,
     /// The consumer's isolation.level [default: read_uncommitted]
     #[arg(long, value_name = "LEVEL")]

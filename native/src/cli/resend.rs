@@ -124,7 +124,7 @@ pub(super) fn run(args: &ResendArgs) -> Outcome {
         print::line(&format!("would send {planned} of {} scanned record(s)", preview.scanned));
     } else {
         let signal = catch_signals()?;
-        let run = send(&target, &preview.fixed(&request), planned, &decoder, &signal);
+        let run = send(&target, Run::new(preview.fixed(&request), planned), &decoder, &signal);
         return report(args, &run, &connection, signal.load(Ordering::Relaxed));
     }
     Ok(())
@@ -190,10 +190,13 @@ fn check(args: &ResendArgs, preview: &Preview) -> Outcome {
             "Leave those records out with --filter or --except, or change their destination with --to or --by-key.";
         return Err(Failure::new("nothing was sent").next(next));
     }
-    if let Some((partition, offset)) = args.record.filter(|_| preview.scanned == 0) {
-        return Err(Failure::new(format!("{}-{partition} has no committed record at offset {offset}", args.topic)));
-    }
     preview.notes().iter().for_each(|note| print::note(note));
+    if let Some((partition, offset)) = args.record.filter(|_| preview.scanned == 0) {
+        return Err(Failure::new(format!(
+            "{}-{partition} has no record at offset {offset} that a read_committed consumer gets",
+            args.topic
+        )));
+    }
     Ok(())
 }
 
@@ -215,10 +218,10 @@ fn catch_signals() -> Outcome<Arc<AtomicU8>> {
     Ok(status)
 }
 
-fn send(target: &Target, request: &Resend, planned: u64, decoder: &Decoder, signal: &AtomicU8) -> Run {
-    let bar = progress_bar(planned, "sent");
+fn send(target: &Target, run: Run, decoder: &Decoder, signal: &AtomicU8) -> Run {
+    let bar = progress_bar(run.planned, "sent");
     let mut logged_at = Instant::now();
-    let run = resend::send(target, request, planned, decoder, &mut |run| {
+    let run = resend::send(target, run, decoder, &mut |run| {
         bar.set_position(run.sent.records());
         if bar.is_hidden() && logged_at.elapsed() >= LOG_INTERVAL {
             print::note(&run.summary());
@@ -244,6 +247,9 @@ fn report(args: &ResendArgs, run: &Run, connection: &Connection, signal_status: 
     let failure = match &run.state {
         RunState::Failed(why) => Failure::new(why.clone()),
         RunState::Stopped => Failure::new("interrupted").with_code(signal_status),
+        RunState::Finished if run.sent.records() < run.planned => {
+            return Err(Failure::new("records were deleted between the preview and their turn"));
+        }
         RunState::Running | RunState::Finished => return Ok(()),
     };
     Err(failure.next(format!("To send the rest: {}", rest.unwrap_or_default())))

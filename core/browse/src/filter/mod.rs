@@ -109,6 +109,12 @@ impl Filter {
         self.condition.as_ref().is_none_or(|condition| condition.holds(record))
     }
 
+    /// Whether the record matches whatever its key or its value means, if `is_undecoded` says that it could not be
+    /// decoded. A condition such as `not value.id == 1` holds for such bytes only because the field is not visible.
+    pub fn surely_matches(&self, record: &dyn Fields, is_undecoded: [bool; 2]) -> bool {
+        self.condition.as_ref().is_none_or(|condition| condition.verdict(record, is_undecoded) == Some(true))
+    }
+
     /// Whether the filter tests `state`, which a consumer does not know.
     pub fn uses_state(&self) -> bool {
         self.condition.as_ref().is_some_and(Condition::uses_state)
@@ -199,6 +205,36 @@ impl Condition {
             Self::Not(condition) => condition.uses_state(),
             Self::All(conditions) | Self::Any(conditions) => conditions.iter().any(Self::uses_state),
         }
+    }
+
+    /// Like [`Self::holds`], but returns `None` if the result depends on a key or value that was not decoded.
+    fn verdict(&self, record: &dyn Fields, is_undecoded: [bool; 2]) -> Option<bool> {
+        let combine = |conditions: &[Self], decisive: bool| {
+            let verdicts = Vec::from_iter(conditions.iter().map(|it| it.verdict(record, is_undecoded)));
+            if verdicts.contains(&Some(decisive)) {
+                Some(decisive)
+            } else {
+                (!verdicts.contains(&None)).then_some(!decisive)
+            }
+        };
+        let (path, test) = match self {
+            Self::Not(condition) => return condition.verdict(record, is_undecoded).map(|holds| !holds),
+            Self::All(conditions) => return combine(conditions, false),
+            Self::Any(conditions) => return combine(conditions, true),
+            Self::Text(_) => return Some(self.holds(record)).filter(|holds| *holds || is_undecoded == [false; 2]),
+            Self::Compare(Field::Key(path), test) if is_undecoded[0] => (path, test),
+            Self::Compare(Field::Value(path), test) if is_undecoded[1] => (path, test),
+            Self::Compare(..) => return Some(self.holds(record)),
+        };
+        // What the stored bytes have is certain, but what they lack is not.
+        let holds = self.holds(record);
+        let is_certain = match test {
+            Test::Exists | Test::Equals(Literal::Null) | Test::Differs(Literal::Null) if path.is_empty() => true,
+            Test::Equals(Literal::Hex(..)) | Test::Differs(Literal::Hex(..)) if path.is_empty() => true,
+            Test::Exists | Test::Contains(_) | Test::Equals(_) => holds,
+            Test::Differs(_) | Test::Orders(..) => false,
+        };
+        is_certain.then_some(holds)
     }
 
     fn holds(&self, record: &dyn Fields) -> bool {

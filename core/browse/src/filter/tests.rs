@@ -57,6 +57,20 @@ fn a_timestamp_is_compared_with_a_time_or_an_age() {
     assert!(parse("timestamp > yesterday").unwrap_err().message.contains("-15m"));
 }
 
+#[test]
+fn only_what_undecoded_bytes_have_is_a_sure_match() {
+    let sure =
+        |filter: &str| parse(filter).unwrap().surely_matches(&Sample(Some("\0bytes"), State::Plain), [false, true]);
+    for filter in
+        ["", "bytes", "key != a", "value != null", "not value.a == 1 or offset == 17", "not (key == a and 'x')"]
+    {
+        assert!(sure(filter), "{filter}");
+    }
+    for filter in ["not value.a == 1", "value != 1", "not 'x'", "not value.a exists and offset == 17", "key == a"] {
+        assert!(!sure(filter), "{filter}");
+    }
+}
+
 fn matches(filter: &str, record: &Sample) -> bool {
     parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}")).matches(record)
 }

@@ -3,7 +3,10 @@
 use std::{io::ErrorKind, sync::atomic::AtomicUsize, thread};
 
 use indicatif::{ProgressBar, ProgressStyle};
-use lab_browse::{Filter, records::Cursor};
+use lab_browse::{
+    Filter,
+    records::{Cursor, held_back_note},
+};
 use lab_client::tool::Stream;
 use lab_runtime::command::OffsetReset;
 
@@ -110,5 +113,7 @@ fn with_latest_keys(cluster: &mut Connections, query: Query) -> Outcome<Query> {
         true
     });
     bar.finish_and_clear();
-    Ok(query?.expect("nothing cancels it"))
+    let query = query?.expect("nothing cancels it");
+    query.latest.iter().filter_map(|latest| held_back_note(latest.held_back)).for_each(|note| print::note(&note));
+    Ok(query)
 }

@@ -32,6 +32,8 @@ pub(super) struct Lane {
     pub(super) log: Range<i64>,
     /// The last stable offset when the scan began.
     pub(super) last_stable: i64,
+    /// The number of requested offsets that a `read_committed` scan leaves out, from the last stable offset on.
+    pub(super) held_back: u64,
     /// The offsets that the scan covers.
     pub(super) range: Range<i64>,
     /// The offsets that have not been examined.

@@ -27,6 +27,8 @@ pub(crate) struct Latest {
     /// The position up to which the keys have been read.
     end: Cursor,
     scanned: u64,
+    /// The number of offsets beyond the last stable ones, which may hold later records.
+    pub(crate) held_back: u64,
 }
 
 impl Latest {
@@ -60,13 +62,16 @@ impl Latest {
             }
             if self.offsets.len() > MAX_KEYS {
                 let cause = format!("{} has more than {MAX_KEYS} keys, which is the limit of this view", query.topic);
-                return Err(Failure::usage(cause).next("Choose one partition, or filter by a key."));
+                return Err(
+                    Failure::usage(cause).next("Choose one partition, or read all records with a filter on the key.")
+                );
             }
         }
         if let Some((_, failure)) = scan.problems.pop() {
             return Err(failure);
         }
         self.end = scan.later().0;
+        self.held_back = scan.held_back();
         self.scanned += scan.scanned();
         Ok(Some((self.scanned, scan.remaining())).filter(|(_, remaining)| *remaining > 0))
     }

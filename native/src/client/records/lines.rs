@@ -120,6 +120,9 @@ fn csv_text(text: &str) -> String {
 /// The fields of a JSON line that `produce` accepts, but does not use.
 const UNUSED: [&str; 5] = ["topic", "offset", "leader_epoch", "key_error", "value_error"];
 
+/// The formats whose decoded text may be sent as it is. For `registry`, that turns a record into plain JSON.
+const STORED_AS_TEXT: [&str; 4] = ["text", "json", "uuid", "registry"];
+
 /// Parses a JSON line to a record without a topic. Returns `None` for a marker, and for a record whose transaction is
 /// not known to be committed. A key or value that has an encoder is encoded from its text, which can add `notes`.
 /// With `prefers_hex`, a text is ignored if its hexadecimal field is present.
@@ -131,21 +134,18 @@ pub(crate) fn parse(
 ) -> Result<Option<NewRecord>, String> {
     serde_json::from_slice::<IgnoredAny>(line).map_err(|error| format!("invalid JSON: {error}"))?;
     let (mut record, mut is_data) = (NewRecord::default(), true);
-    let (mut texts, mut exact) = ([None, None], [None, None]);
-    let mut formats = [None, None];
+    let mut parts = [Given::default(), Given::default()];
     for (name, value) in json::members(line) {
         let name = json::text(name);
         let name = String::from_utf8_lossy(&name);
-        let part = usize::from(name.starts_with("value"));
+        let part = &mut parts[usize::from(name.starts_with("value"))];
         match &*name {
             // Any other JSON value stands for its own text.
-            "key" | "value" if value != b"null" && !value.starts_with(b"\"") => {
-                texts[part] = Some(Some(value.to_vec()))
-            }
-            "key" | "value" => texts[part] = Some(field::<Option<String>>(&name, value)?.map(Vec::from)),
-            "key_hex" | "value_hex" => exact[part] = Some(hex(&name, &field::<String>(&name, value)?)?),
-            "key_format" | "value_format" => formats[part] = Some(field::<String>(&name, value)?),
-            "key_schema_id" | "value_schema_id" => formats[part] = Some(DataFormat::Registry.name().into()),
+            "key" | "value" if value != b"null" && !value.starts_with(b"\"") => part.text = Some(Some(value.to_vec())),
+            "key" | "value" => part.text = Some(field::<Option<String>>(&name, value)?.map(Vec::from)),
+            "key_hex" | "value_hex" => part.exact = Some(hex(&name, &field::<String>(&name, value)?)?),
+            "key_format" | "value_format" => part.format = Some(field::<String>(&name, value)?),
+            "key_schema_id" | "value_schema_id" => part.format = Some(DataFormat::Registry.name().into()),
             "partition" => {
                 record.partition = field::<Option<u32>>(&name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
             }
@@ -156,61 +156,84 @@ pub(crate) fn parse(
             name => return Err(format!("unknown field {name:?}: a record's content goes in \"key\" and \"value\"")),
         }
     }
-    if texts[1].is_none() && exact[1].is_none() {
+    let [key, value] = parts;
+    if value.text.is_none() && value.exact.is_none() {
         return Err("expected a JSON object with a \"value\", which is null for a tombstone".into());
     }
     if !is_data {
         return Ok(None);
     }
-    // Without its bytes, a decoded number or record would be sent as its text.
-    let is_decoded = |format: &String| !["text", "json", "uuid", "registry"].contains(&format.as_str());
-    for (part, name) in ["key", "value"].into_iter().enumerate() {
-        if let Some(format) =
-            formats[part].as_ref().filter(|it| is_decoded(it) && exact[part].is_none() && encoders[part].is_none())
-        {
-            return Err(format!("{name:?} was decoded as {format}; pass --{name}-format to encode it"));
+    let key = key.bytes("key", encoders[0].as_ref(), prefers_hex, notes)?;
+    let value = value.bytes("value", encoders[1].as_ref(), prefers_hex, notes)?;
+    Ok(Some(NewRecord { key, value, ..record }))
+}
+
+/// The fields of a JSON line that describe its key or its value.
+#[derive(Default)]
+struct Given {
+    /// The field itself, which may be null.
+    text: Option<Option<Vec<u8>>>,
+    exact: Option<Bytes>,
+    /// The format in which the text was decoded.
+    format: Option<String>,
+}
+
+impl Given {
+    fn bytes(
+        self,
+        name: &str,
+        encoder: Option<&Encoder>,
+        prefers_hex: bool,
+        notes: &mut Vec<String>,
+    ) -> Result<Option<Bytes>, String> {
+        let format = self.format.as_deref();
+        match (self.text, self.exact, encoder) {
+            (None, exact, _) => Ok(exact),
+            (_, Some(exact), _) if prefers_hex => Ok(Some(exact)),
+            (Some(Some(text)), _, Some(encoder)) => {
+                encoder.encode(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
+            }
+            (Some(text), Some(exact), _) => {
+                check_agreement(name, text.as_deref(), &exact, format, notes).map(|()| Some(exact))
+            }
+            // A decoded number or record would be sent as its text.
+            (Some(Some(_)), None, None) if let Some(format) = format.filter(|it| !STORED_AS_TEXT.contains(it)) => {
+                Err(format!("{name:?} was decoded as {format}; pass --{name}-format to encode it"))
+            }
+            (Some(text), None, _) => Ok(text.map(Bytes::from)),
         }
     }
-    let mut bytes = |part: usize, name: &str| match (texts[part].take().flatten(), &encoders[part]) {
-        _ if prefers_hex && exact[part].is_some() => Ok(exact[part].take()),
-        (Some(text), Some(encoder)) => {
-            encoder.encode(&text, notes).map(Some).map_err(|why| format!("the {name} {why}"))
-        }
-        (Some(text), None) if let Some(exact) = exact[part].take() => {
-            check_agreement(name, &text, &exact, formats[part].as_deref(), notes).map(|()| Some(exact))
-        }
-        (text, _) => Ok(exact[part].take().or(text.map(Bytes::from))),
-    };
-    Ok(Some(NewRecord { key: bytes(0, "key")?, value: bytes(1, "value")?, ..record }))
 }
 
 /// Checks that the `exact` bytes, which are sent, still have the `text` that was exported with them in `format`.
 /// Otherwise one of the two was edited, and the edit may be lost.
 fn check_agreement(
     name: &str,
-    text: &[u8],
+    text: Option<&[u8]>,
     exact: &[u8],
     format: Option<&str>,
     notes: &mut Vec<String>,
 ) -> Result<(), String> {
     let codec = format.and_then(DataFormat::named).and_then(|format| Codec::new(&format).ok()).filter(Codec::is_fixed);
-    let expected = match (format, codec) {
-        (None, _) => Ok(String::from_utf8_lossy(exact).into_owned()),
-        (_, Some(codec)) => codec.decode(exact),
-        (Some(_), None) => {
+    let agrees = match (text, format, codec) {
+        (None, ..) => false,
+        (Some(text), None, _) => String::from_utf8_lossy(exact).as_bytes() == text,
+        (Some(text), _, Some(codec)) => codec.decode(exact).is_ok_and(|decoded| decoded.as_bytes() == text),
+        (Some(_), Some(_), None) => {
             notes.push(format!(
                 "the bytes in \"{name}_hex\" are sent, so an edit of the decoded \"{name}\" has no effect; --{name}-format \
                  encodes the text instead"
             ));
-            return Ok(());
+            true
         }
     };
-    if expected.is_ok_and(|expected| expected.as_bytes() == text) {
+    if agrees {
         return Ok(());
     }
-    let use_text = if format.is_some() { format!("pass --{name}-format") } else { format!("delete \"{name}_hex\"") };
+    let other =
+        if text.and(format).is_some() { format!("pass --{name}-format") } else { format!("delete \"{name}_hex\"") };
     Err(format!(
-        "{name:?} and \"{name}_hex\" differ; {use_text} to send the text, or pass --ignore text to send the bytes"
+        "{name:?} and \"{name}_hex\" differ; {other} to send {name:?}, or pass --ignore text to send the bytes"
     ))
 }
 

@@ -136,6 +136,14 @@ impl<'a> Record<'a> {
         false
     }
 
+    /// Returns why the record may pass `filter` only because its key or value was not decoded.
+    pub(super) fn doubt(&self, filter: &Filter) -> Option<&str> {
+        let is_match = filter.matches(self);
+        let reasons = [self.key.why_undecoded(), self.value.why_undecoded()];
+        let is_sure = is_match && filter.surely_matches(self, reasons.map(|why| why.is_some()));
+        (!is_sure).then(|| self.outage().or(reasons[1]).or(reasons[0]).unwrap_or("the registry was unavailable"))
+    }
+
     /// Returns the registry's error, if the key or the value has been needed and the registry could not be used.
     pub(crate) fn outage(&self) -> Option<&str> {
         [&self.key, &self.value].into_iter().find_map(|part| match part.reading.get()? {

@@ -207,6 +207,11 @@ impl<'a> Scan<'a> {
         self.lanes.iter().filter(|lane| !lane.has_failed).map(|lane| lane.cursor().abs_diff(goal(lane))).sum()
     }
 
+    /// Returns the number of offsets that a `read_committed` scan leaves out because a transaction is open.
+    pub(crate) fn held_back(&self) -> u64 {
+        self.lanes.iter().map(|lane| lane.held_back).sum()
+    }
+
     /// Returns the end of the scan's range.
     pub(crate) fn ends(&self) -> Cursor {
         self.lanes.iter().map(|lane| (lane.partition, lane.range.end)).collect()
@@ -369,6 +374,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
         let Ok(([start, last_stable, end], [at_time])) = both.map_err(|it| problems.push((partition, it))) else {
             continue;
         };
+        let wanted_end = query.until.as_ref().map_or(end, |cursor| find(cursor, partition).min(end));
         let end = if query.is_read_committed { last_stable } else { end }.max(start);
         let from = match &query.from {
             Start::Offset(offset) => *offset,
@@ -376,6 +382,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
             Start::Time(_) | Start::End => end,
             Start::Cursor(cursor) => find(cursor, partition),
         };
+        let held_back = (wanted_end - from.max(end)).max(0) as u64;
         let from = from.clamp(start, end);
         let range = from..query.until.as_ref().map_or(end, |cursor| find(cursor, partition).clamp(from, end));
         lanes.push(Lane {
@@ -383,6 +390,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
             leader: found.leader_id,
             log: start..end,
             last_stable,
+            held_back,
             left: range.clone(),
             range,
             is_backward: query.is_backward,

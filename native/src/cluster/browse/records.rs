@@ -7,7 +7,7 @@ use std::{
 
 use lab_browse::{
     formats::CheckSchemaFiles,
-    records::{FoundRecord, GetRecord, GetSchemaText, MAX_CONTENT_BYTES, Page, ReadRecords, Seek},
+    records::{FoundRecord, GetRecord, GetSchemaText, MAX_CONTENT_BYTES, Page, ReadRecords, Seek, held_back_note},
 };
 
 use super::{
@@ -66,7 +66,8 @@ fn read_page(session: &mut Session, request: &ReadRecords, query: &Query) -> Out
     }
     let ((earlier, has_earlier), (later, has_later)) = (scan.earlier(), scan.later());
     let (scanned, remaining) = (scan.scanned(), scan.remaining());
-    let problems = scan.problems.iter().map(|(_, failure)| failure.to_string()).collect();
+    let held_back = query.latest.as_ref().and_then(|latest| held_back_note(latest.held_back));
+    let problems = scan.problems.iter().map(|(_, failure)| failure.to_string()).chain(held_back).collect();
     Ok(Page { records, scanned, remaining, indexing: None, earlier, later, has_earlier, has_later, problems, command })
 }
 

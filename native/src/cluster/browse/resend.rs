@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use lab_browse::resend::{DescribeResend, Preview, PreviewResend, Run, RunState, StartResend, StopResend};
+use lab_browse::resend::{Control, ControlResend, DescribeResend, Preview, PreviewResend, Run, RunState, StartResend};
 use tracing::warn;
 
 use super::{Routes, Session, session::lock};
@@ -26,8 +26,12 @@ const MAX_RUNNING: usize = 4;
 /// The number of runs beyond which those that have finished are evicted.
 const MAX_KEPT: usize = 100;
 
-/// The latest run of each topic.
-type Jobs = Mutex<HashMap<String, Arc<Job>>>;
+#[derive(Default)]
+struct Jobs {
+    /// The latest run of each topic.
+    latest: HashMap<String, Arc<Job>>,
+    last_id: u64,
+}
 
 struct Job {
     run: Mutex<Run>,
@@ -41,16 +45,18 @@ impl Job {
 }
 
 pub(super) fn routes(routes: Routes) -> Routes {
-    let jobs = Arc::new(Jobs::default());
-    let [started, described] = [jobs.clone(), jobs.clone()];
+    let jobs = Arc::new(Mutex::new(Jobs::default()));
+    let started = jobs.clone();
+    let described = jobs.clone();
     routes
         .call(preview)
-        .call(move |session, request| start(session, &started, request))
-        .call(move |_, DescribeResend { topic }| Ok(lock(&described).get(&topic).map(|job| lock(&job.run).clone())))
-        .call(move |_, request| {
-            stop(&jobs, &request);
-            Ok(())
+        .call(move |session, StartResend { request, planned }| {
+            lock(&started).start(session, Run::new(request, planned))
         })
+        .call(move |_, DescribeResend { topic }| {
+            Ok(lock(&described).latest.get(&topic).map(|job| lock(&job.run).clone()))
+        })
+        .call(move |session, request| lock(&jobs).control(session, &request))
 }
 
 fn preview(session: &mut Session, PreviewResend(request): PreviewResend) -> Outcome<Preview> {
@@ -58,44 +64,55 @@ fn preview(session: &mut Session, PreviewResend(request): PreviewResend) -> Outc
     resend::preview(&session.browser.target()?, &request, &decoder, Instant::now() + SLICE)
 }
 
-fn start(session: &Session, jobs: &Jobs, StartResend { request, planned }: StartResend) -> Outcome<Run> {
-    if request.until.is_none() {
-        return Err(Failure::usage("a run needs the end that its preview found"));
-    }
-    let decoder = session.decoder(&request.topic, request.schemas, &request.formats)?;
-    let target = session.browser.target()?;
-    let connection = session.connection();
-    let mut jobs = lock(jobs);
-    if jobs.get(&request.topic).is_some_and(|job| job.is_running()) {
-        return Err(Failure::usage(format!("records of {} are already being sent", request.topic)));
-    }
-    if jobs.values().filter(|job| job.is_running()).count() >= MAX_RUNNING {
-        return Err(Failure::usage(format!("{MAX_RUNNING} runs are active")).next("Wait for one to finish."));
-    }
-    if jobs.len() >= MAX_KEPT {
-        jobs.retain(|_, job| lock(&job.run).state != RunState::Finished);
-    }
-    let first = Run { planned, rest: Some(request.clone()), ..Run::default() };
-    let job = Arc::new(Job { run: Mutex::new(first.clone()), is_stopping: AtomicBool::new(false) });
-    jobs.insert(request.topic.clone(), job.clone());
-    thread::spawn(move || {
-        let run = resend::send(&target, &request, planned, &decoder, &mut |run| {
-            lock(&job.run).clone_from(run);
-            !job.is_stopping.load(Ordering::Relaxed)
-        });
-        if let Some(rest) = &run.rest {
-            warn!("resending {}: {} To send the rest: {}", request.topic, run.summary(), rest.command(&connection));
+impl Jobs {
+    /// Starts to send the rest of `run` on a thread of its own.
+    fn start(&mut self, session: &Session, run: Run) -> Outcome<Run> {
+        let Some(request) = run.rest.clone().filter(|request| request.until.is_some()) else {
+            return Err(Failure::usage("a run needs the end that its preview found"));
+        };
+        if self.latest.get(&request.topic).is_some_and(|job| job.is_running()) {
+            return Err(Failure::usage(format!("records of {} are already being sent", request.topic)));
         }
-        *lock(&job.run) = run;
-    });
-    Ok(first)
-}
+        if self.latest.values().filter(|job| job.is_running()).count() >= MAX_RUNNING {
+            return Err(Failure::usage(format!("{MAX_RUNNING} runs are active")).next("Wait for one to finish."));
+        }
+        let decoder = session.decoder(&request.topic, request.schemas, &request.formats)?;
+        let target = session.browser.target()?;
+        let connection = session.connection();
+        if self.latest.len() >= MAX_KEPT {
+            self.latest.retain(|_, job| lock(&job.run).state != RunState::Finished);
+        }
+        self.last_id += 1;
+        let run = Run { id: self.last_id, state: RunState::Running, ..run };
+        let job = Arc::new(Job { run: Mutex::new(run.clone()), is_stopping: AtomicBool::new(false) });
+        self.latest.insert(request.topic.clone(), job.clone());
+        let first = run.clone();
+        thread::spawn(move || {
+            let run = resend::send(&target, run, &decoder, &mut |run| {
+                lock(&job.run).clone_from(run);
+                !job.is_stopping.load(Ordering::Relaxed)
+            });
+            if let Some(rest) = &run.rest {
+                warn!("resending {}: {} To send the rest: {}", request.topic, run.summary(), rest.command(&connection));
+            }
+            *lock(&job.run) = run;
+        });
+        Ok(first)
+    }
 
-fn stop(jobs: &Jobs, request: &StopResend) {
-    let mut jobs = lock(jobs);
-    match jobs.get(&request.topic) {
-        Some(job) if !request.dismisses => job.is_stopping.store(true, Ordering::Relaxed),
-        Some(job) if !job.is_running() => drop(jobs.remove(&request.topic)),
-        Some(_) | None => {}
+    fn control(&mut self, session: &Session, ControlResend { topic, run, control }: &ControlResend) -> Outcome {
+        let Some(job) = self.latest.get(topic).filter(|job| lock(&job.run).id == *run).cloned() else {
+            return Err(Failure::usage("this run has meanwhile been resumed, replaced or dismissed"));
+        };
+        match control {
+            Control::Stop => job.is_stopping.store(true, Ordering::Relaxed),
+            _ if job.is_running() => return Err(Failure::usage("this run has not ended")),
+            Control::Resume => {
+                let ended = lock(&job.run).clone();
+                self.start(session, ended)?;
+            }
+            Control::Dismiss => drop(self.latest.remove(topic)),
+        }
+        Ok(())
     }
 }

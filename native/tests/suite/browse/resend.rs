@@ -5,9 +5,10 @@ use std::io::{BufRead, BufReader};
 use kafka_lab::clients::{RunningProducer, block_on, check};
 use lab_browse::{
     dead_letter::Source,
+    formats::{DataFormat, Formats},
     records::GetRecord,
-    resend::{DescribeResend, Preview, PreviewResend, Resend, Run, RunState, StartResend, StopResend},
-    topics::EmptyTopic,
+    resend::{Control, ControlResend, DescribeResend, Preview, PreviewResend, Resend, Run, RunState, StartResend},
+    topics::{CreateTopic, DeleteTopic, EmptyTopic},
 };
 use lab_core::client::{ProducerConfig, Record};
 use serde_json::{Value, json};
@@ -33,8 +34,16 @@ fn preview(browser: &Browser, request: &Resend) -> Preview {
 fn send(browser: &Browser, request: &Resend) -> Run {
     let preview = preview(browser, request);
     assert_eq!(preview.obstacles, []);
-    browser.call(&StartResend { request: preview.fixed(request), planned: preview.routes.records() });
-    let describe = DescribeResend { topic: request.topic.clone() };
+    finish(browser, StartResend { request: preview.fixed(request), planned: preview.routes.records() })
+}
+
+fn finish(browser: &Browser, start: StartResend) -> Run {
+    browser.call(&start);
+    outcome(browser, &start.request.topic)
+}
+
+fn outcome(browser: &Browser, topic: &str) -> Run {
+    let describe = DescribeResend { topic: topic.into() };
     lab::until("the end of the run", || browser.call(&describe).filter(|run| run.state != RunState::Running))
 }
 
@@ -77,11 +86,12 @@ fn each_frameworks_dead_letter_is_explained_and_goes_back_as_it_came() {
     let output = browser.try_shell("kafka-lab resend dead --bootstrap $B");
     assert!(lab::stderr(&output).contains("dead-0 offset 7: it has neither key nor value"), "{output:?}");
     assert_eq!(contents(&browser, "billing"), [] as [Value; 0]);
-    fill(
-        &browser,
-        "jobs",
-        [json!({ "partition": 2, "key": "job-1", "value": "corrupt", "headers": [["trace", "7"]] })],
-    );
+    let job = json!({ "partition": 2, "key": "job-1", "value": "corrupt", "headers": [["trace", "7"]] });
+    fill(&browser, "jobs", [job]);
+    // A record that is newer than the dead letter is not its original.
+    assert!(!browser.try_shell("kafka-lab resend dead --record 0:7 --bootstrap $B").status.success());
+    browser.call(&EmptyTopic { topic: "dead".into(), partition: None });
+    fill(&browser, "dead", printed(CAPTURED));
     let request = Resend { topic: "dead".into(), ..Resend::default() };
     assert_eq!(preview(&browser, &request).restored, 2);
     assert_eq!(send(&browser, &request).summary(), "Sent 8 records.");
@@ -118,7 +128,7 @@ fn only_committed_matches_are_copied_with_their_bytes_and_partitions() {
         Resend { topic: from.clone(), filter: "not 'unwanted'".into(), to: Some(to.clone()), ..Resend::default() };
     let run = send(&browser, &request);
     assert_eq!((run.sent.records(), &run.rest, contents(&browser, &to)), (2, &None, expected.clone()));
-    browser.call(&StopResend { topic: from.clone(), dismisses: true });
+    browser.call(&ControlResend { topic: from.clone(), run: run.id, control: Control::Dismiss });
     assert_eq!(browser.call(&DescribeResend { topic: from.clone() }), None);
 
     browser.shell(&browser.call(&EmptyTopic { topic: to.clone(), partition: None }).command);
@@ -131,23 +141,23 @@ fn only_committed_matches_are_copied_with_their_bytes_and_partitions() {
     let request = Resend { to: Some(narrow.clone()), ..request };
     assert_eq!(reason(request.clone()), format!("the topic {narrow} has no partition 2"));
     assert_eq!(send(&browser, &Resend { by_key: true, ..request.clone() }).sent.records(), 2);
-    browser.assert_rejects(&PreviewResend(Resend { to: Some(unique("none")), ..request }), 400, "UNKNOWN_TOPIC");
+    browser.assert_rejects(&PreviewResend(Resend { to: Some(unique("none")), ..request }), 400, "does not exist");
 
     // A header is any producer's word, so it must not lead into the cluster's own state.
     browser.shell(&format!("kafka-lab consume {to} --group {} --exit --bootstrap $B", unique("g")));
     fill(&browser, &narrow, [letter("__consumer_offsets", 0, "k", "v")]);
     assert_eq!(reason(Resend::record(&narrow, 0, 2)), "__consumer_offsets is an internal topic");
     let compacted = browser.create("compacted", 1, &[("cleanup.policy", "compact")]);
-    let small = browser.create("small", 3, &[("max.message.bytes", "61")]);
+    let small = browser.create("small", 3, &[("max.message.bytes", "76")]);
     let to_small = Resend { to: Some(small.clone()), ..Resend::record(&from, 2, 0) };
-    assert_eq!(reason(to_small), format!("it is larger than max.message.bytes=61 of {small}"));
+    assert_eq!(reason(to_small), format!("it is larger than max.message.bytes=76 of {small}"));
     fill(&browser, &narrow, [json!({ "value": "keyless" })]);
     assert!(reason(Resend { to: Some(compacted.clone()), ..Resend::record(&narrow, 0, 3) }).contains("no key"));
     browser.assert_rejects(&EmptyTopic { topic: compacted, partition: None }, 400, "cleanup.policy");
 }
 
 #[test]
-fn a_failed_or_interrupted_run_says_what_was_sent_and_its_command_sends_exactly_the_rest() {
+fn a_failed_or_interrupted_run_says_what_was_sent_and_continues_with_exactly_the_rest() {
     let cluster = lab::Cluster::up(&["--brokers", "1", "--controllers", "1"]);
     let browser = Browser::attach(&cluster.bootstrap(), &["--allow-writes"]);
     let [dead, open, closed, from, to] =
@@ -161,7 +171,10 @@ fn a_failed_or_interrupted_run_says_what_was_sent_and_its_command_sends_exactly_
     cluster.control(&["fault", "clear"]);
     // Records that arrive after the preview are not part of the run.
     fill(&browser, &dead, [letter(&open, 0, "k", "later")]);
-    browser.shell(&run.rest.unwrap().command(&browser.connection()));
+    let resume = ControlResend { topic: dead.clone(), run: run.id, control: Control::Resume };
+    browser.call(&resume);
+    browser.assert_rejects(&resume, 400, "resumed");
+    assert_eq!(outcome(&browser, &dead).summary(), "Sent 1,300 records.");
     browser.shell(&format!("kafka-lab consume {open} --exit --bootstrap $B | cmp - <(seq 0 599; seq 601 1299)"));
     assert_eq!(contents(&browser, &closed).len(), 1);
 
@@ -181,4 +194,42 @@ fn a_failed_or_interrupted_run_says_what_was_sent_and_its_command_sends_exactly_
     cluster.control(&["fault", "clear"]);
     browser.shell(errors.iter().find_map(|line| line.split_once("To send the rest: ")).unwrap().1);
     browser.shell(&format!("kafka-lab consume {to} --exit --bootstrap $B | cmp - <(seq 20000)"));
+}
+
+#[test]
+fn a_run_sends_nothing_on_a_guess() {
+    let browser = Browser::start();
+    let [from, to] = ["from", "to"].map(|name| browser.create(name, 1, &[]));
+    browser.shell(&format!("seq 2 | kafka-lab produce {from} --value-format long --bootstrap $B"));
+    let request = Resend { topic: from.clone(), to: Some(to.clone()), ..Resend::default() };
+    let filtered = |value| Resend {
+        filter: "value != 1".into(),
+        formats: Formats { value, ..Formats::default() },
+        ..request.clone()
+    };
+    assert_eq!(preview(&browser, &filtered(DataFormat::Long)).routes.records(), 1);
+    assert!(preview(&browser, &filtered(DataFormat::Int)).obstacles[0].reason.contains("Not Integer"));
+
+    let previewed = block_on(async {
+        let config = ProducerConfig { transactional_id: Some(unique("t")), ..ProducerConfig::default() };
+        let producer = RunningProducer::start(&browser.bootstrap, config)?;
+        producer.begin();
+        producer.send(Record { topic: from.clone(), ..Record::default() }).await?;
+        check(&producer.flush().await)?;
+        let previewed = preview(&browser, &request);
+        producer.end(false).await.map(|_| previewed)
+    });
+    let previewed = previewed.unwrap();
+    assert!(
+        previewed.routes.records() == 2 && previewed.notes()[0].contains("transaction is still open"),
+        "{previewed:?}"
+    );
+
+    browser.call(&DeleteTopic { topic: from.clone() });
+    let create = CreateTopic { topic: from.clone(), partitions: Some(1), ..CreateTopic::default() };
+    lab::until("the new topic", || browser.try_call(&create).ok());
+    browser.shell(&format!("seq 2 | kafka-lab produce {from} --bootstrap $B"));
+    let run = finish(&browser, StartResend { request: previewed.fixed(&request), planned: 2 });
+    assert!(matches!(&run.state, RunState::Failed(why) if why.contains("created again")), "{run:?}");
+    assert_eq!(contents(&browser, &to), [] as [Value; 0]);
 }

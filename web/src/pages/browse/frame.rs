@@ -48,10 +48,6 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
             </a>
         }
     };
-    let skip = |_| {
-        let heading = document().query_selector(".br-work h1").ok().flatten();
-        heading.map(wasm_bindgen::JsCast::unchecked_into::<HtmlElement>).iter().for_each(|it| drop(it.focus()));
-    };
     let zones = ["UTC".to_owned(), "Local time".to_owned()];
     let on_zone = edit(&cluster.is_local_time, |is_local, index: usize| {
         *is_local = index == 1;
@@ -76,12 +72,17 @@ pub(super) fn Frame(props: &FrameProps) -> Html {
                     { link(None, "#live", "broker", "Brokers", Some(info.brokers.len())) }
                     { link(Some(Tab::Schemas), "#schemas", "schema", "Schemas", info.subjects) }
                 </nav>
-                <button class="br-skip ui-button is-small" onclick={skip}>{ "Skip the list" }</button>
+                <button class="br-skip ui-button is-small" onclick={|_| focus_heading()}>{ "Skip the list" }</button>
                 { props.list.clone() }
             </aside>
             <main class="br-work">{ banner(&cluster) }{ props.children.clone() }</main>
         </div>
     }
+}
+
+pub(super) fn focus_heading() {
+    let heading = document().query_selector(".br-work h1").ok().flatten();
+    heading.map(wasm_bindgen::JsCast::unchecked_into::<HtmlElement>).iter().for_each(|it| drop(it.focus()));
 }
 
 fn banner(cluster: &Cluster) -> Html {

@@ -20,7 +20,7 @@ pub(crate) fn reading(place: &TopicPlace, kept: Formats) -> Reading {
     Reading {
         mode: mode.unwrap_or(if place.offset.is_some() { Mode::Offset } else { Mode::Live }),
         position: place.option("at").map(String::from).or(place.offset.map(|it| it.to_string())).unwrap_or_default(),
-        partition: place.partition,
+        partition: place.partition.filter(|partition| *partition >= 0),
         filter: place.filter.clone().unwrap_or_default(),
         formats: Formats { key: format("key-format", kept.key), value: format("value-format", kept.value) },
         latest_per_key: place.option("keys") == Some("latest"),

@@ -14,7 +14,7 @@ use self::route::Router;
 pub(crate) use self::send::send;
 use super::{Decoder, Query, Scan, Step, offsets};
 use crate::{
-    base::failure::Outcome,
+    base::failure::{Failure, Outcome},
     client::admin::{Connections, Target},
 };
 
@@ -26,6 +26,7 @@ pub(crate) fn preview(target: &Target, request: &Resend, decoder: &Decoder, unti
     let mut cluster = Connections::new(target);
     let query = query(&mut cluster, request)?;
     let mut router = Router::new(target, request)?;
+    let topic_id = router.check_source()?;
     let mut scan = Scan::start(&mut cluster, &query, decoder, u64::MAX, PATIENCE)?;
     let mut preview = Preview::default();
     while let Step::Match(entry) = scan.next(until)? {
@@ -57,6 +58,8 @@ pub(crate) fn preview(target: &Target, request: &Resend, decoder: &Decoder, unti
         scanned: scan.scanned(),
         remaining: scan.remaining(),
         next: scan.later().0,
+        held_back: scan.held_back(),
+        topic_id,
         until: scan.ends(),
         ..preview
     })
@@ -68,6 +71,11 @@ fn query(cluster: &mut Connections, request: &Resend) -> Outcome<Query> {
     let positions = request.from.iter().chain(request.until.iter().flatten()).map(|(partition, _)| partition);
     for partition in positions.chain(request.except.0.iter().map(|(partition, _)| partition)) {
         offsets::check_partition(&topic, *partition)?;
+    }
+    if let (Some(partition), Some(until)) = (request.partition, &request.until)
+        && until.iter().all(|(listed, _)| *listed != partition)
+    {
+        return Err(Failure::usage(format!("the end offsets leave out partition {partition}, so nothing is selected")));
     }
     let query = Query::new(&request.topic, request.partition, &Seek::After(request.from.clone()), &request.filter)?;
     Ok(Query { until: request.until.clone(), skips_markers: true, is_read_committed: true, ..query })

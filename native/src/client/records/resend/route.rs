@@ -11,6 +11,7 @@ use lab_client::{
     tool::admin::{TOPIC, describe_configs},
 };
 use lab_common::sorted::SortedMap;
+use lab_protocol::wire::error::ErrorCode;
 
 use super::PATIENCE;
 use crate::{
@@ -47,14 +48,13 @@ struct Destination {
 impl Destination {
     /// Finds what the broker would reject. In a run, later records could overtake the rejected one.
     fn check(self, topic: &str, record: &NewRecord) -> Result<(), String> {
-        let size = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-        let headers: usize = record.headers.iter().map(|(name, value)| name.len() + size(value)).sum();
-        let bytes = BATCH_HEADER_BYTES + size(&record.key) + size(&record.value) + headers;
         match (record.partition, self.max_bytes) {
             (Some(missing), _) if missing as usize >= self.partitions => {
                 Err(format!("the topic {topic} has no partition {missing}"))
             }
-            (_, Some(max)) if bytes > max => Err(format!("it is larger than max.message.bytes={max} of {topic}")),
+            (_, Some(max)) if batch_size(record) > max => {
+                Err(format!("it is larger than max.message.bytes={max} of {topic}"))
+            }
             // `LogValidator.validateKey`
             _ if self.is_compacted && record.key.is_none() => Err(format!("it has no key, and {topic} is compacted")),
             _ => Ok(()),
@@ -79,14 +79,26 @@ impl<'a> Router<'a> {
         Ok(router)
     }
 
+    /// Returns the ID of the topic that is read. Fails if that is no longer the one that was previewed.
+    pub(super) fn check_source(&mut self) -> Outcome<String> {
+        let Resend { topic, topic_id, .. } = self.request;
+        let id = offsets::topic(&mut self.cluster, topic)?.topic_id.to_string();
+        if topic_id.as_ref().is_some_and(|previewed| *previewed != id) {
+            return Err(Failure::usage(format!(
+                "{topic} was deleted and created again, so its offsets hold other records"
+            )));
+        }
+        Ok(id)
+    }
+
     /// Returns what to send for a record that has passed `filter`.
     pub(super) fn route(&mut self, stored: &Record<'_>, filter: &Filter) -> Routing<Routed> {
         // A scan also returns the records that it could not test.
         if stored.problem.is_some() {
             return Ok(Err("its batch is corrupt".into()));
         }
-        if !filter.matches(stored) || stored.outage().is_some() {
-            return Ok(Err("the filter cannot test it while the Schema Registry is unavailable".into()));
+        if let Some(why) = stored.doubt(filter) {
+            return Ok(Err(format!("the filter cannot tell whether it matches: {why}")));
         }
         let letter = stored.dead_letter();
         let Some(topic) = self.request.to.clone().or_else(|| Some(letter.as_ref()?.topic.clone())) else {
@@ -101,7 +113,9 @@ impl<'a> Router<'a> {
         let original = shared.map(|origin| self.original(origin, stored)).transpose()?.flatten();
         let is_restored = original.is_some();
         if shared.is_some() && !is_restored && stored.key.bytes.is_none() && stored.value.bytes.is_none() {
-            return Ok(Err("it has neither key nor value, and its original record no longer exists".into()));
+            return Ok(Err(
+                "it has neither key nor value, and its original offset has no record that is older than it".into(),
+            ));
         }
         Ok(copy(stored).and_then(|mut record| {
             if let Some(origin) = origin.as_ref().filter(|_| !self.request.keeps_headers) {
@@ -132,7 +146,10 @@ impl<'a> Router<'a> {
         let found = entry.record(&decoder);
         let copied = [letter.key.bytes, letter.value.bytes];
         // In a topic that was created again, the offset is that of another record.
-        let is_same = copied == [None, None] || copied == [found.key.bytes, found.value.bytes];
+        let is_same = match copied {
+            [None, None] => found.timestamp <= letter.timestamp,
+            _ => copied == [found.key.bytes, found.value.bytes],
+        };
         Ok(copy(&found).ok().filter(|_| is_same && found.problem.is_none() && !found.state.is_marker()))
     }
 
@@ -154,12 +171,28 @@ impl<'a> Router<'a> {
                     is_compacted: setting("cleanup.policy").is_some_and(|policy| policy.contains("compact")),
                 })
             }
+            Err(failure) if failure.kafka_error == Some(ErrorCode::UnknownTopicOrPartition) => {
+                Err(format!("the topic {name} does not exist"))
+            }
             Err(failure) if failure.kafka_error.is_some() => Err(failure.cause().to_owned()),
             Err(failure) => return Err(failure),
         };
         self.topics.insert(name.into(), destination.clone());
         Ok(destination)
     }
+}
+
+/// Returns the size of an uncompressed batch that has only `record` (`DefaultRecord.sizeInBytes`).
+fn batch_size(record: &NewRecord) -> usize {
+    // A length is a zigzag varint, with seven bits in each byte.
+    let varint = |length: usize| (2 * length).max(1).ilog2() as usize / 7 + 1;
+    let field = |length: usize| varint(length) + length;
+    let optional = |bytes: &Option<Bytes>| field(bytes.as_ref().map_or(0, Bytes::len));
+    let headers: usize = record.headers.iter().map(|(name, value)| field(name.len()) + optional(value)).sum();
+    // The attributes, and the deltas of timestamp and offset.
+    let fixed = 3;
+    BATCH_HEADER_BYTES
+        + field(fixed + optional(&record.key) + optional(&record.value) + varint(record.headers.len()) + headers)
 }
 
 /// Returns a record with the same key, value and headers. It gets a new timestamp, because retention could delete a

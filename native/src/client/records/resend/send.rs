@@ -22,15 +22,9 @@ use crate::{
 const WINDOW: (usize, usize, Duration) = (500, 4 << 20, Duration::from_millis(200));
 const DELIVERY_TIMEOUT_MS: u64 = 15_000;
 
-/// Sends the `planned` records of `request`. `goes_on` gets the progress before each window, and may stop the run.
-pub(crate) fn send(
-    target: &Target,
-    request: &Resend,
-    planned: u64,
-    decoder: &Decoder,
-    goes_on: &mut dyn FnMut(&Run) -> bool,
-) -> Run {
-    let mut run = Run { planned, rest: Some(request.clone()), ..Run::default() };
+/// Sends the rest of `run`, and returns its result. `goes_on` gets the progress before each window, and may stop it.
+pub(crate) fn send(target: &Target, mut run: Run, decoder: &Decoder, goes_on: &mut dyn FnMut(&Run) -> bool) -> Run {
+    let Some(request) = &run.rest.clone() else { return run };
     run.state = match block_on(send_windows(target, request, decoder, &mut run, goes_on)) {
         Ok(state) => state,
         Err(failure) => RunState::Failed(failure.one_line()),
@@ -73,6 +67,8 @@ async fn send_windows(
         if let Some((_, failure)) = scan.problems.pop() {
             return Err(failure);
         }
+        // A fetch names the topic, so the records are the previewed ones only if its ID is still the same.
+        router.check_source()?;
         if run.sent.records() + window.len() as u64 > run.planned {
             return Err(Failure::new("more records match than in the preview").next("Preview them again."));
         }
@@ -82,7 +78,11 @@ async fn send_windows(
         advance(rest, scan.later().0, &places, &is_sent);
         result.map_err(|(index, failure)| {
             let (partition, offset) = places[index];
-            Failure::new(format!("{}-{partition} offset {offset} was not sent: {}", request.topic, failure.one_line()))
+            Failure::new(format!(
+                "{}-{partition} offset {offset} was not acknowledged: {}",
+                request.topic,
+                failure.one_line()
+            ))
         })?;
         if scan.remaining() == 0 {
             return Ok(RunState::Finished);
@@ -119,6 +119,7 @@ impl Sender {
             name: target.security.client_id().into(),
             delivery_timeout_ms: DELIVERY_TIMEOUT_MS,
             request_timeout_ms: 10_000,
+            allow_auto_topic_creation: false,
             // The topic's `max.message.bytes` decides what is too large.
             max_request_size: defaults.buffer_memory,
             ..defaults
@@ -143,7 +144,7 @@ impl Sender {
         }
         let mut tally = Tally::default();
         tally.add(&deliveries);
-        run.unconfirmed = tally.unconfirmed + self.producer.waiting();
+        run.unconfirmed += tally.unconfirmed + self.producer.waiting();
         let Some(index) = is_sent.iter().position(|is_sent| !is_sent) else { return (is_sent, Ok(())) };
         let failure = tally.first_error.map(|(_, error)| Failure::new(error)).or(failure);
         (is_sent, Err((index, self.producer.explain(failure.unwrap_or_else(|| Failure::new("it got no result"))))))

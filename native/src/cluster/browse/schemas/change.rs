@@ -83,10 +83,15 @@ fn delete(session: &mut Session, request: DeleteSchema) -> Outcome<Done> {
     let registry = session.required_registry()?;
     check_subject(&request.subject)?;
     for (index, path) in request.paths().iter().enumerate() {
-        registry.delete(path).map_err(|error| match index {
-            0 if error.is_not_found() => missing(format!("such version of the subject {:?}", request.subject))(error),
+        let deleted = registry.delete(path);
+        // The permanent delete completes a soft delete that was made earlier.
+        if request.is_permanent && index == 0 && deleted.as_ref().is_err_and(ClientError::is_not_found) {
+            continue;
+        }
+        deleted.map_err(|error| match index {
+            _ if error.is_not_found() => missing(format!("such version of the subject {:?}", request.subject))(error),
             0 => rejected(error),
-            _ => rejected(error).next("The soft delete before it has succeeded."),
+            _ => rejected(error).next("The schema stays soft-deleted."),
         })?;
     }
     Ok(Done { command: request.command(&session.connection()) })

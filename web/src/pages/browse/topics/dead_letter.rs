@@ -34,7 +34,7 @@ pub(super) fn summary(letter: &DeadLetter) -> Html {
             if letter.cause.is_empty() {
                 <p>{ "Its headers give no cause." }</p>
             } else {
-                <p class="br-mono">{ excerpt(letter.short_cause(), MAX_CAUSE_CHARACTERS) }</p>
+                <p class="br-mono">{ excerpt(&letter.short_cause().replace('\n', " "), MAX_CAUSE_CHARACTERS) }</p>
             }
             <dl class="br-pairs">
                 <dt>{ "Original" }</dt><dd>{ original }</dd>

@@ -85,7 +85,7 @@ fn ExportDialog(DialogProps { listing, on_close }: &DialogProps) -> Html {
             { segments("Records to export", &SCOPES, scope, edit(&chosen, |chosen, index| chosen.0 = index)) }
             <p class="br-note">
                 { format!("Exports {amount}, oldest first") }
-                if read.latest_per_key { { ", only the latest of each key" } }
+                if read.latest_per_key { { ", only those that are now the latest of their keys" } }
                 { partition.map(|partition| format!(", of partition {partition}")) }
                 if !read.filter.is_empty() { { ", with the filter " }<code>{ excerpt(&read.filter, 200) }</code> }{ "." }
             </p>

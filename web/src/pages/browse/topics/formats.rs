@@ -108,6 +108,8 @@ fn Choice(props: &ChoiceProps) -> Html {
         move |event: Event| {
             let input = event.target_unchecked_into::<HtmlInputElement>();
             let on_change = on_change.clone();
+            // The earlier files must not be applied if these cannot be read.
+            on_change.emit(DataFormat::File(SchemaFiles::default()));
             action.run(async move {
                 on_change.emit(DataFormat::File(SchemaFiles { files: read(&input).await?, message: None }));
                 Ok(())

@@ -61,6 +61,13 @@ pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
         *produced = Some((topic.clone(), result));
         on_change.emit(());
     });
+    let produce = write(&action, Some(request), on_done);
+    let onclick = move |event: MouseEvent| {
+        // A local broker responds between the two clicks of a double click.
+        if event.detail() <= 1 {
+            produce.emit(());
+        }
+    };
     let acks = ACKS.iter().position(|(acks, _)| *acks == draft.acks).unwrap_or_default();
     let footer = html! {
         <>
@@ -74,7 +81,7 @@ pub(super) fn ProducePanel(props: &ProduceProps) -> Html {
             </div>
             { select("Acknowledgements", &ACKS.map(|(_, name)| name.into()), acks, edit(&draft, |it, index: usize| it.acks = ACKS[index].0)) }
             <button class="ui-button is-primary" disabled={!cluster.can_write()} aria-disabled={action.is_busy.then_some("true")}
-                onclick={write(&action, Some(request), on_done).reform(drop)}><Glyph name="producer" />{ "Produce 1 record" }</button>
+                {onclick}><Glyph name="producer" />{ "Produce 1 record" }</button>
         </>
     };
     let checked = preview.data.as_deref().filter(|_| preview.problem.is_none());

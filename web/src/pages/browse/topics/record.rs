@@ -21,7 +21,7 @@ use super::{
     export::download,
     partitions::positions_in,
     resend::Selection,
-    table::{key, kind},
+    table::{key, kind, lacks_copy},
     topic::Asking,
 };
 use crate::{
@@ -132,9 +132,15 @@ async fn draft(request: GetRecord, topic: &Topic) -> Result<Draft, Problem> {
 /// key and value (KIP-1191).
 async fn original(letter: &DeadLetter, copy: Record, request: &GetRecord) -> Result<Record, Problem> {
     let bytes = |record: &Record| [&record.key, &record.value].map(|part| part.as_ref().map(|it| it.hex.clone()));
-    let is_empty = bytes(&copy) == [None, None];
+    let is_empty = lacks_copy(&copy);
     let Some((partition, offset)) = letter.partition.zip(letter.offset) else { return Ok(copy) };
     match api::call(&GetRecord { topic: letter.topic.clone(), partition, offset, ..request.clone() }).await {
+        // In a topic that was created again, the offset is that of another record.
+        Ok(found) if is_empty && found.record.timestamp > copy.timestamp => {
+            Err("This dead letter has neither key nor value, and the record at its original offset is newer than it."
+                .to_owned()
+                .into())
+        }
         Ok(found) if is_empty || bytes(&found.record) == bytes(&copy) => Ok(found.record),
         Err(problem) if is_empty => Err(format!("This dead letter has neither key nor value, and {problem}").into()),
         Ok(_) | Err(_) => Ok(copy),
@@ -242,7 +248,7 @@ fn contents(
                     </div>
                 }
                 <ContentView name="Value" content={value.clone()} {on_formats} />
-            } else if record.key.is_none() && record.dead_letter.as_ref().is_some_and(|it| it.source == Source::ShareGroup) {
+            } else if lacks_copy(record) {
                 <h3 class="ui-label">{ "Value" }</h3>
                 <p>{ "A share group copies the key and value only with errors.deadletterqueue.copy.record.enable. The original record has them." }</p>
             } else if !record.state.is_marker() {

@@ -92,7 +92,7 @@ pub(super) fn Records(props: &RecordsProps) -> Html {
                 { progress(latest, &props.scan.toggle, &cluster.clock()) }
                 { paging(reading, &shown, &props.topic) }
                 <ExportButton listing={shown.clone()} />
-                if !shown.request.latest_per_key && !props.topic.summary.is_internal { { resend_button(&shown, reading, &props.on_ask) } }
+                if !shown.request.latest_per_key && !props.topic.summary.is_internal { { resend_button(&shown, props) } }
                 <CommandButton command={request.command(cluster.connection())} />
             </footer>
         </div>
@@ -146,7 +146,7 @@ fn formats_button(formats: &Formats, on_ask: &Callback<Asking>) -> Html {
     quiet_button("schema", &label, on_ask.reform(|_| Asking::Formats))
 }
 
-fn resend_button(listing: &Listing, reading: &Reading, on_ask: &Callback<Asking>) -> Html {
+fn resend_button(listing: &Listing, RecordsProps { reading, scan, on_ask, .. }: &RecordsProps) -> Html {
     let read = &listing.request;
     let starts_here = matches!(reading.mode, Mode::Offset | Mode::Time);
     let request = Resend {
@@ -159,7 +159,9 @@ fn resend_button(listing: &Listing, reading: &Reading, on_ask: &Callback<Asking>
     };
     let has_dead_letters = listing.rows.iter().any(|row| row.dead_letter.is_some());
     let selection = Rc::new(Selection { request, here: Some(listing.earlier.clone()), has_dead_letters });
-    let onclick = (!listing.rows.is_empty()).then(|| on_ask.reform(move |_| Asking::Resend(selection.clone())));
+    // While a field has a mistake, the list is still that of an earlier filter.
+    let onclick = (!listing.rows.is_empty() && scan.mistake.is_none())
+        .then(|| on_ask.reform(move |_| Asking::Resend(selection.clone())));
     step_button("producer", "Resend", onclick)
 }
 

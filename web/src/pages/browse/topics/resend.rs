@@ -3,15 +3,17 @@
 use std::rc::Rc;
 
 use lab_browse::{
-    records::Cursor,
-    resend::{DescribeResend, Obstacle, Preview, Resend, Routes, Run, RunState, StartResend, StopResend},
+    records::{Cursor, held_back_note},
+    resend::{Control, ControlResend, DescribeResend, Obstacle, Preview, Resend, Routes, Run, RunState, StartResend},
 };
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
     base::{icon::Glyph, route::record_address},
     pages::browse::{
         POLL_MS,
+        frame::focus_heading,
         widgets::{
             CommandButton, Confirm, Tone, edit, flag, icon_button, problem, quiet_button, segments, text_field, write,
         },
@@ -139,7 +141,7 @@ fn preview(previewed: Option<&Previewed>) -> Html {
             } else if !obstacles.is_empty() {
                 <p class="br-note">{ "Nothing is sent while a record cannot be. Narrow the filter, or change the destination." }</p>
             } else if routes.0.is_empty() {
-                <p class="br-note">{ "No committed record is selected." }</p>
+                <p class="br-note">{ "No committed record is selected. " }{ held_back_note(preview.held_back) }</p>
             } else {
                 <p class="br-note">
                     { "Keys and values keep their bytes, and get a new timestamp. " }
@@ -179,6 +181,8 @@ pub(super) struct NoticeProps {
 pub(super) fn RunNotice(props: &NoticeProps) -> Html {
     let cluster = use_cluster();
     let action = use_action();
+    let node = use_node_ref();
+    let stopping = use_state(|| None);
     let known = use_mut_ref(|| props.started.as_deref().cloned());
     let was_running = known.borrow().as_ref().is_some_and(|run| run.state == RunState::Running);
     let polled = use_poll(
@@ -193,41 +197,58 @@ pub(super) fn RunNotice(props: &NoticeProps) -> Html {
     }
     let Some(run) = known.borrow().clone() else { return Html::default() };
     let is_running = run.state == RunState::Running && !is_lost;
-    let stop = |dismisses| {
-        write(&action, Some(StopResend { topic: props.topic.to_string(), dismisses }), polled.refresh.clone())
+    // Each button disappears once it has had its effect, so the focus moves beforehand.
+    let control = |control: Control| {
+        let request = ControlResend { topic: props.topic.to_string(), run: run.id, control };
+        let node = node.clone();
+        let stopping = stopping.setter();
+        write(&action, Some(request), polled.refresh.clone()).reform(move |_: MouseEvent| {
+            stopping.set((control == Control::Stop).then_some(run.id));
+            match (control, node.cast::<HtmlElement>()) {
+                (Control::Stop | Control::Resume, Some(notice)) => drop(notice.focus()),
+                _ => focus_heading(),
+            }
+        })
     };
-    let rest = run.rest.clone().filter(|_| !is_running);
-    let resume = rest.clone().map(|request| StartResend { request, planned: run.planned - run.sent.records() });
-    let is_good = is_running || run.state == RunState::Finished;
+    let rest = run.rest.as_ref().filter(|_| !is_running);
+    let is_good = is_running || (run.state == RunState::Finished && run.sent.records() == run.planned);
     html! {
-        <section class={classes!("br-run", (!is_good).then_some("is-problem"))} aria-label="Resend">
+        <section class={classes!("br-run", (!is_good).then_some("is-problem"))} aria-label="Resend" tabindex="-1" ref={node.clone()}>
             <Glyph name={if is_running { "producer" } else if is_good { "check" } else { "alert" }} />
             <p role="status">{ outcome(&run, is_lost) }</p>
             if is_running {
                 <progress aria-label="Sent" max={run.planned.to_string()} value={run.sent.records().to_string()} />
-                { quiet_button("stop", "Stop", stop(false).reform(drop)) }
+                { quiet_button("stop", if *stopping == Some(run.id) { "Stopping" } else { "Stop" }, control(Control::Stop)) }
             }
             if let Some((topic, partition, offset)) = run.last.as_ref().filter(|_| !is_running) {
                 <a href={record_address(topic, *partition, *offset)}>{ if run.sent.records() == 1 { "Show it" } else { "Show the last" } }</a>
             }
             if let Some(rest) = rest {
-                if !is_lost { { quiet_button("play", "Send the rest", write(&action, resume, polled.refresh.reform(drop)).reform(drop)) } }
+                if !is_lost { { quiet_button("play", "Send the rest", control(Control::Resume)) } }
                 <CommandButton command={rest.command(cluster.connection())} />
             }
-            if !is_running && !is_lost { { icon_button("x", "Dismiss", stop(true).reform(drop)) } }
+            // This keeps its space during a run, so that a second click on Stop does not hit it.
+            <span class="br-dismiss">if !is_running && !is_lost { { icon_button("x", "Dismiss", control(Control::Dismiss)) } }</span>
             { problem(action.problem.as_ref()) }
         </section>
     }
 }
 
 fn outcome(run: &Run, is_lost: bool) -> Html {
-    let detail = match (&run.state, &run.sent.0[..]) {
+    let mut topics = Vec::from_iter(run.sent.0.iter().map(|route| route.topic.as_str()));
+    topics.dedup();
+    let place = match (&run.sent.0[..], &topics[..]) {
+        ([], _) => String::new(),
+        ([only], _) => format!(" Stored in {}.", only.name()),
+        (_, [_] | [_, _]) => format!(" Stored in {}.", topics.join(" and ")),
+        _ => format!(" Stored in {} topics.", topics.len()),
+    };
+    let detail = match &run.state {
         _ if is_lost => {
             " The server has stopped reporting, and may have sent more. The command continues from this count.".into()
         }
-        (RunState::Failed(why), _) => format!(" {}", excerpt(why, 1000)),
-        (RunState::Finished, [only]) => format!(" Stored in {}.", only.name()),
-        _ => String::new(),
+        RunState::Failed(why) => format!(" {}", excerpt(why, 1000)),
+        RunState::Running | RunState::Finished | RunState::Stopped => String::new(),
     };
-    html! { <><b>{ run.summary() }</b>{ detail }</> }
+    html! { <><b>{ run.summary() }</b>{ place }{ detail }</> }
 }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use lab_browse::{
+    dead_letter::Source,
     records::{Content, Format, Record, State},
     time::Clock,
 };
@@ -120,7 +121,8 @@ fn row(props: &TableProps, record: &Record, columns: &[Column], layout: &Layout,
             on_open.emit(place);
         }
     });
-    let cause = record.dead_letter.as_ref().map(|letter| excerpt(letter.short_cause(), MAX_CHARACTERS));
+    let cause =
+        record.dead_letter.as_ref().map(|letter| excerpt(&letter.short_cause().replace('\n', " "), MAX_CHARACTERS));
     let name = format!("Open offset {} of partition {}", number(record.offset), record.partition);
     html! {
         <tr key={format!("{place:?}")} data-partition={record.partition.to_string()} data-offset={record.offset.to_string()}
@@ -158,12 +160,22 @@ fn value_cells(record: &Record, columns: &[Column]) -> Html {
         (None, None) if record.state.is_marker() => {
             html! { <span class="is-dim">{ record.producer_id.map(|id| format!("producer {id}")) }</span> }
         }
+        (None, None) if lacks_copy(record) => {
+            html! { <span class="is-dim">{ "Not copied from the original record" }</span> }
+        }
         (None, None) if record.state == State::Corrupt => Html::default(),
         (None, None) => {
             html! { <>{ flag(Tone::Blue, "trash", "Tombstone") }{ " " }<span class="is-dim">{ "null value" }</span></> }
         }
     };
     html! { <td colspan={columns.len().max(1).to_string()}>if let Some(kind) = kind { { kind }{ " " } }{ rest }</td> }
+}
+
+/// Whether `record` is a share group's dead letter without the key and value, which are not copied by default (KIP-1191).
+pub(super) fn lacks_copy(record: &Record) -> bool {
+    record.key.is_none()
+        && record.value.is_none()
+        && record.dead_letter.as_ref().is_some_and(|it| it.source == Source::ShareGroup)
 }
 
 fn preview(value: &Content) -> Html {

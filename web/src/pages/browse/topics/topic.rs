@@ -135,7 +135,14 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
             <ProducePanel topic={topic.clone()} formats={reading.formats.clone()} {draft} kept={kept.clone()} {on_change}
                 on_open={on_open.clone()} on_close={on_close.clone()} />
         },
-        Side::Settings => html! { <SettingsPanel topic={topic.clone()} {on_change} on_close={on_close.clone()} /> },
+        Side::Settings => {
+            // The topic may have been emptied.
+            let on_change = edit(&reading, move |reading, ()| {
+                reading.refreshes += 1;
+                on_change.emit(());
+            });
+            html! { <SettingsPanel topic={topic.clone()} {on_change} on_close={on_close.clone()} /> }
+        }
     };
     html! {
         <>

@@ -90,7 +90,8 @@ pub(crate) struct DialogProps {
 pub(crate) fn Dialog(props: &DialogProps) -> Html {
     let node = use_entered(|dialog| {
         let _ = Script(dialog.into()).call("showModal", &[]);
-        if let Ok(Some(field)) = dialog.query_selector("input") {
+        // In a checkbox, a repeated Enter would confirm a write that the user has not yet seen.
+        if let Ok(Some(field)) = dialog.query_selector("input:not([type=checkbox], [type=file]), textarea") {
             let _ = field.unchecked_into::<HtmlElement>().focus();
         }
     });
