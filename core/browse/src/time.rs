@@ -58,8 +58,9 @@ impl Clock {
                 return Some((rest.trim_end(), offset));
             }
         }
-        // A sign before the first colon is a date's hyphen.
-        let Some(at) = text.rfind(['+', '-']).filter(|at| text[..*at].contains(':')) else {
+        // A date's last hyphen is followed by a day, and not directly by hours and minutes.
+        let is_offset = |at: &usize| text[at + 1..].trim_start_matches(|c: char| c.is_ascii_digit()).starts_with(':');
+        let Some(at) = text.rfind(['+', '-']).filter(is_offset) else {
             return Some((text, (!self.is_local).then_some(0)));
         };
         let sign = if text[at..].starts_with('-') { -1 } else { 1 };
@@ -120,7 +121,7 @@ fn parse_date(text: &str) -> Option<i64> {
 /// Parses `HH:MM[:SS[.mmm]]` into milliseconds after midnight.
 fn parse_time_of_day(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    if !fraction.bytes().all(|digit| digit.is_ascii_digit()) {
+    if !whole.split(':').chain([fraction]).all(|part| part.bytes().all(|digit| digit.is_ascii_digit())) {
         return None;
     }
     let ms: u16 = format!("{fraction:0<3}")[..3].parse().ok()?;
@@ -151,6 +152,8 @@ mod tests {
             ("2026-02-28T23:59:59.123456Z", "2026-02-28T23:59:59.123Z"),
             ("2026-03-01T01:00:00+02:00", "2026-02-28T23:00:00Z"),
             ("2026-03-01 01:00 -05:30", "2026-03-01T06:30:00Z"),
+            ("2026-02-28 +02:00", "2026-02-27T22:00:00Z"),
+            ("2026-02-28-02:00", "2026-02-28T02:00:00Z"),
             ("-15m", "2026-03-01T11:45:00Z"),
             ("1000", "1970-01-01T00:00:01Z"),
         ] {

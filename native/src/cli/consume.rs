@@ -64,7 +64,7 @@ pub(super) struct ConsumeArgs {
     /// UTC, unless it ends in `local` or +02:00), or @ and Unix milliseconds
     #[arg(long, default_value = "earliest", value_parser = offset, allow_hyphen_values = true)]
     from: OffsetReset,
-    /// Stop before the first record at or after this time, which is written as for --from
+    /// Stop before the first record at or after this time, or else at the present end. It is written as for --from
     #[arg(long, value_name = "TIME", value_parser = time, allow_hyphen_values = true)]
     #[arg(conflicts_with_all = ["group", "until_offsets"])]
     until: Option<i64>,

@@ -89,7 +89,7 @@ enum Input {
 enum Property {
     Partition,
     Timestamp,
-    /// "key" and "value", where "key_hex" and "value_hex" are present
+    /// The text of a key, value or header that also has hexadecimal digits
     Text,
 }
 

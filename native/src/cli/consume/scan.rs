@@ -105,7 +105,7 @@ fn offsets_at(cluster: &mut Connections, args: &ConsumeArgs, time: i64) -> Outco
 }
 
 fn with_latest_keys(cluster: &mut Connections, query: Query) -> Outcome<Query> {
-    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} keys read").expect("a fixed template");
+    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} records indexed").expect("a fixed template");
     let bar = ProgressBar::new(0).with_style(style);
     let query = only_latest(cluster, query, &mut |read, left| {
         bar.set_length(read + left);

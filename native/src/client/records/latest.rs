@@ -27,6 +27,8 @@ pub(crate) struct Latest {
     /// The position up to which the keys have been read.
     end: Cursor,
     scanned: u64,
+    /// Whether the keys have been read up to the last stable offsets of some moment.
+    pub(crate) is_complete: bool,
     /// The number of offsets beyond the last stable ones, which may hold later records.
     pub(crate) held_back: u64,
 }
@@ -72,6 +74,7 @@ impl Latest {
         }
         self.end = scan.later().0;
         self.held_back = scan.held_back();
+        self.is_complete = scan.remaining() == 0;
         self.scanned += scan.scanned();
         Ok(Some((self.scanned, scan.remaining())).filter(|(_, remaining)| *remaining > 0))
     }

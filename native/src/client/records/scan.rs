@@ -382,7 +382,7 @@ fn open_lanes(cluster: &mut Connections, query: &Query, limit: u64) -> Outcome<(
             Start::Time(_) | Start::End => end,
             Start::Cursor(cursor) => find(cursor, partition),
         };
-        let held_back = (wanted_end - from.max(end)).max(0) as u64;
+        let held_back = wanted_end.saturating_sub(from.max(end)).max(0) as u64;
         let from = from.clamp(start, end);
         let range = from..query.until.as_ref().map_or(end, |cursor| find(cursor, partition).clamp(from, end));
         lanes.push(Lane {

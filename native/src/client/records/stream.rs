@@ -51,17 +51,17 @@ pub(crate) fn stream(
     }
 }
 
-/// Reads all keys, and returns `query` for only the last record of each. `goes_on` gets the numbers of offsets that have
+/// Reads all keys, and returns `query` for only the last record of each. `on_progress` gets the numbers of offsets that have
 /// been read and that are left, and the result is `None` if it cancels.
 pub(crate) fn only_latest(
     cluster: &mut Connections,
     query: Query,
-    goes_on: &mut dyn FnMut(u64, u64) -> bool,
+    on_progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Outcome<Option<Query>> {
     let mut latest = Latest::default();
     // On a busy topic, each step finds new records, but catches up with them.
     while let Some((read, left)) = latest.extend(cluster, &query, PATIENCE, Instant::now() + 5 * TICK)? {
-        if !goes_on(read, left) {
+        if !on_progress(read, left) {
             return Ok(None);
         }
     }

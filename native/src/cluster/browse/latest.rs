@@ -35,9 +35,13 @@ impl Indexes {
 
 /// Reads further keys until the time `until`. Returns the query of the latest records, or else the numbers of offsets
 /// that have been read and that are left.
+///
+/// A call that `continues` a list keeps a complete index as it is. A newer record would hide its key's older one from
+/// the pages that are yet to come, although it is not on them itself.
 pub(super) fn narrow(
     session: &mut Session,
     query: Query,
+    continues: bool,
     patience: Duration,
     until: Instant,
 ) -> Outcome<Result<Query, (u64, u64)>> {
@@ -47,7 +51,10 @@ pub(super) fn narrow(
     // A call takes the index out while it reads, so that it does not hold the lock.
     let kept = lock(indexes).extract_if(.., |kept| kept.scope == scope).next();
     let mut latest = kept.map(|kept| kept.latest).unwrap_or_default();
-    let progress = Arc::make_mut(&mut latest).extend(&mut session.cluster, &query, patience, until)?;
+    let progress = match continues && latest.is_complete {
+        true => None,
+        false => Arc::make_mut(&mut latest).extend(&mut session.cluster, &query, patience, until)?,
+    };
     let mut indexes = lock(indexes);
     indexes.insert(0, Kept { scope, used_at: Instant::now(), latest: latest.clone() });
     indexes.truncate(MAX_INDEXES);

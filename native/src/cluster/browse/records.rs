@@ -36,7 +36,8 @@ pub(super) fn routes(routes: Routes) -> Routes {
 pub(super) fn read(session: &mut Session, request: ReadRecords) -> Outcome<Page> {
     let query = Query::new(&request.topic, request.partition, &request.seek, &request.filter)?;
     if request.latest_per_key {
-        return match latest::narrow(session, query, PATIENCE, Instant::now() + 2 * SLICE)? {
+        let continues = matches!(request.seek, Seek::Before(_) | Seek::After(_));
+        return match latest::narrow(session, query, continues, PATIENCE, Instant::now() + 2 * SLICE)? {
             Ok(query) => read_page(session, &request, &query),
             Err(progress) => Ok(Page { indexing: Some(progress), ..Page::default() }),
         };

@@ -23,7 +23,7 @@ use crate::{
 /// The time after which a preview's call returns what it has found.
 const SLICE: Duration = Duration::from_millis(300);
 const MAX_RUNNING: usize = 4;
-/// The number of runs beyond which those that have finished are evicted.
+/// The number of runs beyond which the oldest that has ended is evicted.
 const MAX_KEPT: usize = 100;
 
 #[derive(Default)]
@@ -80,7 +80,9 @@ impl Jobs {
         let target = session.browser.target()?;
         let connection = session.connection();
         if self.latest.len() >= MAX_KEPT {
-            self.latest.retain(|_, job| lock(&job.run).state != RunState::Finished);
+            let ended = self.latest.iter().filter(|(_, job)| !job.is_running());
+            let oldest = ended.min_by_key(|(_, job)| lock(&job.run).id).map(|(topic, _)| topic.clone());
+            self.latest.remove(&oldest.unwrap_or_default());
         }
         self.last_id += 1;
         let run = Run { id: self.last_id, state: RunState::Running, ..run };

@@ -81,6 +81,7 @@ fn the_page_filters_and_commands_take_the_same_formats() {
     for (script, words) in [
         (format!("{export} | sed s/25264643/7/ | {produce}"), "pass --key-format"),
         (format!(r#"echo '{{"value":"edited","value_hex":"ff"}}' | {produce}"#), "--ignore text"),
+        (format!(r#"echo '{{"value":"","headers":[["h","edited","ff"]]}}' | {produce}"#), "--ignore text"),
         (format!("kafka-lab produce {topic} --value 1.5 --value-format int --bootstrap $B"), "whole number"),
         (format!("kafka-lab consume {topic} --exit --value-format order.proto --bootstrap $B"), "--value-message"),
         (format!("kafka-lab consume {topic} --exit --value-format registry --bootstrap $B"), "needs a Schema Registry"),
@@ -129,8 +130,10 @@ fn the_latest_record_of_each_key_is_found_before_the_filter_applies() {
     assert!(texts(&read_all(&browser, latest(Seek::Newest, "")).0).iter().rev().eq(&expected));
     assert_eq!(texts(&read_all(&browser, latest(Seek::Oldest, "value < 203")).0), ["k1=201", "k2=202"]);
 
-    // The server's index follows the topic.
+    // Further pages belong to the list as it was, and a new list has the new record.
+    let newest = browser.call(&latest(Seek::Newest, ""));
     fill(&browser, &topic, [json!({ "partition": 0, "key": "k2", "value": "900" })]);
+    assert!(texts(&read_all(&browser, latest(Seek::Before(newest.earlier), "")).0).contains(&"k2=202".into()));
     assert_eq!(texts(&read_all(&browser, latest(Seek::Oldest, "value < 203")).0), ["k1=201"]);
     let export = Export {
         topic: topic.clone(),

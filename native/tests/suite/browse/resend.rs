@@ -163,7 +163,8 @@ fn a_failed_or_interrupted_run_says_what_was_sent_and_continues_with_exactly_the
     let [dead, open, closed, from, to] =
         ["dead", "open", "closed", "from", "to"].map(|name| browser.create(name, 1, &[]));
     fill(&browser, &dead, (0..1300).map(|n| letter(if n == 600 { &closed } else { &open }, 0, "k", &n.to_string())));
-    cluster.control(&["fault", "add", "--api", "Produce", "--topic", &closed, "--error", "INVALID_RECORD"]);
+    let fault = |options: &[&str]| cluster.control(&[&["fault", "add", "--api", "Produce"], options].concat());
+    fault(&["--client-id", "kafka-lab-page", "--topic", &closed, "--error", "INVALID_RECORD"]);
     let run = send(&browser, &Resend { topic: dead.clone(), ..Resend::default() });
     assert!(matches!(&run.state, RunState::Failed(why) if why.contains("INVALID_RECORD")), "{run:?}");
     assert_eq!((run.sent.records(), run.unconfirmed), (contents(&browser, &open).len() as u64, 0));
@@ -179,7 +180,7 @@ fn a_failed_or_interrupted_run_says_what_was_sent_and_continues_with_exactly_the
     assert_eq!(contents(&browser, &closed).len(), 1);
 
     browser.shell(&format!("seq 20000 | kafka-lab produce {from} --bootstrap $B"));
-    cluster.control(&["fault", "add", "--api", "Produce", "--delay", "300"]);
+    fault(&["--delay", "300"]);
     let mut command = lab::lab(&["resend", &from, "--to", &to, "--bootstrap", &browser.bootstrap]);
     let mut child = command.stdout(std::process::Stdio::piped()).stderr(std::process::Stdio::piped()).spawn().unwrap();
     topics::until(&browser, &to, |it| it.summary.records > Some(0));

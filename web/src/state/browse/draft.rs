@@ -121,7 +121,9 @@ impl Draft {
     /// Returns a copy of `record` for `topic`, or the reason why the page does not have all of it. The record was read
     /// in these `formats`.
     pub(crate) fn of(record: &Record, topic: &Topic, formats: &Formats) -> Result<Self, String> {
-        let is_cut = |content: &Option<Content>| content.as_ref().is_some_and(|it| it.is_truncated);
+        let is_cut = |content: &Option<Content>| {
+            content.as_ref().is_some_and(|it| it.is_truncated || it.size > MAX_EDITED_BYTES)
+        };
         let limit = size(MAX_EDITED_BYTES as i64);
         let excess = match () {
             () if is_cut(&record.key) => Some(format!("its key has more than {limit}")),

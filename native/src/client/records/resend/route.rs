@@ -22,8 +22,9 @@ use crate::{
     },
 };
 
-/// The most destination topics of one run. Headers come from any producer, and each new name costs a request.
-const MAX_TOPICS: usize = 100;
+/// The most names that are looked up without being a destination. Headers come from any producer, and each new name
+/// costs a request.
+const MAX_UNUSABLE_TOPICS: usize = 100;
 /// `DefaultRecordBatch.RECORD_BATCH_OVERHEAD`
 const BATCH_HEADER_BYTES: usize = 61;
 
@@ -157,8 +158,8 @@ impl<'a> Router<'a> {
         if let Some(known) = self.topics.get(name) {
             return Ok(known.clone());
         }
-        if self.topics.len() >= MAX_TOPICS {
-            return Ok(Err(format!("the records name more than {MAX_TOPICS} topics")));
+        if self.topics.values().filter(|known| known.is_err()).count() >= MAX_UNUSABLE_TOPICS {
+            return Ok(Err(format!("the records name more than {MAX_UNUSABLE_TOPICS} topics that cannot be used")));
         }
         let destination = match offsets::topic(&mut self.cluster, name) {
             Ok(topic) if offsets::is_internal(&topic) => Err(format!("{name} is an internal topic")),

@@ -22,10 +22,11 @@ use crate::{
 const WINDOW: (usize, usize, Duration) = (500, 4 << 20, Duration::from_millis(200));
 const DELIVERY_TIMEOUT_MS: u64 = 15_000;
 
-/// Sends the rest of `run`, and returns its result. `goes_on` gets the progress before each window, and may stop it.
-pub(crate) fn send(target: &Target, mut run: Run, decoder: &Decoder, goes_on: &mut dyn FnMut(&Run) -> bool) -> Run {
+/// Sends the rest of `run`, and returns its result. `on_progress` is called before each window, and stops the run
+/// by returning `false`.
+pub(crate) fn send(target: &Target, mut run: Run, decoder: &Decoder, on_progress: &mut dyn FnMut(&Run) -> bool) -> Run {
     let Some(request) = &run.rest.clone() else { return run };
-    run.state = match block_on(send_windows(target, request, decoder, &mut run, goes_on)) {
+    run.state = match block_on(send_windows(target, request, decoder, &mut run, on_progress)) {
         Ok(state) => state,
         Err(failure) => RunState::Failed(failure.one_line()),
     };
@@ -38,7 +39,7 @@ async fn send_windows(
     request: &Resend,
     decoder: &Decoder,
     run: &mut Run,
-    goes_on: &mut dyn FnMut(&Run) -> bool,
+    on_progress: &mut dyn FnMut(&Run) -> bool,
 ) -> Outcome<RunState> {
     let mut cluster = Connections::new(target);
     let query = query(&mut cluster, request)?;
@@ -46,7 +47,7 @@ async fn send_windows(
     let mut scan = Scan::start(&mut cluster, &query, decoder, u64::MAX, PATIENCE)?;
     let mut sender = Sender::start(target)?;
     let (max_records, max_bytes, max_time) = WINDOW;
-    while goes_on(run) {
+    while on_progress(run) {
         let mut window = Vec::new();
         let mut bytes = 0;
         let until = Instant::now() + max_time;
