@@ -89,7 +89,7 @@ enum Input {
 enum Property {
     Partition,
     Timestamp,
-    /// The text of a key, value or header that also has hexadecimal digits
+    /// The text of a key or value that also has hexadecimal digits
     Text,
 }
 

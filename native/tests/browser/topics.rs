@@ -90,6 +90,8 @@ async fn records_are_found_read_and_produced_again() {
     until_shown(&page, "section[aria-label=Produce]", "Produced to orders-0 at offset 63").await;
     let copy = run(&server, &["consume", "orders", "--from", "63", "--count", "1", "--json"], "");
     assert!(["binary", "fffe00", "source", "web"].iter().all(|part| copy.contains(part)), "{copy}");
+    page.press_button("Show").await;
+    page.until("the copy in the address", "location.hash", |it| it.to_string().contains("record=0:63")).await;
     page.emulate_display(390, 844, &[]).await;
     page.until("no sideways scrolling", "document.documentElement.scrollWidth", |width| width == 390).await;
     page.prefer("dark").await;

@@ -150,7 +150,7 @@ pub(crate) fn parse(
                 record.partition = field::<Option<u32>>(&name, value)?.map(|it| it.min(i32::MAX as u32) as i32)
             }
             "timestamp" => record.timestamp = field::<Option<i64>>(&name, value)?.filter(|time| *time >= 0),
-            "headers" => record.headers = parse_headers(value, prefers_hex)?,
+            "headers" => record.headers = parse_headers(value, notes)?,
             "state" => is_data = matches!(field(&name, value)?, State::Plain | State::Committed),
             name if UNUSED.contains(&name) => {}
             name => return Err(format!("unknown field {name:?}: a record's content goes in \"key\" and \"value\"")),
@@ -245,17 +245,14 @@ fn hex(name: &str, text: &str) -> Result<Bytes, String> {
     bytes_of_hex(text).map_err(|why| format!("{name:?} {why}"))
 }
 
-fn parse_headers(json: &[u8], prefers_hex: bool) -> Result<Vec<(String, Option<Bytes>)>, String> {
+fn parse_headers(json: &[u8], notes: &mut Vec<String>) -> Result<Vec<(String, Option<Bytes>)>, String> {
     let expected = || "invalid \"headers\": expected a list such as [[\"source\", \"web\"]]".to_owned();
     let header = |parts: Vec<Option<String>>| match &parts[..] {
         [Some(name), text] => Ok((name.clone(), text.clone().map(Bytes::from))),
         [Some(name), text, Some(digits)] => {
             let bytes = hex(name, digits)?;
-            if !prefers_hex && text.as_ref().is_some_and(|text| *text != String::from_utf8_lossy(&bytes)) {
-                return Err(format!(
-                    "the text and the digits of the header {name:?} differ; delete the digits to send the text, or pass \
-                     --ignore text to send the bytes"
-                ));
+            if text.as_ref().is_some_and(|text| *text != String::from_utf8_lossy(&bytes)) {
+                notes.push("a header's text differs from its hexadecimal digits, which are sent instead".into());
             }
             Ok((name.clone(), Some(bytes)))
         }

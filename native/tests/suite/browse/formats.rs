@@ -78,10 +78,11 @@ fn the_page_filters_and_commands_take_the_same_formats() {
     );
     let stale = format!(r#"echo '{{"value":"stale","value_hex":"6869"}}' | {produce} --ignore text"#);
     assert_eq!(browser.shell(&format!("{stale}; kafka-lab consume {topic} --from 5 --exit --bootstrap $B")), "hi\n");
+    let header = browser.try_shell(&format!(r#"echo '{{"value":"","headers":[["h","edited","ff"]]}}' | {produce}"#));
+    assert!(header.status.success() && lab::stderr(&header).contains("differs"), "{header:?}");
     for (script, words) in [
         (format!("{export} | sed s/25264643/7/ | {produce}"), "pass --key-format"),
         (format!(r#"echo '{{"value":"edited","value_hex":"ff"}}' | {produce}"#), "--ignore text"),
-        (format!(r#"echo '{{"value":"","headers":[["h","edited","ff"]]}}' | {produce}"#), "--ignore text"),
         (format!("kafka-lab produce {topic} --value 1.5 --value-format int --bootstrap $B"), "whole number"),
         (format!("kafka-lab consume {topic} --exit --value-format order.proto --bootstrap $B"), "--value-message"),
         (format!("kafka-lab consume {topic} --exit --value-format registry --bootstrap $B"), "needs a Schema Registry"),

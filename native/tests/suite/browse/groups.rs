@@ -369,7 +369,8 @@ fn a_marker_is_not_lag_and_an_open_transaction_is_named() {
         reset(&browser, &group, &topic, Target::Offset(1));
         assert_eq!(targets(&browser.call(&request(&group, &topic, Some(0), Target::Skip(None)))), [3]);
         reset(&browser, &group, &topic, Target::Offset(3));
-        until(&browser, &group, |group| (group.summary.lag, group.summary.status) == (Some(1), Some(Status::Ok)));
+        let found = until(&browser, &group, |it| (it.summary.lag, it.summary.status) == (Some(1), Some(Status::Ok)));
+        assert!(found.findings[0].advice.starts_with("This lag consists only of transaction markers"), "{found:?}");
         send().await;
         Ok(())
     })
