@@ -178,7 +178,7 @@ impl RegisterSchema {
     }
 }
 
-/// Asks the registry what registering a schema would do. Fails with the reason if the schema is not valid.
+/// Returns the registry's verdict on a schema without registering it. Fails with the reason if the schema is not valid.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckSchema(pub RegisterSchema);
 call!(CheckSchema, "schemas/check", reads, SchemaCheck);

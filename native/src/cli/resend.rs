@@ -103,6 +103,9 @@ fn places(text: &str) -> Result<Places, String> {
 }
 
 pub(super) fn run(args: &ResendArgs) -> Outcome {
+    if args.formats.is_given() && args.filter.is_none() {
+        return Err(Failure::usage("a format applies only to --filter, because the records keep their bytes"));
+    }
     let target = args.bootstrap.target_as(lab_client::tool::ClientRole::Producer)?;
     let codecs = args.formats.codecs()?;
     let registry = if args.filter.is_some() { args.registry.client(&args.bootstrap)? } else { None };

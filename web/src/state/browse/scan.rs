@@ -39,7 +39,7 @@ pub(crate) struct Reading {
     pub filter: String,
     pub formats: Formats,
     pub latest_per_key: bool,
-    /// The number of times that the user has asked to read the same records again.
+    /// A counter whose change reads the same records again.
     pub refreshes: u32,
     /// The page that Earlier or Later has led to.
     pub page: Option<Seek>,

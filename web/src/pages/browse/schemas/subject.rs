@@ -36,7 +36,7 @@ pub(super) struct SubjectProps {
 }
 
 #[derive(Clone)]
-enum Asking {
+enum Modal {
     Register(RegisterSchema),
     Delete,
 }
@@ -45,18 +45,18 @@ enum Asking {
 pub(super) fn SubjectView(props: &SubjectProps) -> Html {
     let polled = use_poll(Some(DescribeSubject { subject: props.subject.clone() }), POLL_MS);
     let action = use_action();
-    let asking = use_state(|| None);
+    let modal = use_state(|| None);
     let versions = polled.data.as_ref().map(|subject| subject.versions.clone());
     let version =
         props.version.filter(|it| *it > 0).or(versions.as_ref().and_then(|it| it.last().copied())).unwrap_or(1);
     let copy = CopyVersion { subject: props.subject.clone(), version };
-    let on_new = write(&action, Some(copy), edit(&asking, |asking, base| *asking = Some(Asking::Register(base))));
-    let on_close = edit(&asking, |asking, ()| *asking = None);
+    let on_new = write(&action, Some(copy), edit(&modal, |modal, base| *modal = Some(Modal::Register(base))));
+    let on_close = edit(&modal, |modal, ()| *modal = None);
     let refresh = polled.refresh.clone();
     let on_done = on_close.reform(move |()| refresh.emit(()));
-    let dialog = (*asking).clone().map(|asking| match asking {
-        Asking::Register(base) => html! { <RegisterDialog base={Some(base)} {on_done} {on_close} /> },
-        Asking::Delete => html! {
+    let dialog = (*modal).clone().map(|modal| match modal {
+        Modal::Register(base) => html! { <RegisterDialog base={Some(base)} {on_done} {on_close} /> },
+        Modal::Delete => html! {
             <DeleteDialog subject={props.subject.clone()} {version} versions={versions.as_ref().map_or(0, Vec::len)} {on_done} {on_close} />
         },
     });
@@ -64,7 +64,7 @@ pub(super) fn SubjectView(props: &SubjectProps) -> Html {
         <>
             <Heading icon="schema" title={props.subject.clone()} summary={polled.data.as_deref().map(summary).unwrap_or_default()}>
                 if versions.is_some() {
-                    <button class="ui-button" onclick={edit(&asking, |it, _| *it = Some(Asking::Delete))}><Glyph name="trash" />{ "Delete" }</button>
+                    <button class="ui-button" onclick={edit(&modal, |it, _| *it = Some(Modal::Delete))}><Glyph name="trash" />{ "Delete" }</button>
                     <button class="ui-button is-primary" onclick={on_new.reform(drop)}><Glyph name="plus" />{ "New version" }</button>
                 }
             </Heading>

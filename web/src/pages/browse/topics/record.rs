@@ -22,7 +22,7 @@ use super::{
     partitions::positions_in,
     resend::Selection,
     table::{key, kind, lacks_copy},
-    topic::Asking,
+    topic::Modal,
 };
 use crate::{
     base::route::{group_address, record_address},
@@ -51,7 +51,7 @@ pub(super) struct RecordProps {
     pub partition: i32,
     pub offset: i64,
     pub formats: Formats,
-    pub on_ask: Callback<Asking>,
+    pub on_modal: Callback<Modal>,
     /// Receives the filter that selects the record's key.
     pub on_follow: Callback<String>,
     pub on_edit: Callback<Draft>,
@@ -84,7 +84,7 @@ pub(super) fn RecordPanel(props: &RecordProps) -> Html {
     let footer = record.filter(|it| !it.state.is_marker() && it.state != State::Corrupt).map(|record| {
         let has_dead_letters = record.dead_letter.is_some();
         let selection = Rc::new(Selection { request: Resend::record(name, partition, offset), here: None, has_dead_letters });
-        let on_resend = props.on_ask.reform(move |_| Asking::Resend(selection.clone()));
+        let on_resend = props.on_modal.reform(move |_| Modal::Resend(selection.clone()));
         let [resend, edit] = if has_dead_letters { ["Send back", "Edit and send back"] } else { ["Resend to a topic", "Edit and produce"] };
         html! {
             <>
@@ -104,7 +104,7 @@ pub(super) fn RecordPanel(props: &RecordProps) -> Html {
             if let Some(found) = &found.data {
                 { found.record.dead_letter.as_ref().map(dead_letter::summary) }
                 { facts(&found.record, props, &clock) }
-                { contents(&found.record, on_more, on_save, &props.on_ask.reform(|_| Asking::Formats)) }
+                { contents(&found.record, on_more, on_save, &props.on_modal.reform(|_| Modal::Formats)) }
                 <Equivalent commands={vec![found.command.clone()]} />
             } else if found.problem.is_none() {
                 { loading("the record") }

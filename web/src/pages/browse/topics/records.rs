@@ -12,7 +12,7 @@ use lab_browse::{
 };
 use yew::prelude::*;
 
-use super::{export::ExportButton, resend::Selection, table::Table, topic::Asking};
+use super::{export::ExportButton, resend::Selection, table::Table, topic::Modal};
 use crate::{
     base::icon::Glyph,
     pages::browse::widgets::{
@@ -42,7 +42,7 @@ pub(super) struct RecordsProps {
     pub open: Option<(i32, i64)>,
     pub on_open: Callback<(i32, i64)>,
     pub on_close: Callback<()>,
-    pub on_ask: Callback<Asking>,
+    pub on_modal: Callback<Modal>,
 }
 
 #[component]
@@ -76,7 +76,7 @@ pub(super) fn Records(props: &RecordsProps) -> Html {
                 <FilterField reading={reading.clone()} />
                 if latest.is_live() { { icon_button(glyph, label, edit(&is_paused, |it, _| *it = !*it)) } }
                 <div class="br-options">
-                    { formats_button(&reading.formats, &props.on_ask) }
+                    { formats_button(&reading.formats, &props.on_modal) }
                     <label>
                         <input type="checkbox" checked={reading.latest_per_key} onchange={restart(reading, false, |it, _: Event| it.latest_per_key ^= true)} />
                         { "Latest per key" }
@@ -138,15 +138,15 @@ fn controls(reading: &UseStateHandle<Reading>, topic: &str, partitions: usize, c
 }
 
 /// Renders the button that opens the choice of formats, and names those that are chosen.
-fn formats_button(formats: &Formats, on_ask: &Callback<Asking>) -> Html {
+fn formats_button(formats: &Formats, on_modal: &Callback<Modal>) -> Html {
     let parts =
         [("key", &formats.key), ("value", &formats.value)].into_iter().filter(|(_, it)| **it != DataFormat::Auto);
     let chosen = Vec::from_iter(parts.map(|(part, format)| format!("{part} {}", excerpt(format.label(), 20))));
     let label = if chosen.is_empty() { "Formats".into() } else { format!("Formats: {}", chosen.join(", ")) };
-    quiet_button("schema", &label, on_ask.reform(|_| Asking::Formats))
+    quiet_button("schema", &label, on_modal.reform(|_| Modal::Formats))
 }
 
-fn resend_button(listing: &Listing, RecordsProps { reading, scan, on_ask, .. }: &RecordsProps) -> Html {
+fn resend_button(listing: &Listing, RecordsProps { reading, scan, on_modal, .. }: &RecordsProps) -> Html {
     let read = &listing.request;
     let starts_here = matches!(reading.mode, Mode::Offset | Mode::Time);
     let request = Resend {
@@ -161,7 +161,7 @@ fn resend_button(listing: &Listing, RecordsProps { reading, scan, on_ask, .. }: 
     let selection = Rc::new(Selection { request, here: Some(listing.earlier.clone()), has_dead_letters });
     // While a field has a mistake, the list is still that of an earlier filter.
     let onclick = (!listing.rows.is_empty() && scan.mistake.is_none())
-        .then(|| on_ask.reform(move |_| Asking::Resend(selection.clone())));
+        .then(|| on_modal.reform(move |_| Modal::Resend(selection.clone())));
     step_button("producer", "Resend", onclick)
 }
 

@@ -52,7 +52,7 @@ enum Side {
 
 /// The dialog above the page.
 #[derive(Clone, PartialEq)]
-pub(super) enum Asking {
+pub(super) enum Modal {
     Formats,
     Resend(Rc<Selection>),
 }
@@ -109,12 +109,12 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
     let open = if let Side::Record(partition, offset) = *side { Some((partition, offset)) } else { None };
     let scan = use_scan(name, &reading, cluster.clock());
     let kept = use_mut_ref(|| None::<Draft>);
-    let asking = use_state(|| None);
+    let modal = use_state(|| None);
     let started = use_state(|| (0, None));
     use_address(place::address(name, &reading, open, &cluster.clock()));
     let listed = ReadRecords { topic: name.clone(), ..(*scan.listing.request).clone() };
-    let on_ask = edit(&asking, |asking, question| *asking = Some(question));
-    let dialog = asking.as_ref().map(|question| dialog(question, &asking, &reading, &listed, &started));
+    let on_modal = edit(&modal, |modal, open_modal| *modal = Some(open_modal));
+    let dialog = modal.as_ref().map(|open_modal| dialog(open_modal, &modal, &reading, &listed, &started));
     let on_close = edit(&side, |side, ()| *side = Side::Closed);
     let on_open = edit(&side, |side, (partition, offset)| *side = Side::Record(partition, offset));
     let (topic, groups, on_change) = (topic.clone(), groups.clone(), on_change.clone());
@@ -129,7 +129,7 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
             });
             let (key, on_close) = (format!("{partition}@{offset}"), on_close.clone());
             html! { <RecordPanel {key} topic={topic.clone()} groups={groups.clone()} {partition} {offset} formats={reading.formats.clone()}
-            on_ask={on_ask.clone()} {on_follow} {on_edit} {on_close} /> }
+            on_modal={on_modal.clone()} {on_follow} {on_edit} {on_close} /> }
         }
         Side::Produce(draft) => html! {
             <ProducePanel topic={topic.clone()} formats={reading.formats.clone()} {draft} kept={kept.clone()} {on_change}
@@ -151,7 +151,7 @@ fn Described(DescribedProps { topic, groups, place, failure, on_change }: &Descr
             <><RunNotice key={started.0} topic={name.clone()} started={started.1.clone()} /></>
             <Partitions topic={topic.clone()} {groups} listing={scan.listing.clone()} />
             <div class="br-split">
-                <Records {reading} {scan} {topic} {open} {on_open} {on_close} {on_ask} />
+                <Records {reading} {scan} {topic} {open} {on_open} {on_close} {on_modal} />
                 <>{ panel }</>
             </div>
             <>{ dialog }</>
@@ -175,21 +175,21 @@ fn use_address(address: String) {
     });
 }
 
-/// Renders the dialog of `question`. `started` counts the runs that it has started, and has the last one.
+/// Renders the dialog of `open_modal`. `started` counts the runs that it has started, and has the last one.
 fn dialog(
-    question: &Asking,
-    asking: &UseStateHandle<Option<Asking>>,
+    open_modal: &Modal,
+    modal: &UseStateHandle<Option<Modal>>,
     reading: &UseStateHandle<Reading>,
     listed: &ReadRecords,
     started: &UseStateHandle<(u32, Option<Rc<Run>>)>,
 ) -> Html {
-    let on_close = edit(asking, |asking, ()| *asking = None);
-    match question {
-        Asking::Formats => {
+    let on_close = edit(modal, |modal, ()| *modal = None);
+    match open_modal {
+        Modal::Formats => {
             let request = ReadRecords { formats: reading.formats.clone(), ..listed.clone() };
             html! { <FormatsDialog {request} on_apply={edit(reading, |it, formats| it.formats = formats)} {on_close} /> }
         }
-        Asking::Resend(selection) => {
+        Modal::Resend(selection) => {
             let close = on_close.clone();
             let on_start = edit(started, move |started, run| {
                 *started = (started.0 + 1, Some(Rc::new(run)));
