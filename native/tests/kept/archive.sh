@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes VERSION.tar.gz into the current directory with a release's binary: archive.sh BINARY VERSION
-# It needs kcat and curl, and the ports 34092, 34099 and 34192.
+# It needs kcat and curl, and the ports 34092 to 34094, 34099 and 34192 to 34194.
 set -euo pipefail
 LAB=$(realpath "$1")
 export LAB
@@ -11,20 +11,30 @@ mkdir "$kept"
 cd "$kept"
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$kept" "$kept.log"' EXIT
 
-# Starts a cluster of one node in the directory $1, and selects it for the commands that follow.
-up() {
+# Starts a cluster in the directory $1, and selects it for the commands that follow.
+start() {
   export KAFKA_LAB_DIR=$kept/$1
   : >"$kept.log"
-  "$LAB" up --brokers 1 --combined --port 34092 --http 127.0.0.1:0 "${@:2}" >"$kept.log" 2>&1 &
+  "$LAB" up --port 34092 --http 127.0.0.1:0 "${@:2}" >"$kept.log" 2>&1 &
   until grep -q ^ready "$kept.log"; do sleep 1; done
 }
 
-# Ends the selected cluster without a clean shutdown.
-crash() {
-  "$LAB" kill 1
+# Likewise, with one node.
+up() {
+  start "$@" --brokers 1 --combined
+}
+
+# Shuts the selected cluster down.
+stop() {
   kill $!
   wait
-  rm "$KAFKA_LAB_DIR/node-1/node.log"
+  rm "$KAFKA_LAB_DIR"/node-*/node.log
+}
+
+# Ends the selected cluster of one node without a clean shutdown.
+crash() {
+  "$LAB" kill 1
+  stop
 }
 
 post() {
@@ -88,6 +98,22 @@ post subjects/retired-value/versions '{"schema": "\"string\""}'
 curl --silent --show-error --fail --request DELETE "$registry/subjects/retired-value"
 curl --silent --show-error --fail "$registry/schemas?deleted=true" >schemas.json
 crash
+
+# Three brokers and three controllers. Their second run is recorded, so its replay begins by opening existing logs.
+start replicated --config offsets.topic.num.partitions=1 --config group.initial.rebalance.delay.ms=0
+"$LAB" topics create orders --partitions 3 --replication-factor 3 --config retention.ms=-1 --config min.insync.replicas=2
+"$LAB" topics create gone --replication-factor 3
+seq 1 10 | sed 's/.*/&=order &/' | "$LAB" produce orders --key-separator =
+stop
+start replicated --record
+"$LAB" topics delete gone
+seq -f 'order %g' 11 20 | "$LAB" produce orders
+"$LAB" consume orders --group billing --exit
+stop
+for node in 1 101; do
+  mv replicated/node-$node/recording recordings/restarted-$node.recording
+done
+rm replicated/node-*/recording
 unset KAFKA_LAB_DIR
 
 "$LAB" sim --scenario groups --seed 7 --for 6s --record simulated

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::lab::{Cluster, run, stderr, until};
 
-/// The broker's port in the test clusters saved by earlier releases. The controller's port is 100 higher.
+/// The first broker's port in the test clusters saved by earlier releases. The first controller's is 100 higher.
 const PORT: u16 = 34092;
 
 /// Returns the releases that have an archive. `cargo xtask compat` fails if a release has none.
@@ -22,7 +22,7 @@ fn releases() -> Vec<String> {
     let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept")).unwrap();
     let names = files.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
-    assert!(releases.len() >= 4, "{releases:?}");
+    assert!(releases.len() >= 5, "{releases:?}");
     releases
 }
 
@@ -44,11 +44,18 @@ fn start(release: &str, entry: &str) -> Cluster {
 
 /// Like [`start`], with further options of `up`.
 fn start_with(release: &str, entry: &str, options: &[&str]) -> Cluster {
-    Cluster::prepared(&[&["--brokers", "1", "--combined"], options].concat(), |directory, port| {
+    start_nodes(release, entry, &[1], &[&["--brokers", "1", "--combined"], options].concat())
+}
+
+/// Like [`start`], for a cluster of these `nodes` and with only these options of `up`.
+fn start_nodes(release: &str, entry: &str, nodes: &[u32], options: &[&str]) -> Cluster {
+    Cluster::prepared(options, |directory, port| {
         extract(release, entry, directory);
-        for file in ["cluster.json", "node-1/server.properties"].map(|file| directory.join(file)) {
+
+        let properties = nodes.iter().map(|node| directory.join(format!("node-{node}/server.properties")));
+        for file in properties.chain([directory.join("cluster.json")]) {
             let mut text = fs::read_to_string(&file).unwrap();
-            for offset in [0, 100] {
+            for offset in [0, 1, 2, 100, 101, 102] {
                 text = text.replace(&(PORT + offset).to_string(), &(port + offset).to_string());
             }
             fs::write(file, text).unwrap();
@@ -117,6 +124,23 @@ fn directories_since_0_4_0_keep_their_disks_remote_segments_and_schemas() {
         assert!(cluster.dir.path().join("node-1/data-2/moved-0").is_dir(), "{release}: the replica left its disk");
         assert_tiering_resumes(&cluster);
         assert_schemas_unchanged(release, &cluster);
+    }
+}
+
+#[test]
+fn directories_since_0_5_0_resume_replication_after_a_clean_shutdown() {
+    let earlier = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
+    for release in releases().iter().filter(|release| !earlier.contains(&release.as_str())) {
+        let cluster = start_nodes(release, "replicated", &[1, 2, 3, 101, 102, 103], &[]);
+        assert_data_intact(&cluster);
+
+        for partition in 0..3 {
+            let segment = |broker: u32| {
+                let path = format!("node-{broker}/data/orders-{partition}/00000000000000000000.log");
+                fs::read(cluster.dir.path().join(&path)).expect(&path)
+            };
+            until("the replicas to agree", || (segment(1) == segment(2) && segment(1) == segment(3)).then_some(()));
+        }
     }
 }
 
