@@ -6,6 +6,7 @@ pub mod driver;
 pub mod failure;
 pub(crate) mod http;
 pub(crate) mod java_options;
+pub(crate) mod listen;
 pub(crate) mod oauth;
 pub(crate) mod origin;
 pub mod properties;

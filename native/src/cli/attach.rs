@@ -21,9 +21,9 @@ use crate::{
 pub(super) struct AttachArgs {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Address to serve the web page on
-    #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
-    http: String,
+    /// Address to serve the web page on [default: 127.0.0.1:8080, or a free port if that is in use]
+    #[arg(long, value_name = "HOST:PORT")]
+    http: Option<String>,
     #[command(flatten)]
     hosts: PageHosts,
     /// Let the page change the cluster: produce records, create, change and delete topics, and reset offsets
@@ -34,7 +34,8 @@ pub(super) struct AttachArgs {
 }
 
 pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
-    let (listener, address) = http::bind(&args.http)?;
+    let sockets = http::listen(args.http.as_deref())?;
+    let address = sockets.address;
     let registry = args.registry.client(&args.bootstrap)?;
     let (attached, handle) = Attached::open(args.bootstrap.target()?, args.allow_writes)?;
     let seen = handle.view.borrow().headline().len();
@@ -45,7 +46,7 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
     let command_config = args.bootstrap.client_config()?;
     let has_credentials = registry.as_ref().is_some_and(|registry| registry.has_credentials());
     let access = Access::new(address, command_config.is_some() || has_credentials);
-    let access = access.with_names(&args.http, &args.hosts.http_host);
+    let access = access.with_names(args.http.as_deref(), &args.hosts.http_host);
     println!("{}", access.announcement_of("topics"));
     let browser = Browser::attached(handle, command_config, registry);
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
@@ -53,7 +54,7 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
         let mut term = signal(SignalKind::terminate()).doing(|| "cannot listen for signals".into())?;
         println!("ready http=http://{address}/");
         select! {
-            result = http::serve_browser(listener, Some(browser), page, access) => result,
+            result = http::serve_browser(sockets, Some(browser), page, access) => result,
             result = attached.run() => result,
             _ = term.recv() => Ok(()),
             _ = tokio::signal::ctrl_c() => Ok(()),

@@ -74,7 +74,7 @@ pub(super) fn topic(text: &str) -> Result<(String, Option<i32>), String> {
 
 pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
     up::check_config(&args.config)?;
-    let listener = args.http.as_deref().map(http::bind).transpose()?;
+    let sockets = args.http.as_deref().map(|address| http::listen(Some(address))).transpose()?;
     let mut builder = TestCluster::builder().port(args.port).brokers(args.brokers).secure(args.secure);
     for (name, partitions) in &args.topic {
         builder = builder.topic_with(name, *partitions);
@@ -95,9 +95,10 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
             return Err(Failure::exit(status));
         }
         let (api, token) = http::serve_faults(cluster.handle().clone())?;
-        if let Some(((listener, address), text)) = listener.zip(args.http.as_deref()) {
-            let access = http::Access::new(address, cluster.is_secured()).with_names(text, &args.hosts.http_host);
-            up::print_flushed(&http::spawn_page(listener, cluster.handle().clone(), page, access));
+        if let Some(sockets) = sockets {
+            let access = http::Access::new(sockets.address, cluster.is_secured());
+            let access = access.with_names(args.http.as_deref(), &args.hosts.http_host);
+            up::print_flushed(&http::spawn_page(sockets, cluster.handle().clone(), page, access));
         }
         up::print_flushed(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
         let Some((program, arguments)) = args.command.split_first() else {

@@ -68,9 +68,9 @@ struct Cli {
 enum Command {
     /// Serve the web page with the in-browser simulator, without starting a cluster
     Serve {
-        /// Address to serve the web page on
-        #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
-        http: String,
+        /// Address to serve the web page on [default: 127.0.0.1:8080, or a free port if that is in use]
+        #[arg(long, value_name = "HOST:PORT")]
+        http: Option<String>,
         #[command(flatten)]
         hosts: serve::PageHosts,
     },
@@ -279,7 +279,7 @@ fn report_panic(panic: &str) -> i32 {
 
 fn run(command: Command, page: Files) -> Outcome {
     match command {
-        Command::Serve { http, hosts } => serve::run(&http, &hosts, page),
+        Command::Serve { http, hosts } => serve::run(http.as_deref(), &hosts, page),
         Command::Up(args) => up::run(args, page),
         Command::Practice(args) => practice::run(args, page),
         Command::Dev(args) => dev::run(&args, page),

@@ -21,15 +21,16 @@ pub(super) struct PageHosts {
     pub(super) http_host: Vec<String>,
 }
 
-pub(super) fn run(http: &str, hosts: &PageHosts, page: Files) -> Outcome {
-    let (listener, address) = http::bind(http)?;
+pub(super) fn run(http: Option<&str>, hosts: &PageHosts, page: Files) -> Outcome {
+    let sockets = http::listen(http)?;
+    let address = sockets.address;
     let access = Access::new(address, false).with_names(http, &hosts.http_host);
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     runtime.block_on(async {
         let mut term = signal(SignalKind::terminate()).doing(|| "cannot listen for signals".into())?;
         println!("ready http=http://{address}/");
         select! {
-            result = http::serve_with(listener, None, page, access) => result,
+            result = http::serve_on(sockets, None, page, access) => result,
             _ = term.recv() => Ok(()),
             _ = tokio::signal::ctrl_c() => Ok(()),
         }

@@ -66,9 +66,9 @@ pub(super) struct UpArgs {
     /// Number of log directories of each broker: DIR/node-ID/data, data-2 and so on [default: 1]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=16))]
     disks: Option<u8>,
-    /// Address to serve the web page on
-    #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
-    http: String,
+    /// Address to serve the web page on [default: 127.0.0.1:8080, or a free port if that is in use]
+    #[arg(long, value_name = "HOST:PORT")]
+    http: Option<String>,
     #[command(flatten)]
     hosts: PageHosts,
     /// Do not serve the web page or the cluster's /metrics and /healthz
@@ -190,7 +190,7 @@ pub(super) fn check_config(config: &[(String, String)]) -> Outcome {
 pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     check_config(&args.config)?;
     // Bind before writing anything, so that a failure leaves no directory behind.
-    let http = (!args.no_page).then(|| http::bind(&args.http)).transpose()?;
+    let http = (!args.no_page).then(|| http::listen(args.http.as_deref())).transpose()?;
     let registry = args.registry.bind(false)?;
     let layout = args.open()?;
     let kept = if layout.existed { ", restarted with its existing data" } else { "" };
@@ -201,8 +201,9 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     if layout.file.secure {
         println!("{}", credentials::instructions(&layout.dir, &layout.file.bootstrap));
     }
-    let http = http.map(|(listener, address)| {
-        let access = Access::new(address, layout.file.secure).with_names(&args.http, &args.hosts.http_host);
+    let http = http.map(|listener| {
+        let address = listener.address;
+        let access = Access::new(address, layout.file.secure).with_names(args.http.as_deref(), &args.hosts.http_host);
         (listener, address, access.with_advertised_name(layout.file.bootstrap.split(':').next()))
     });
     if let Some((.., access)) = &http {
@@ -225,7 +226,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
         let page = http.map(|(listener, address, access)| {
             supervisor.set_http(format!("http://{address}/"));
             supervisor.set_page(access.url());
-            tokio::spawn(http::serve_with(listener, Some(handle), page, access))
+            tokio::spawn(http::serve_on(listener, Some(handle), page, access))
         });
         let stop = async {
             select! {

@@ -15,17 +15,17 @@ use axum::{
     serve::IncomingStream,
 };
 use lab_grader::NO_RESPONSE;
-use tokio::{net::TcpListener, sync::oneshot, task::JoinSet};
+use tokio::{sync::oneshot, task::JoinSet};
 
 use super::{Inbox, Message, relay::bind};
-use crate::base::failure::Outcome;
+use crate::base::{failure::Outcome, listen::Incoming};
 
 /// A second handle to a request's connection, with which a handler can close it instead of responding.
 #[derive(Clone)]
 struct Connection(Option<Arc<TcpStream>>);
 
-impl Connected<IncomingStream<'_, TcpListener>> for Connection {
-    fn connect_info(stream: IncomingStream<'_, TcpListener>) -> Self {
+impl Connected<IncomingStream<'_, Incoming>> for Connection {
+    fn connect_info(stream: IncomingStream<'_, Incoming>) -> Self {
         let _ = stream.io().set_nodelay(true);
         Self(stream.io().as_fd().try_clone_to_owned().ok().map(|socket| Arc::new(socket.into())))
     }

@@ -1,8 +1,12 @@
 //! The sockets between the program and the brokers. Each run of the program has its own port for each broker, so that
 //! the grader knows which run sent a request, and responses name those ports instead of the brokers' own.
 
-use std::{collections::HashMap, net::SocketAddr};
+use std::{
+    collections::HashMap,
+    net::{Ipv4Addr, SocketAddr},
+};
 
+use axum::serve::Listener;
 use bytes::Bytes;
 use lab_common::id::NodeId;
 use lab_grader::Input;
@@ -20,14 +24,17 @@ use lab_protocol::wire::{
 };
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, BufReader},
-    net::{TcpListener, TcpStream},
+    net::TcpStream,
     select,
     sync::mpsc,
     task::JoinSet,
 };
 
 use super::{Inbox, Message};
-use crate::base::failure::{Outcome, While};
+use crate::base::{
+    failure::{Outcome, While},
+    listen::{Incoming, Sockets},
+};
 
 /// Kafka's default `socket.request.max.bytes`.
 const MAX_FRAME_BYTES: u32 = 100 << 20;
@@ -46,10 +53,11 @@ pub(super) struct Relay {
     inbox: Inbox,
 }
 
-pub(super) async fn bind() -> Outcome<(TcpListener, SocketAddr)> {
-    let listener = TcpListener::bind("127.0.0.1:0").await.doing(|| "cannot listen on 127.0.0.1".into())?;
-    let address = listener.local_addr().doing(|| "cannot listen on 127.0.0.1".into())?;
-    Ok((listener, address))
+pub(super) async fn bind() -> Outcome<(Incoming, SocketAddr)> {
+    let what = || "cannot listen on 127.0.0.1".into();
+    let sockets: Sockets = Sockets::bind(&[(Ipv4Addr::LOCALHOST, 0).into()]).doing(what)?;
+    let address = sockets.address;
+    Ok((sockets.incoming().doing(what)?, address))
 }
 
 impl Relay {
@@ -62,10 +70,11 @@ impl Relay {
     pub(super) async fn listen(&mut self, run: usize, tasks: &mut JoinSet<()>) -> Outcome<String> {
         let mut addresses = Vec::new();
         for broker in 0..self.brokers.len() {
-            let ((listener, address), inbox) = (bind().await?, self.inbox.clone());
+            let ((mut listener, address), inbox) = (bind().await?, self.inbox.clone());
             addresses.push(address);
             tasks.spawn(async move {
-                while let Ok((stream, _)) = listener.accept().await {
+                loop {
+                    let (stream, _) = listener.accept().await;
                     let _ = inbox.send(Message::Accepted { run, broker, stream }).await;
                 }
             });

@@ -12,7 +12,7 @@ mod store;
 
 use std::{
     io::ErrorKind,
-    net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs},
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
     sync::Arc,
     thread,
 };
@@ -22,7 +22,10 @@ use tokio::{runtime::Builder, select, sync::oneshot};
 
 use self::store::Store;
 use crate::{
-    base::failure::{Failure, Outcome, While},
+    base::{
+        failure::{Failure, Outcome, While},
+        listen::{self, Sockets},
+    },
     client::admin::Target,
 };
 
@@ -44,11 +47,10 @@ pub(crate) fn check_transactions(target: Target) {
     }
 }
 
-/// The socket of a registry that has not started yet.
+/// The sockets of a registry that has not started yet.
 #[derive(Debug)]
 pub(crate) struct Listener {
-    socket: TcpListener,
-    address: SocketAddr,
+    sockets: Sockets,
     /// The URL at which programs on this machine reach the registry.
     url: String,
     hosts: Vec<String>,
@@ -57,27 +59,27 @@ pub(crate) struct Listener {
 impl Listener {
     /// Binds `address`, given as `HOST:PORT`. Requests may name that host, or any of `hosts`.
     pub(crate) fn bind(address: &str, mut hosts: Vec<String>) -> Outcome<Self> {
-        let resolved = address.to_socket_addrs().ok().and_then(|mut all| all.next()).ok_or_else(|| {
+        let addresses = listen::resolve_text(address).ok_or_else(|| {
             let cause = format!("the Schema Registry cannot listen on {address}");
             Failure::usage(format!("{cause}: expected HOST:PORT, such as 127.0.0.1:8081")).escaped()
         })?;
-        let socket = TcpListener::bind(resolved).map_err(|error| match error.kind() {
+        let resolved = addresses[0];
+        let sockets = Sockets::bind(&addresses).map_err(|error| match error.kind() {
             ErrorKind::AddrInUse => Failure::new(format!("port {} of {} is in use", resolved.port(), resolved.ip())),
             _ => Failure::new(format!("the Schema Registry cannot listen on {resolved}: {error}")),
         })?;
         hosts.extend(address.rsplit_once(':').map(|(host, _)| host.to_owned()));
-        socket.set_nonblocking(true).doing(cannot_serve)?;
-        let address = socket.local_addr().doing(cannot_serve)?;
-        let local = match address {
+
+        let local = match sockets.address {
             SocketAddr::V4(any) if any.ip().is_unspecified() => (Ipv4Addr::LOCALHOST, any.port()).into(),
             SocketAddr::V6(any) if any.ip().is_unspecified() => (Ipv6Addr::LOCALHOST, any.port()).into(),
-            _ => address,
+            address => address,
         };
-        Ok(Self { socket, address, url: format!("http://{local}"), hosts })
+        Ok(Self { sockets, url: format!("http://{local}"), hosts })
     }
 
     pub(crate) fn address(&self) -> SocketAddr {
-        self.address
+        self.sockets.address
     }
 
     /// Opens the registry as [`router`] does, and serves it on threads of its own.
@@ -89,7 +91,7 @@ impl Listener {
         let runtime = Builder::new_current_thread().enable_all().build().doing(cannot_serve)?;
         let socket = {
             let _entered = runtime.enter();
-            tokio::net::TcpListener::from_std(self.socket).doing(cannot_serve)?
+            self.sockets.incoming().doing(cannot_serve)?
         };
         let (stop, stopped) = oneshot::channel();
         let serve = move || {

@@ -32,6 +32,7 @@ mod kept;
 mod lesson;
 mod listeners;
 mod live;
+mod localhost;
 mod logins;
 mod money;
 mod practice;

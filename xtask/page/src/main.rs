@@ -1,8 +1,9 @@
 //! The entry of `cargo xtask NAME`. It runs `lab` and `page` itself, and builds the crate `xtask` for any other task.
 
+mod listen;
+
 use std::{
     env,
-    net::TcpListener,
     os::unix::process::CommandExt,
     process::{Command, ExitCode},
 };
@@ -31,20 +32,24 @@ fn main() -> ExitCode {
 
 /// Builds the page, and serves it until the process ends.
 fn lab(args: &[String]) -> Result<()> {
-    let mut http = "127.0.0.1:8080";
+    let mut http = None;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match arg.as_str() {
-            "--http" => http = args.next().context("--http needs HOST:PORT")?,
+            "--http" => http = Some(args.next().context("--http needs HOST:PORT")?.as_str()),
             other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
         }
     }
     // Before the build, so that a wrong address fails immediately.
-    let listener = TcpListener::bind(http)
-        .with_context(|| format!("cannot listen on {http}; choose another address with --http HOST:PORT"))?;
+    let sockets = listen::listen(http)?;
     page::build(&tools::shell()?, Profile::Quick)?;
-    print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", listener.local_addr()?));
-    page::server::serve(&listener);
+    print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", sockets[0].local_addr()?));
+
+    std::thread::scope(|scope| {
+        for socket in &sockets {
+            scope.spawn(|| page::server::serve(socket));
+        }
+    });
     Ok(())
 }
 

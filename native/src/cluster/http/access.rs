@@ -26,11 +26,11 @@ impl Access {
         Self { address, token: random_secret(), is_required: is_secured || is_exposed, names }
     }
 
-    /// Also accepts requests to the host in `http`, the `HOST:PORT` that was bound, and to `names`. Those may lead here
+    /// Also accepts requests to the host in `http`, the `HOST:PORT` of `--http`, and to `names`. Those may lead here
     /// from other machines, as through a proxy, so visitors must then bring the token.
-    pub(crate) fn with_names(mut self, http: &str, names: &[String]) -> Self {
+    pub(crate) fn with_names(mut self, http: Option<&str>, names: &[String]) -> Self {
         self.is_required |= !names.is_empty();
-        self.names.extend(http.rsplit_once(':').map(|(host, _)| host.to_owned()));
+        self.names.extend(http.and_then(|http| http.rsplit_once(':')).map(|(host, _)| host.to_owned()));
         self.names.extend_from_slice(names);
         self
     }
@@ -119,9 +119,10 @@ mod tests {
         assert!(everywhere.accepts_host(&format!("{name}:80")) && everywhere.accepts_host("kafka.example"));
         assert!(!everywhere.accepts_host(&format!("{name}.other.example")));
 
-        let local = access("127.0.0.1:80").with_names("alias:80", &[]).with_advertised_name(Some("kafka.example"));
+        let local =
+            access("127.0.0.1:80").with_names(Some("alias:80"), &[]).with_advertised_name(Some("kafka.example"));
         assert!(local.accepts_host("alias:80") && !local.accepts_host("kafka.example") && local.grant("").is_some());
-        let proxied = access("127.0.0.1:80").with_names("127.0.0.1:80", &["lab".into()]);
+        let proxied = access("127.0.0.1:80").with_names(Some("127.0.0.1:80"), &["lab".into()]);
         assert!(proxied.accepts_host("lab") && proxied.grant("").is_none());
     }
 

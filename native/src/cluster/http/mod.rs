@@ -2,14 +2,16 @@
 //! browser's `/api/browse/`, and the routes that inject faults.
 
 mod access;
+mod address;
 mod faults;
 mod live;
 mod page;
 
 pub use access::Access;
+pub(crate) use address::listen;
 pub use page::Files;
 
-use std::net::{SocketAddr, TcpListener as StdListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener as StdListener};
 
 use axum::{
     Json, Router,
@@ -20,11 +22,11 @@ use axum::{
     routing::get,
 };
 use lab_runtime::live::SessionInfo;
-use tokio::net::TcpListener;
 
 use crate::{
     base::{
-        failure::{Failure, Outcome, While},
+        failure::{Outcome, While},
+        listen::Sockets,
         origin::{host, same_origin},
     },
     cluster::{
@@ -46,20 +48,9 @@ pub(crate) struct Server {
 /// Binds the web server's listening socket to `address`, given as `HOST:PORT`. Returns the listener and the address
 /// that it is bound to.
 pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
-    let resolved = address.to_socket_addrs().ok().and_then(|mut all| all.next());
-    let Some(resolved) = resolved else {
-        return Err(Failure::usage(format!("invalid --http {address}: expected HOST:PORT, such as 127.0.0.1:8080")));
-    };
-    let listener = StdListener::bind(resolved).map_err(|error| match error.kind() {
-        std::io::ErrorKind::AddrInUse => {
-            Failure::new(format!("port {} of {} is in use", resolved.port(), resolved.ip()))
-                .next("Choose another address for the page with --http HOST:PORT.")
-        }
-        _ => Failure::new(format!("cannot listen on {resolved}: {error}")),
-    })?;
-    let address = listener.local_addr().doing(|| "cannot listen for the page".into())?;
-    listener.set_nonblocking(true).doing(|| "cannot listen for the page".into())?;
-    Ok((listener, address))
+    let Sockets { main, address, .. } = listen(Some(address))?;
+    main.set_nonblocking(true).doing(|| "cannot listen for the page".into())?;
+    Ok((main, address))
 }
 
 /// Serves the web page (`files`), `/healthz` and `/metrics` until the process ends. If `cluster` is given, the page can
@@ -72,16 +63,16 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
 
 /// Like [`serve`], but admits the visitors that `access` admits.
 pub async fn serve_with(listener: StdListener, cluster: Option<Handle>, files: Files, access: Access) -> Outcome {
-    serve_browser(listener, cluster.map(Browser::new), files, access).await
+    serve_on(Sockets::of(listener).doing(|| "cannot serve the page".into())?, cluster, files, access).await
+}
+
+/// Like [`serve_with`], on all sockets of a listener.
+pub(crate) async fn serve_on(sockets: Sockets, cluster: Option<Handle>, files: Files, access: Access) -> Outcome {
+    serve_browser(sockets, cluster.map(Browser::new), files, access).await
 }
 
 /// Like [`serve_with`], for the cluster of `browser`.
-pub(crate) async fn serve_browser(
-    listener: StdListener,
-    browser: Option<Browser>,
-    files: Files,
-    access: Access,
-) -> Outcome {
+pub(crate) async fn serve_browser(sockets: Sockets, browser: Option<Browser>, files: Files, access: Access) -> Outcome {
     let server = Server { cluster: browser.as_ref().map(|browser| browser.handle().clone()), files, access };
     let browse = browser.map_or_else(Router::new, |browser| {
         let calls = browse::router(&browser).route_layer(middleware::from_fn_with_state(server.clone(), check_token));
@@ -99,26 +90,27 @@ pub(crate) async fn serve_browser(
         .route("/healthz", get(cluster_health))
         .route("/metrics", get(cluster_metrics))
         .with_state(server);
-    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the page".into())?;
+    let listener = sockets.incoming().doing(|| "cannot serve the page".into())?;
     axum::serve(listener, app).await.doing(|| "the web server failed".into())
 }
 
-/// Serves the page of a temporary cluster in the background, on a listener from [`bind`]. Returns the lines that
+/// Serves the page of a temporary cluster in the background, on the sockets from [`listen`]. Returns the lines that
 /// announce it.
-pub(crate) fn spawn_page(listener: StdListener, cluster: Handle, files: Files, access: Access) -> String {
+pub(crate) fn spawn_page(sockets: Sockets, cluster: Handle, files: Files, access: Access) -> String {
     let announcement = access.announcement_of("topics");
-    tokio::spawn(serve_with(listener, Some(cluster), files, access));
+    tokio::spawn(serve_on(sockets, Some(cluster), files, access));
     announcement
 }
 
 /// Serves only the routes that inject faults into `cluster`, on a free loopback port. Returns their URL and token.
 pub(crate) fn serve_faults(cluster: Handle) -> Outcome<(String, String)> {
-    let (listener, address) = bind("127.0.0.1:0")?;
+    let sockets = listen(Some("127.0.0.1:0"))?;
+    let address = sockets.address;
     let server = Server { cluster: Some(cluster), files: |_| None, access: Access::new(address, true) };
     let token = server.access.token().to_owned();
     let app = faults::routes(&server).layer(middleware::from_fn_with_state(server.clone(), check_host));
     let app = app.with_state(server);
-    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the fault API".into())?;
+    let listener = sockets.incoming().doing(|| "cannot serve the fault API".into())?;
     tokio::spawn(axum::serve(listener, app).into_future());
     Ok((format!("http://{address}"), token))
 }

@@ -4,34 +4,38 @@ use std::net::{SocketAddr, TcpListener as StdListener};
 
 use axum::{Router, extract::State, routing::get};
 use lab_common::id::Endpoint;
-use tokio::{
-    net::TcpListener,
-    sync::{mpsc, oneshot},
-};
+use tokio::sync::{mpsc, oneshot};
 
 use super::{
     health,
     metrics::{self, NodeMetrics},
 };
-use crate::base::failure::{Outcome, While};
+use crate::base::{
+    failure::{Outcome, While},
+    listen::Sockets,
+};
 
 /// Binds `port` on 127.0.0.1 for a node's `/metrics` and `/healthz`. Returns the listener and its address.
 pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
-    bind_metrics_on(None, port)
+    let Sockets { main, address, .. } = bind_metrics_on(None, port)?;
+    main.set_nonblocking(true).doing(|| "cannot listen for --metrics-port".into())?;
+    Ok((main, address))
 }
 
-/// Binds `port` for a node's `/metrics` and `/healthz` like [`bind_metrics`], but on `host` if one is given.
-pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdListener, SocketAddr)> {
+/// Binds `port` for a node's `/metrics` and `/healthz` on `host`, or else on the loopback addresses.
+pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<Sockets> {
     let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
-    let listener = super::bind(&Endpoint { host, port })?;
-    let address = listener.local_addr().doing(|| "cannot listen for --metrics-port".into())?;
-    listener.set_nonblocking(true).doing(|| "cannot listen for --metrics-port".into())?;
-    Ok((listener, address))
+    super::listen::bind_with(&Endpoint { host, port }, Sockets::bind)
 }
 
 /// Serves `/metrics` and `/healthz` for one node on `listener`. For each HTTP request, the server sends a one-shot
 /// reply channel through `reports`. The node must respond on that channel with its current metrics.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
+    serve_node_on(Sockets::of(listener).doing(|| "cannot serve the metrics".into())?, reports).await
+}
+
+/// Like [`serve_node`], on all sockets of a listener.
+pub(super) async fn serve_node_on(sockets: Sockets, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, response) = oneshot::channel();
         reports.send(reply).await.ok()?;
@@ -44,6 +48,6 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
     };
     let health = |State(reports): Reports| async move { health::of_node(request_metrics(&reports).await.as_ref()) };
     let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
-    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the metrics".into())?;
+    let listener = sockets.incoming().doing(|| "cannot serve the metrics".into())?;
     axum::serve(listener, app).await.doing(|| "the metrics server failed".into())
 }

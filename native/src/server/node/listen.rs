@@ -2,7 +2,7 @@
 
 use std::{
     io,
-    net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs},
+    net::{SocketAddr, TcpListener},
 };
 
 use lab_common::id::Endpoint;
@@ -11,8 +11,9 @@ use lab_runtime::seam::Listener;
 use tokio::net::TcpSocket;
 
 use crate::base::{
-    driver::{self, Acceptor},
+    driver::Acceptor,
     failure::{Failure, Outcome, While},
+    listen::{self, Sockets},
     properties::ServerConfig,
     tls::NodeTls,
 };
@@ -22,20 +23,23 @@ const SASL_MAX_RECEIVE_SIZE: usize = 512 << 10;
 
 /// Returns a TCP socket that is listening on `endpoint`. On failure, the error names the port and the cause.
 pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
-    bind_first(endpoint, TcpListener::bind)
+    bind_with(endpoint, Sockets::bind_one).map(|sockets| sockets.main)
 }
 
 /// Checks that every port of a node is free by binding and releasing it, so that a conflict is reported before anything
 /// is written.
 pub(crate) fn check_ports(config: &ServerConfig) -> Outcome {
-    config.broker_listeners.iter().chain(&config.controller_listeners).try_for_each(|endpoint| bind(endpoint).map(drop))
+    for endpoint in config.broker_listeners.iter().chain(&config.controller_listeners) {
+        bind_with(endpoint, Sockets::<TcpListener>::bind)?;
+    }
+    Ok(())
 }
 
 /// The sockets of a node's broker and controller listeners, which are bound but not listening yet.
 #[derive(Debug)]
 pub(crate) struct Ports {
-    pub(super) broker: Vec<TcpSocket>,
-    pub(super) controller: Vec<TcpSocket>,
+    pub(super) broker: Vec<Sockets<TcpSocket>>,
+    pub(super) controller: Vec<Sockets<TcpSocket>>,
 }
 
 impl Ports {
@@ -43,8 +47,21 @@ impl Ports {
     /// listener advertises port 0, `config` is updated with the port that the system assigned (Kafka:
     /// `ListenerInfo.withEphemeralPortsCorrected`).
     pub(crate) fn reserve(config: &mut ServerConfig) -> Outcome<Self> {
-        let controller = reserve(&mut config.controller_listeners)?;
-        let broker = reserve(&mut config.broker_listeners)?;
+        Self::reserve_as(config, true)
+    }
+
+    /// Like [`Self::reserve`], also for a node that is not part of a local cluster. For such a node, a listener on
+    /// 127.0.0.1 is its user's choice rather than the default, and so binds only that address, as in Kafka.
+    pub(super) fn reserve_as(config: &mut ServerConfig, is_local_cluster: bool) -> Outcome<Self> {
+        let listeners = [&config.controller_listeners[..], &config.broker_listeners[..]].concat();
+        let is_exact = |endpoint: &Endpoint| {
+            // An IPv6 listener may have the port of an IPv4 listener (KIP-797).
+            let shares_port = endpoint.port != 0 && listeners.iter().filter(|it| it.port == endpoint.port).count() > 1;
+            shares_port || (endpoint.host == "127.0.0.1" && !is_local_cluster)
+        };
+        let controller = reserve(&mut config.controller_listeners, &is_exact)?;
+        let broker = reserve(&mut config.broker_listeners, &is_exact)?;
+
         let node = &mut config.node;
         for (name, bound) in config.broker_listener_names.iter().zip(&config.broker_listeners) {
             let advertised = node.advertised_listeners.iter_mut().filter(|one| one.name == *name);
@@ -61,7 +78,7 @@ impl Ports {
 pub(super) fn acceptors(
     config: &ServerConfig,
     kind: Listener,
-    sockets: Vec<TcpSocket>,
+    sockets: Vec<Sockets<TcpSocket>>,
     tls: &NodeTls,
 ) -> Vec<(TcpSocket, Acceptor)> {
     let (properties, names) = (&config.node.properties, config.listener_names(kind));
@@ -74,49 +91,34 @@ pub(super) fn acceptors(
         });
         Acceptor { kind, name: name.cloned(), tls: name.and_then(|name| tls.listener(name)).cloned(), login_frame_max }
     };
-    sockets.into_iter().enumerate().map(|(index, socket)| (socket, acceptor(index))).collect()
-}
 
-/// Binds a socket to each of `endpoints` and returns the sockets. They do not listen yet, so connections are refused
-/// until the node is ready. An endpoint with port 0 is updated with the port that the system assigned.
-fn reserve(endpoints: &mut [Endpoint]) -> Outcome<Vec<TcpSocket>> {
-    let reserve_one = |endpoint: &mut Endpoint| {
-        let socket = bind_first(endpoint, reserve_address)?;
-        endpoint.port = socket.local_addr().doing(|| format!("cannot listen on {endpoint}"))?.port();
-        Ok(socket)
-    };
-    endpoints.iter_mut().map(reserve_one).collect()
-}
-
-fn reserve_address(address: SocketAddr) -> io::Result<TcpSocket> {
-    if address.ip() != Ipv6Addr::UNSPECIFIED {
-        return driver::take(address);
+    let mut all = Vec::new();
+    for (index, sockets) in sockets.into_iter().enumerate() {
+        all.extend(sockets.into_vec().into_iter().map(|socket| (socket, acceptor(index))));
     }
-    // Like Java's wildcard socket, this one accepts IPv4 too, whatever `net.ipv6.bindv6only` says.
-    let socket = TcpSocket::new_v6()?;
-    rustix::net::sockopt::set_ipv6_v6only(&socket, false)?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    Ok(socket)
+    all
 }
 
-/// Resolves `endpoint` and calls `bind` on each of its addresses until one succeeds, stopping early if the port is in
-/// use. An empty host means all IPv4 and IPv6 addresses, or all IPv4 addresses where IPv6 is unavailable.
-fn bind_first<T>(endpoint: &Endpoint, bind: impl Fn(SocketAddr) -> io::Result<T>) -> Outcome<T> {
-    let port = endpoint.port;
-    let addresses: Vec<SocketAddr> = match endpoint.host.as_str() {
-        "" => vec![(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()],
-        host => (host, port).to_socket_addrs().doing(|| format!("cannot find the address {endpoint}"))?.collect(),
-    };
-    let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
-    for address in addresses {
-        result = bind(address);
-        // Falling back from a port that is in use would send some clients to the other process.
-        if result.as_ref().err().is_none_or(|error| error.kind() == io::ErrorKind::AddrInUse) {
-            break;
-        }
+/// Binds the sockets of each of `endpoints`, without one on `::1` if it `is_exact`. They do not listen yet, so
+/// connections are refused until the node is ready. Port 0 is replaced with the port that the system assigned.
+fn reserve(endpoints: &mut [Endpoint], is_exact: &dyn Fn(&Endpoint) -> bool) -> Outcome<Vec<Sockets<TcpSocket>>> {
+    let mut all = Vec::new();
+    for endpoint in endpoints {
+        let sockets = bind_with(endpoint, if is_exact(endpoint) { Sockets::bind_one } else { Sockets::bind })?;
+        endpoint.port = sockets.address.port();
+        all.push(sockets);
     }
-    result.map_err(|error| cannot_bind(endpoint, &error))
+    Ok(all)
+}
+
+/// Resolves `endpoint`, and calls `bind` with its addresses.
+pub(super) fn bind_with<S>(
+    endpoint: &Endpoint,
+    bind: fn(&[SocketAddr]) -> io::Result<Sockets<S>>,
+) -> Outcome<Sockets<S>> {
+    let addresses =
+        listen::resolve(&endpoint.host, endpoint.port).doing(|| format!("cannot find the address {endpoint}"))?;
+    bind(&addresses).map_err(|error| cannot_bind(endpoint, &error))
 }
 
 fn cannot_bind(endpoint: &Endpoint, error: &io::Error) -> Failure {

@@ -146,7 +146,7 @@ async fn run_async(
     let (tell_events, mut events) = mpsc::channel(256);
     // Bind all ports before any state machine starts, so that a port conflict cannot leave a half-started node.
     let metrics = options.metrics_port.map(|port| endpoint::bind_metrics_on(options.metrics_host.as_deref(), port));
-    let (metrics, ports) = (metrics.transpose()?, Ports::reserve(&mut config)?);
+    let (metrics, ports) = (metrics.transpose()?, Ports::reserve_as(&mut config, options.supervised)?);
     let mut machines = start(&config, ports, options, clock, &tell_events, locks)?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
@@ -165,9 +165,9 @@ async fn run_async(
     };
     // Requests from the metrics server. This task holds a sender, so the channel never closes.
     let (ask_report, mut report_requests) = mpsc::channel::<oneshot::Sender<NodeMetrics>>(4);
-    if let Some((listener, address)) = metrics {
-        info!("metrics of node {} are at http://{address}/metrics", config.node.node_id);
-        tokio::spawn(endpoint::serve_node(listener, ask_report.clone()));
+    if let Some(sockets) = metrics {
+        info!("metrics of node {} are at http://{}/metrics", config.node.node_id, sockets.address);
+        tokio::spawn(endpoint::serve_node_on(sockets, ask_report.clone()));
     }
     let mut node = Supervised::new(machines, writer);
     let mut disk_failure = std::pin::pin!(log_dir::failure(config.data_dir.clone()));

@@ -9,7 +9,7 @@ use crate::{
 };
 
 const WAYS: [(&str, &str, &str); 3] = [
-    ("A disposable cluster", "One process whose data is deleted when it stops.", "kafka-lab dev --http 127.0.0.1:8080"),
+    ("A disposable cluster", "One process whose data is deleted when it stops.", "kafka-lab dev --http 127.0.0.1:0"),
     ("A cluster to keep", "Three brokers that you can kill and restart.", "kafka-lab up"),
     ("Any existing Kafka", "Read-only, unless you add --allow-writes.", "kafka-lab attach --bootstrap HOST:9092"),
 ];
@@ -20,7 +20,8 @@ pub(super) fn without_cluster(problem: Option<&Problem>) -> Html {
         NO_CLUSTER | NO_RESPONSE => (
             "No cluster is running behind this page",
             "This page browses the topics, records, groups and schemas of a running cluster. Run one of these \
-             commands, and open the address that it prints.",
+             commands, and open the address that it prints. If kafka-lab up is already running, kafka-lab status \
+             shows its address.",
         ),
         NO_TOKEN => ("This cluster needs its token", problem.message.as_str()),
         _ => ("The cluster is unavailable", problem.message.as_str()),
