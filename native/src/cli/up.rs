@@ -7,6 +7,7 @@ use std::{
 };
 
 use clap::Args;
+use futures_util::FutureExt;
 use tokio::{
     runtime::Builder,
     select,
@@ -30,7 +31,8 @@ use crate::{
             Supervisor, control, credentials, disks,
             fresh::OldCluster,
             layout::{self, ClusterSpec, Layout},
-            metrics_port, tiered,
+            leaders::Elections,
+            metrics_port, stopping, tiered,
         },
     },
     server::node::{self, endpoint},
@@ -189,6 +191,7 @@ pub(super) fn check_config(config: &[(String, String)]) -> Outcome {
 
 pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     check_config(&args.config)?;
+    stopping::wait_for_previous_run(&args.dir.path());
     // Bind before writing anything, so that a failure leaves no directory behind.
     let http = (!args.no_page).then(|| http::listen(args.http.as_deref())).transpose()?;
     let registry = args.registry.bind(false)?;
@@ -212,10 +215,13 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
         super::print::note(&format!("for a cluster with many topics, start at {}", access.url_of("topics")));
     }
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
+    // Dropped after the runtime, which holds the port of the page.
+    let mut stopping_mark = None;
     let result = runtime.block_on(async {
         let mut term = signal(SignalKind::terminate()).doing(|| "cannot listen for signals".into())?;
         let dir = layout.dir.clone();
         let bootstrap = layout.file.bootstrap.clone();
+        let elections = Elections::plan(&layout);
         let (mut supervisor, handle) = Supervisor::new(layout);
         supervisor.set_recording(args.record);
         supervisor.set_metrics_port(args.metrics_port);
@@ -223,6 +229,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
         control::serve(&dir, handle.clone())?;
         let on_ready = || print_flushed(&format!("ready bootstrap={bootstrap}"));
         let (registry, mut failure) = (schema_registry::serve(registry, handle.clone(), on_ready), None);
+        let registry = elections.run(handle.clone()).then(|()| registry);
         let page = http.map(|(listener, address, access)| {
             supervisor.set_http(format!("http://{address}/"));
             supervisor.set_page(access.url());
@@ -234,6 +241,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
                 _ = tokio::signal::ctrl_c() => {}
                 cause = registry => failure = Some(cause),
             }
+            stopping_mark = stopping::announce(&dir);
             eprintln!("stopping all nodes");
         };
         let result = supervisor.run(stop, || {}).await.and(failure.map_or(Ok(()), Err));
@@ -242,6 +250,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
         result
     });
     runtime.shutdown_background();
+    drop(stopping_mark);
     result
 }
 

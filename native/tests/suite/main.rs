@@ -38,6 +38,7 @@ mod money;
 mod practice;
 mod registry;
 mod request_faults;
+mod restart;
 mod secure_cluster;
 mod settings;
 mod starting;

@@ -92,6 +92,12 @@ impl Cluster {
         self.supervisor = start(self.dir.path(), self.port, &self.args).0;
     }
 
+    /// Like [`Self::restart`], but does not wait for the old processes first.
+    pub fn restart_immediately(&mut self) {
+        let new = start(self.dir.path(), self.port, &self.args).0;
+        let _ = std::mem::replace(&mut self.supervisor, new).wait();
+    }
+
     pub fn supervisor_pid(&self) -> u32 {
         self.supervisor.id()
     }

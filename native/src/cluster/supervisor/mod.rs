@@ -16,6 +16,7 @@ mod files;
 pub(crate) mod fresh;
 mod handle;
 pub mod layout;
+pub(crate) mod leaders;
 pub(crate) mod practice;
 mod presets;
 mod process;
@@ -23,6 +24,7 @@ mod replacement;
 mod reports;
 mod shutdown;
 pub mod status;
+pub(crate) mod stopping;
 pub(crate) mod temporary;
 pub(crate) mod tiered;
 
