@@ -51,6 +51,7 @@ cargo xtask test --extended                    install missing tools, and run th
 cargo xtask test --all                         run the quick and the extended stages, as CI does
 cargo xtask test --full [--record]             run every stage with every mutation, program and example (--record: write the summary to docs/results)
 cargo xtask test STAGE... [--full]             run only the named stages
+cargo xtask test --take-ports ...              occupy the default ports during any of these, as CI does
 cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them
 cargo xtask animation                          record the home page into docs/home.png, the README's animation
 cargo xtask tools                              install missing tools

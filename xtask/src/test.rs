@@ -3,6 +3,7 @@
 //! Which tests run depends only on the command line. The commit decides nothing but the fuzzer's seeds.
 
 mod native;
+mod ports;
 mod skips;
 mod stages;
 mod summary;
@@ -111,11 +112,12 @@ struct Options<'a> {
     /// Whether the quick stages run as well as those of `set`.
     adds_quick: bool,
     records: bool,
+    takes_ports: bool,
 }
 
 impl<'a> Options<'a> {
     fn parse(args: &'a [String]) -> Result<Self> {
-        let mut options = Self { names: Vec::new(), set: Quick, adds_quick: false, records: false };
+        let mut options = Self { names: Vec::new(), set: Quick, adds_quick: false, records: false, takes_ports: false };
         for arg in args {
             match arg.as_str() {
                 "--extended" | "--all" | "--full" if options.set != Quick => {
@@ -128,6 +130,7 @@ impl<'a> Options<'a> {
                 "--extended" => options.set = Extended,
                 "--full" => options.set = Full,
                 "--record" => options.records = true,
+                "--take-ports" => options.takes_ports = true,
                 name if STAGES.iter().any(|stage| stage.name == name) => options.names.push(name),
                 unknown => {
                     let known: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
@@ -158,6 +161,10 @@ struct Run<'a> {
 /// Runs `cargo xtask test` with the arguments `args`.
 pub fn test(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
+    if options.takes_ports {
+        ports::take()?;
+    }
+
     let origin = options.records.then(Origin::now).transpose()?;
     let started = Instant::now();
     let mut reports = Run { options: &options, tools: Tools::default() }.all_phases()?;
@@ -298,6 +305,7 @@ mod tests {
     #[test]
     fn the_command_line_selects_a_set_or_the_named_stages() {
         assert_eq!(selected("").unwrap(), names(Quick));
+        assert_eq!(selected("--take-ports").unwrap(), names(Quick));
         assert_eq!(selected("--extended").unwrap(), names(Extended));
         assert_eq!(selected("--all").unwrap().len(), names(Quick).len() + names(Extended).len());
         assert_eq!(selected("--full --record").unwrap().len(), STAGES.len());
