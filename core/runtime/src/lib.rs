@@ -9,6 +9,7 @@ pub mod job;
 pub mod live;
 pub mod metrics;
 pub mod net;
+pub mod placement;
 pub mod quota;
 pub mod remote;
 pub mod reply;

@@ -1,11 +1,8 @@
-//! Replica placement: stripes new replicas over racks and brokers, from a random start (Kafka: `StripedReplicaPlacer`).
-//!
-//! Placement is round-robin across racks, and across the brokers within a rack. Each partition starts one rack and one
-//! broker further on, so that leaders spread evenly. The first replica is never on a fenced broker; the others may be,
-//! if the unfenced brokers run out.
+//! Places the replicas of new partitions on the brokers that may take them.
 
-use lab_common::{id::NodeId, random, sorted::SortedMap};
+use lab_common::id::NodeId;
 use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::placement::{Racks, UsableBroker};
 
 use super::api::{ApiError, State, error};
 
@@ -21,129 +18,25 @@ pub(super) fn place(
     replication_factor: usize,
     state: &mut State<'_>,
 ) -> Result<Vec<Vec<NodeId>>, ApiError> {
-    let mut racks = Racks::new(state);
+    // A controlled shutdown ends when the broker is fenced, although its registration keeps the flag (Kafka:
+    // `BrokerHeartbeatManager.touch`).
+    let usable = state.image.brokers().filter(|b| (b.fenced || !b.in_controlled_shutdown) && !b.is_cordoned());
+    let usable: Vec<_> = usable.map(|b| UsableBroker { id: b.id, rack: b.rack.clone(), fenced: b.fenced }).collect();
+    let mut racks = Racks::new(&usable, state.rng);
+
     let reject = |why: String| {
         let what = format!("Unable to replicate the partition {replication_factor} time(s): {why}");
         error(ErrorCode::InvalidReplicationFactor, what)
     };
-    if racks.unfenced == 0 {
+    if usable.iter().all(|broker| broker.fenced) {
         return reject("All brokers are currently fenced, or have all their log directories cordoned.".into());
     }
-    if replication_factor > racks.total {
+    if replication_factor > usable.len() {
         return reject(format!(
             "The target replication factor of {replication_factor} cannot be reached because only {} broker(s) are \
              registered or some brokers have all their log directories cordoned.",
-            racks.total
+            usable.len()
         ));
     }
     Ok((0..partitions).map(|_| racks.next(replication_factor, state.rng)).collect())
-}
-
-struct Racks {
-    /// The brokers available for replica placement, grouped by rack. Brokers without a rack form one extra group.
-    racks: Vec<Rack>,
-    total: usize,
-    unfenced: usize,
-    epoch: usize,
-    offset: usize,
-}
-
-#[derive(Default)]
-struct Rack {
-    unfenced: Ring,
-    fenced: Ring,
-}
-
-/// Picks brokers round-robin for replica placement, each at most once per partition. A rack has one ring for its fenced
-/// brokers and one for its unfenced brokers. Each new partition, signalled by a new `epoch`, starts one broker further
-/// on.
-#[derive(Default)]
-struct Ring {
-    brokers: Vec<NodeId>,
-    index: usize,
-    offset: usize,
-    epoch: usize,
-}
-
-impl Ring {
-    fn next(&mut self, epoch: usize) -> Option<NodeId> {
-        let len = self.brokers.len();
-        if len == 0 {
-            return None;
-        }
-        if self.epoch != epoch {
-            self.epoch = epoch;
-            self.index = 0;
-            self.offset = (self.offset + 1) % len;
-        }
-        let broker = (self.index < len).then(|| self.brokers[(self.index + self.offset) % len]);
-        self.index += 1;
-        broker
-    }
-}
-
-impl Racks {
-    fn new(state: &mut State<'_>) -> Self {
-        let mut by_name: SortedMap<Option<String>, Rack> = SortedMap::new();
-        let mut total = 0;
-        let mut unfenced = 0;
-        // Brokers are iterated in ID order, so the rings are sorted. A controlled shutdown ends when the broker is
-        // fenced, although its registration keeps the flag (Kafka: `BrokerHeartbeatManager.touch`).
-        for broker in state.image.brokers().filter(|b| (b.fenced || !b.in_controlled_shutdown) && !b.is_cordoned()) {
-            let rack = by_name.entry(broker.rack.clone()).or_default();
-            let ring = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
-            ring.brokers.push(broker.id);
-            total += 1;
-            unfenced += usize::from(!broker.fenced);
-        }
-        let mut racks: Vec<Rack> = by_name.into_values().collect();
-        for ring in racks.iter_mut().flat_map(|r| [&mut r.fenced, &mut r.unfenced]) {
-            if !ring.brokers.is_empty() {
-                ring.offset = random::index(state.rng, ring.brokers.len());
-            }
-        }
-        let offset = if racks.is_empty() { 0 } else { random::index(state.rng, racks.len()) };
-        Self { racks, total, unfenced, epoch: 0, offset }
-    }
-
-    /// Chooses the brokers for the next new partition and returns them, preferred leader first. There must be at least
-    /// one unfenced broker, and at least `replication_factor` brokers in total.
-    fn next(&mut self, replication_factor: usize, rng: &mut fastrand::Rng) -> Vec<NodeId> {
-        // Every broker has been the leader once. Shuffle, or the same assignments would repeat.
-        if self.epoch == self.unfenced && self.unfenced > 1 {
-            random::shuffle(rng, &mut self.racks);
-            for ring in self.racks.iter_mut().flat_map(|r| [&mut r.fenced, &mut r.unfenced]) {
-                random::shuffle(rng, &mut ring.brokers);
-            }
-            self.epoch = 0;
-        }
-        let epoch = self.epoch;
-        let count = self.racks.len();
-        self.offset %= count;
-        let mut replicas = Vec::with_capacity(replication_factor);
-        // The leader comes from the next rack that has an unfenced broker.
-        let mut leader_rack = self.offset;
-        loop {
-            if let Some(broker) = self.racks[leader_rack].unfenced.next(epoch) {
-                replicas.push(broker);
-                break;
-            }
-            leader_rack = (leader_rack + 1) % count;
-        }
-        // The leader's rack skips its first turn.
-        let mut skip = Some(leader_rack);
-        let mut rack = self.offset;
-        while replicas.len() < replication_factor {
-            if skip == Some(rack) {
-                skip = None;
-            } else {
-                let Rack { unfenced, fenced } = &mut self.racks[rack];
-                replicas.extend(unfenced.next(epoch).or_else(|| fenced.next(epoch)));
-            }
-            rack = (rack + 1) % count;
-        }
-        self.epoch += 1;
-        self.offset += 1;
-        replicas
-    }
 }
