@@ -431,6 +431,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Clients,
         "With print.epoch, kafka-console-consumer prints the leader epoch, whereas Kafka's prints NOT_PRESENT.",
     ),
+    choice(
+        Area::Clients,
+        "OffsetsMessageFormatter ends each record with a line break, which Kafka's omits. kafka-reassign-partitions --generate rejects a broker that is unknown or fenced, which Kafka's leaves out.",
+    ),
     not_built(
         Area::Clients,
         "The tools' topic patterns have Java's syntax, but look-around, backreferences, possessive quantifiers, atomic groups, comments, Unicode classes and a few rare escapes and flags are rejected.",
@@ -441,7 +445,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Clients,
-        "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a literal string.",
+        "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a literal string. It applies compression.type from --command-property, which Kafka's ignores, and its batch.size counts uncompressed bytes.",
     ),
     choice(
         Area::Clients,

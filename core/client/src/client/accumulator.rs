@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 use lab_common::{bug, id::EventId};
-use lab_protocol::wire::batch::{self, BatchBuilder};
+use lab_protocol::wire::batch::{self, BatchBuilder, Codec, HEADER_LEN};
 use lab_runtime::view::RecordPreview;
 
 use super::producer::Record;
@@ -15,6 +15,8 @@ const RECORD_OVERHEAD: usize = 21;
 /// The size of the largest open batch whose records are decoded for display, in bytes. The limit exists because an open
 /// batch must be copied to decode it.
 const MAX_PREVIEWED_BYTES: usize = 32 << 10;
+/// The largest size that a batch's header can state.
+const MAX_BATCH_BYTES: usize = i32::MAX as usize;
 
 #[derive(Clone, Debug)]
 pub(super) struct Batch {
@@ -67,19 +69,26 @@ impl Batch {
     /// (`ProducerBatch.split`). Every record keeps its timestamp, its sequence number and its delivery timeout.
     pub(super) fn split(&self, is_transactional: bool) -> VecDeque<Self> {
         let Content::Sealed(bytes) = &self.content else { unreachable!("only a batch that was sent is split") };
-        let records = batch::Batch::parse(bytes).expect("the producer built this batch").records();
+        let whole = batch::Batch::parse(bytes).expect("the producer built this batch");
+        let codec = whole.header.codec().expect("the producer built this batch");
+        // The parts fill up before they are compressed, so their limit is half of the uncompressed size.
+        let plain = codec.decompress(&whole.records_bytes(), MAX_BATCH_BYTES).expect("the producer built this batch");
+        let part_size = (HEADER_LEN + plain.len()) / 2;
+
+        let records = whole.records_within(MAX_BATCH_BYTES);
         let mut parts = Queue::default();
         // Every record used up one serial, so these belong to no other batch of the partition.
         for ((record, &handle), serial) in records.zip(&self.handles).zip(self.serial..) {
             let batch::Record { timestamp, key, value, headers, .. } = record.expect("the producer built this batch");
             let headers = headers.into_iter().map(|header| (header.key, header.value)).collect();
             let record = Record { key, value, headers, ..Record::default() };
-            parts.push(&record, handle, self.created_ms, timestamp, bytes.len() / 2, serial);
+            parts.push(&record, handle, self.created_ms, timestamp, part_size, serial);
         }
         let mut numbered = self.numbered;
         bug!(SplitLeavesTransaction => is_transactional = false);
         for part in &mut parts.pending {
             part.is_part = true;
+            part.set_codec(codec);
             part.seal(numbered, is_transactional);
             let records = part.records();
             bug!(SplitRepeatsSequence => records = 0);
@@ -97,6 +106,13 @@ impl Batch {
             Content::Filling(_) => return Vec::new(),
         };
         batch::Batch::parse(&bytes).as_ref().map(RecordPreview::of).unwrap_or_default()
+    }
+
+    /// Sets the codec with which [`Self::seal`] compresses the records. A sealed batch keeps its codec.
+    pub(super) fn set_codec(&mut self, codec: Codec) {
+        if let Content::Filling(builder) = &mut self.content {
+            *builder = std::mem::take(builder).codec(codec);
+        }
     }
 
     /// Closes the batch to further records and returns its encoded bytes. `numbered` is the (producer ID, epoch, base
@@ -302,5 +318,5 @@ pub(super) fn batch_size_bound(record: &Record) -> usize {
     let field = |bytes: &Option<Bytes>| text(bytes.as_ref().map_or(0, Bytes::len));
     let headers: usize = record.headers.iter().map(|(key, value)| text(key.len()) + field(value)).sum();
     let body = field(&record.key) + field(&record.value) + varint(record.headers.len()) + headers;
-    batch::HEADER_LEN + RECORD_OVERHEAD + body
+    HEADER_LEN + RECORD_OVERHEAD + body
 }

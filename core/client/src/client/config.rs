@@ -2,7 +2,7 @@
 //! milliseconds and sizes in bytes.
 
 use lab_common::id::{Endpoint, NodeId, TopicPartition};
-use lab_protocol::{assign::Assignor, security::ClientSecurity};
+use lab_protocol::{assign::Assignor, security::ClientSecurity, wire::batch::Codec};
 use lab_runtime::{command::OffsetReset, net::NetworkSettings};
 use serde::{Deserialize, Serialize};
 
@@ -105,6 +105,13 @@ pub struct ProducerConfig {
     pub max_block_ms: u64,
     pub metrics_sample_window_ms: u64,
     pub partitioner: Partitioner,
+    /// The codec of the batches. `batch_size` counts their bytes before compression.
+    #[serde(skip_serializing_if = "is_uncompressed")]
+    pub compression_type: Codec,
+}
+
+fn is_uncompressed(codec: &Codec) -> bool {
+    *codec == Codec::None
 }
 
 impl Default for ProducerConfig {
@@ -142,6 +149,7 @@ impl Default for ProducerConfig {
             max_block_ms: MAX_BLOCK_MS,
             metrics_sample_window_ms: 30_000,
             partitioner: Partitioner::Murmur2Random,
+            compression_type: Codec::None,
         }
     }
 }

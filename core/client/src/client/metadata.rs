@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use lab_common::{
     id::{Endpoint, NodeId, TopicPartition, Uuid},
+    pattern::Pattern,
     sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::{
@@ -30,6 +31,10 @@ pub(super) struct Metadata {
     topics: SortedMap<String, Topic>,
     /// The IDs of assigned topics whose names are unknown. While there are any, requests ask for all topics.
     unnamed: SortedSet<Uuid>,
+    /// The pattern of a subscription that the client resolves itself. With one, requests ask for all topics.
+    pattern: Option<Pattern>,
+    /// The sorted topics that matched `pattern` in the last response.
+    matching: Option<Vec<String>>,
     /// Whether the cached metadata is known to be out of date, so that a Metadata request must be sent.
     stale: bool,
     is_in_flight: bool,
@@ -65,6 +70,8 @@ impl Metadata {
             settings,
             topics,
             unnamed,
+            pattern: None,
+            matching: None,
             stale: true,
             is_in_flight: false,
             updated_ms: None,
@@ -88,8 +95,28 @@ impl Metadata {
         self.unnamed = ids;
     }
 
+    /// Also fetches the metadata of every topic that matches `pattern`.
+    pub(super) fn set_pattern(&mut self, pattern: Pattern) {
+        self.pattern = Some(pattern);
+        self.stale = true;
+    }
+
+    /// Returns the topics that match the pattern, once they are known.
+    pub(super) fn matching(&self) -> Option<&[String]> {
+        self.matching.as_deref()
+    }
+
+    /// Whether there is a pattern whose topics are not known yet.
+    pub(super) fn awaits_matching(&self) -> bool {
+        self.pattern.is_some() && self.matching.is_none()
+    }
+
+    fn needs_all_topics(&self) -> bool {
+        self.pattern.is_some() || !self.unnamed.is_empty()
+    }
+
     fn is_unused(&self) -> bool {
-        self.topics.is_empty() && self.unnamed.is_empty()
+        self.topics.is_empty() && !self.needs_all_topics()
     }
 
     pub(super) fn topic(&self, name: &str) -> Option<&Topic> {
@@ -154,7 +181,7 @@ impl Metadata {
         let Some(version) = links.negotiate::<MetadataRequest>(peer, i16::MAX) else { return };
         let topic = |name: &String| MetadataRequestTopic { name: Some(name.clone()), topic_id: Uuid::ZERO };
         let request = MetadataRequest {
-            topics: self.unnamed.is_empty().then(|| self.topics.keys().map(topic).collect()),
+            topics: (!self.needs_all_topics()).then(|| self.topics.keys().map(topic).collect()),
             allow_auto_topic_creation: self.settings.allow_auto_topic_creation,
             ..MetadataRequest::default()
         };
@@ -193,6 +220,7 @@ impl Metadata {
         let brokers = response.brokers.iter().map(|b| (b.node_id, endpoint(&b.host, b.port))).collect();
         links.set_brokers(ctx, brokers);
         links.set_cluster_id(response.cluster_id.as_ref());
+        self.match_topics(&response);
         // A lagging broker may omit the address of a leader that a newer response named.
         let unknown = |l: &Leader| l.id >= 0 && !links.knows(l.id);
         let incomplete =
@@ -206,6 +234,20 @@ impl Metadata {
             // Rate-limit refreshes even after a success.
             self.not_before_ms = ctx.ms() + self.settings.retry_backoff_ms;
         }
+    }
+
+    fn match_topics(&mut self, response: &MetadataResponse) {
+        let Some(pattern) = &self.pattern else { return };
+
+        // `exclude.internal.topics` is true by default (`ConsumerMetadata.retainTopic`).
+        let names = response.topics.iter().filter(|topic| !topic.is_internal).filter_map(|topic| topic.name.clone());
+        let mut matching: Vec<String> = names.filter(|name| pattern.matches(name)).collect();
+        matching.sort();
+
+        for name in &matching {
+            self.topics.entry(name.clone()).or_default();
+        }
+        self.matching = Some(matching);
     }
 
     fn take_topics(&mut self, ctx: &mut Ctx<'_>, response: &MetadataResponse) -> bool {

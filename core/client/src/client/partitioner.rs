@@ -13,6 +13,8 @@ pub enum Partitioner {
     Murmur2Random,
     /// CRC32, which is librdkafka's default (`rd_kafka_msg_partitioner_consistent_random`).
     ConsistentRandom,
+    /// No hash: the partitions take turns, whatever the key. Only `partitioner.class` of the console producer selects it.
+    RoundRobin,
 }
 
 impl Partitioner {
@@ -20,6 +22,7 @@ impl Partitioner {
         match self {
             Self::Murmur2Random => "murmur2_random",
             Self::ConsistentRandom => "consistent_random",
+            Self::RoundRobin => "round_robin",
         }
     }
 
@@ -31,6 +34,7 @@ impl Partitioner {
     pub fn partition(self, key: &[u8], partitions: usize) -> Option<usize> {
         match self {
             Self::Murmur2Random => Some(partition_for_key(key, partitions)),
+            Self::RoundRobin => None,
             Self::ConsistentRandom if key.is_empty() => None,
             Self::ConsistentRandom => {
                 let mut crc = flate2::Crc::new();
@@ -45,6 +49,16 @@ impl Partitioner {
 /// chosen partition may have no leader.
 pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
+}
+
+/// Returns the partition, out of `count`, for a topic's record number `turn`. Partitions without a leader are left out,
+/// unless none has one (`RoundRobinPartitioner`).
+pub(super) fn round_robin(turn: u64, count: usize, has_leader: impl Fn(usize) -> bool) -> usize {
+    let available: Vec<usize> = (0..count).filter(|partition| has_leader(*partition)).collect();
+    match available.len() {
+        0 => (turn % count as u64) as usize,
+        len => available[(turn % len as u64) as usize],
+    }
 }
 
 /// The state of the sticky partitioner (KIP-794). It sends about one batch of keyless records to one partition, then

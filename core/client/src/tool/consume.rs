@@ -2,6 +2,7 @@
 //! `kafka-console-share-consumer` is the same command on another [`Source`].
 
 mod format;
+mod offset_commits;
 mod options;
 mod run;
 mod share;
@@ -12,22 +13,22 @@ use std::sync::Arc;
 use lab_common::printable::printable;
 use lab_runtime::seam::Ctx;
 
-use self::format::Format;
+use self::format::Formatter;
 pub(super) use self::{run::ConsumeLoop, share::CONSOLE_SHARE_CONSUMER, source::Source};
 pub use self::{
     run::{ConsumeCommand, ConsumeEvent, ConsumeOptions},
     source::Polled,
 };
-use super::{Run, Spec, cluster::Stop, flags::Flags, streams::Out};
+use super::{Run, Spec, cluster::Stop, flags::Flags, pattern, streams::Out};
 use crate::client::{AdminConfig, Consumer};
 
 pub(super) const CONSOLE_CONSUMER: Spec = Spec {
     name: "kafka-console-consumer",
     about: "Read records from a topic and write them to standard output",
-    usage: "--topic TOPIC [--from-beginning] [--group GROUP | --partition N [--offset OFFSET]] [OPTIONS]",
+    usage: "(--topic TOPIC | --include REGEX) [--from-beginning] [--group GROUP | --partition N [--offset OFFSET]] [OPTIONS]",
     flags: "topic= from-beginning max-messages= timeout-ms= group= partition= offset= isolation-level= formatter= \
             formatter-property* formatter-config= key-deserializer= value-deserializer= skip-message-on-error \
-            command-property* property* consumer-property* consumer.config= include! enable-systest-events!",
+            command-property* property* consumer-property* consumer.config= include= enable-systest-events!",
     run: Run::Consumes(start_consumer),
     format_error: |error, _| error.text.clone(),
 };
@@ -53,7 +54,7 @@ pub(super) fn start(
     ctx: &mut Ctx<'_>,
     out: &mut Out,
 ) -> Result<ConsumeLoop, Stop> {
-    let format = Format::read(flags)?;
+    let format = Formatter::read(flags)?;
     let options = ConsumeOptions {
         topic: flags.value("topic").unwrap_or_default().into(),
         max_records: options::limit(flags, "max-messages")?,
@@ -74,7 +75,7 @@ pub(super) fn start(
 }
 
 struct ConsoleConsumer {
-    format: Format,
+    format: Formatter,
     is_share: bool,
 }
 
@@ -115,7 +116,12 @@ fn start_consumer(
         config.max_poll_records = 1;
     }
     let start = config.partitions.first().cloned().zip(options::offset(flags)?);
+    let included = flags.value("include").map(pattern::compile).transpose()?;
+
     let mut consumer = Consumer::start(config, ctx);
+    if let Some(pattern) = included {
+        consumer.subscribe_matching(ctx, pattern);
+    }
     if let Some((partition, offset)) = start {
         consumer.seek(ctx, &partition, offset).expect("the partition is assigned from the start");
     }

@@ -3,7 +3,7 @@
 use super::{Run, find, flags::Flags, input};
 
 const TOOLS: [&str; 3] = ["kafka-console-consumer", "kafka-get-offsets", "kafka-broker-api-versions"];
-const FLAGS: [&str; 5] = ["list", "describe", "verify", "help", "version"];
+const FLAGS: [&str; 6] = ["list", "describe", "generate", "verify", "help", "version"];
 const SUBCOMMANDS: [&str; 7] =
     ["list", "describe", "describe-producers", "find-hanging", "cluster-id", "list-endpoints", "api-versions"];
 

@@ -62,6 +62,19 @@ impl Document {
         }
     }
 
+    /// Parses a document that lists topics instead: `{"version": 1, "topics": [{"topic": "orders"}]}`.
+    pub fn topics(&self) -> Result<Vec<String>, Stop> {
+        let invalid = |why: &str| format!("Invalid JSON in {}: {why}", self.origin);
+        let value: Value = serde_json::from_str(&self.text).or_else(|error| failed(invalid(&self.explain(&error))))?;
+        if let Some(version) = value.get("version").filter(|version| version.as_i64() != Some(1)) {
+            return failed(format!("Not supported version field value {version}"));
+        }
+
+        let name = |entry: &Value| entry["topic"].as_str().map(str::to_owned);
+        let names = value["topics"].as_array().and_then(|all| all.iter().map(name).collect());
+        names.map_or_else(|| failed(invalid(r#"expected {"topics": [{"topic": "NAME"}, ...]}"#)), Ok)
+    }
+
     fn parse<T: Entry>(&self) -> Result<Partitions<T>, String> {
         // Serde would also take an array for a struct.
         let value: Value = serde_json::from_str(&self.text).map_err(|error| self.explain(&error))?;

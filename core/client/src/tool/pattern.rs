@@ -8,7 +8,11 @@ use super::cluster::{Stop, failed};
 /// dropped.
 pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {
     let regex = text.trim().replace(',', "|").replace(' ', "");
-    let regex = regex.trim_matches(['"', '\'']);
+    compile(regex.trim_matches(['"', '\'']))
+}
+
+/// Compiles a regular expression in Java's syntax.
+pub(super) fn compile(regex: &str) -> Result<Pattern, Stop> {
     Pattern::java(regex).or_else(|error| failed(format!("{regex} is an invalid regex: {error}")))
 }
 

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use lab_common::printable::printable;
-use lab_protocol::assign::Assignor;
+use lab_protocol::{assign::Assignor, wire::batch::Codec};
 
 use super::{
     Host,
@@ -11,7 +11,7 @@ use super::{
     flags::Flags,
     streams::Out,
 };
-use crate::client::{ConsumerConfig, ProducerConfig};
+use crate::client::{ConsumerConfig, Partitioner, ProducerConfig};
 
 /// The flags that supply client properties, from lowest to highest precedence. The first five name a properties file,
 /// and the next three take `KEY=VALUE` arguments.
@@ -38,7 +38,7 @@ const ADMIN: &str = "default.api.timeout.ms";
 const PRODUCER: &str = "acks batch.size buffer.memory compression.type delivery.timeout.ms enable.idempotence linger.ms \
                         max.in.flight.requests.per.connection max.request.size metadata.max.age.ms retries \
                         retry.backoff.max.ms key.serializer value.serializer transactional.id transaction.timeout.ms \
-                        transaction aborts";
+                        partitioner.class transaction aborts";
 const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.offset.reset client.rack \
                         default.api.timeout.ms enable.auto.commit fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id group.instance.id \
                         group.protocol group.remote.assignor heartbeat.interval.ms isolation.level \
@@ -213,6 +213,24 @@ fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     }
 }
 
+fn codec(key: &str, value: &str) -> Result<Codec, Stop> {
+    Codec::from_name(&value.to_ascii_lowercase())
+        .map_or_else(|| invalid(key, value, "none, gzip, snappy, lz4 or zstd"), Ok)
+}
+
+/// Parses the value of `partitioner.class`.
+fn partitioner(class: &str) -> Result<Partitioner, Stop> {
+    const ROUND_ROBIN: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
+    match class {
+        "" => Ok(Partitioner::default()),
+        ROUND_ROBIN => Ok(Partitioner::RoundRobin),
+        _ => failed(format!(
+            "The property 'partitioner.class' is not supported with {class}, because Kafka Lab cannot load Java \
+             classes. Remove it, or use {ROUND_ROBIN}."
+        )),
+    }
+}
+
 /// Parses `value` as a comma-separated list of assignors. Each is a Java class name such as `RangeAssignor`, or a
 /// protocol name such as `range`. `key` is the property's name, for the error message.
 fn assignors(key: &str, value: &str) -> Result<Vec<Assignor>, Stop> {
@@ -273,7 +291,8 @@ impl Configurable for ProducerConfig {
             "enable.idempotence" => self.enable_idempotence = boolean(key, value)?,
             "transactional.id" => self.set(key, value).or_else(failed)?,
             "transaction" => self.transaction_ms = clamped(key, value)?,
-            "compression.type" => only(key, value, "none")?,
+            "compression.type" => self.compression_type = codec(key, value)?,
+            "partitioner.class" => self.partitioner = partitioner(value)?,
             "key.serializer" | "value.serializer" => plain_bytes(key, value)?,
             _ => self.set(key, &value.to_ascii_lowercase()).or_else(failed)?,
         }

@@ -2,6 +2,7 @@
 //! (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
 
 mod dir_moves;
+mod generate;
 mod throttles;
 
 use std::fmt::Write;
@@ -34,10 +35,11 @@ use super::{
 pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     name: "kafka-reassign-partitions",
     about: "Move the replicas of partitions to other brokers or log directories",
-    usage: "--list | (--execute | --verify | --cancel) --reassignment-json-file FILE [OPTIONS]",
+    usage: "--list | --generate --topics-to-move-json-file FILE --broker-list IDS | \
+            (--execute | --verify | --cancel) --reassignment-json-file FILE [OPTIONS]",
     flags: "execute verify cancel list reassignment-json-file= additional preserve-throttles \
-            disallow-replication-factor-change throttle= generate! broker-list! topics-to-move-json-file! \
-            replica-alter-log-dirs-throttle= disable-rack-aware! timeout= bootstrap-controller!",
+            disallow-replication-factor-change throttle= generate broker-list= topics-to-move-json-file= \
+            replica-alter-log-dirs-throttle= disable-rack-aware timeout= bootstrap-controller!",
     run: Run::Asks(run),
     format_error: |error, _| format!("Error: {}", error.text),
 };
@@ -91,6 +93,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let action = flags.one_action(&["generate", "execute", "verify", "cancel", "list"], ", ")?;
     let used = match action {
         "list" => "",
+        "generate" => "topics-to-move-json-file broker-list disable-rack-aware",
         "execute" => {
             "reassignment-json-file additional disallow-replication-factor-change throttle timeout \
                       replica-alter-log-dirs-throttle"
@@ -101,6 +104,9 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     flags.only(action, used)?;
     if action == "list" {
         return list(cluster, out);
+    }
+    if action == "generate" {
+        return generate::run(flags, cluster, out);
     }
     flags.require("reassignment-json-file")?;
     let moves: Vec<Move> = flags.json.partitions()?;
@@ -185,15 +191,24 @@ fn current_assignment(
             return failed(format!("Unknown broker id {unknown}"));
         }
         let dir = |broker: &i32| dirs.get(broker).and_then(|dirs| dir_of(dirs, &partition)).unwrap_or(ANY_DIR);
-        all.push(format!(
-            "{{\"topic\":{},\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
-            quoted(&partition.topic),
-            partition.partition,
-            ids(&current),
-            current.iter().map(|broker| quoted(dir(broker))).collect::<Vec<_>>().join(",")
-        ));
+        all.push(json_entry(&partition, &current, dir));
     }
     Ok(all)
+}
+
+/// Returns one element of a reassignment file. `dir` gives the log directory on a broker.
+fn json_entry<'a>(partition: &TopicPartition, replicas: &[i32], dir: impl Fn(&i32) -> &'a str) -> String {
+    format!(
+        "{{\"topic\":{},\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
+        quoted(&partition.topic),
+        partition.partition,
+        ids(replicas),
+        replicas.iter().map(|broker| quoted(dir(broker))).collect::<Vec<_>>().join(",")
+    )
+}
+
+fn json_document(entries: &[String]) -> String {
+    format!("{{\"version\":1,\"partitions\":[{}]}}", entries.join(","))
 }
 
 fn execute(
@@ -214,9 +229,9 @@ fn execute(
     let before = current_assignment(moves, metadata, cluster)?;
     writeln!(
         out,
-        "Current partition replica assignment\n\n{{\"version\":1,\"partitions\":[{}]}}\n\nSave this to use as the \
+        "Current partition replica assignment\n\n{}\n\nSave this to use as the \
          --reassignment-json-file option during rollback",
-        before.join(",")
+        json_document(&before)
     )?;
     let dir_throttle = flags.number::<i64>("replica-alter-log-dirs-throttle")?.filter(|rate| *rate >= 0);
     let targets = dir_moves::targets(moves);

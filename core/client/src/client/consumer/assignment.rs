@@ -1,6 +1,6 @@
 //! The consumer's assignment: all configured partitions, or those that its group assigns.
 
-use lab_common::{bug, id::TopicPartition, sorted::SortedMap};
+use lab_common::{bug, id::TopicPartition, pattern::Pattern, sorted::SortedMap};
 use lab_runtime::{command::OffsetReset, seam::Ctx};
 
 use super::{Consumer, application::Application, position::Position};
@@ -10,6 +10,13 @@ use crate::client::{
 };
 
 impl Consumer {
+    /// Subscribes a new group member to the topics that match `pattern` at each metadata refresh
+    /// (`KafkaConsumer.subscribe(Pattern)`). Unlike `ConsumerConfig::pattern`, this works with the classic protocol.
+    pub(crate) fn subscribe_matching(&mut self, ctx: &mut Ctx<'_>, pattern: Pattern) {
+        self.metadata.set_pattern(pattern);
+        self.drive(ctx);
+    }
+
     /// Manually assigns `partitions` to a consumer that has no group, replacing its earlier assignment
     /// (`KafkaConsumer.assign`). Reading begins at `start`, and `read_committed` sets the isolation level. If `start`
     /// is `Latest`, the partitions are also paused, so that each position stays at the end offset for the caller to
@@ -85,6 +92,13 @@ impl Consumer {
         let Some(membership) = &mut self.membership else { return self.assign(ctx.now.wall_ms) };
         if self.closing && poll == Poll::Inside {
             membership.leave();
+        }
+        // Joining before the topics are known would cost the group a second rebalance (`ConsumerCoordinator.poll`).
+        if self.metadata.awaits_matching() && !self.closing {
+            return;
+        }
+        if let Some(topics) = self.metadata.matching() {
+            membership.subscribe(topics);
         }
         membership.drive(ctx, &mut self.metadata, &positions, poll);
         let start = self.config.auto_offset_reset;

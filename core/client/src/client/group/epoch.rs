@@ -21,7 +21,7 @@ use crate::client::{OffsetAndEpoch, last_error::LastError, links::Peer, metadata
 /// The member fields already sent to the coordinator. A heartbeat omits those that have not changed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HeartbeatState {
-    knows_subscription: bool,
+    pub(super) knows_subscription: bool,
     pub(super) knows_partitions: bool,
     /// Whether the last heartbeat listed the owned partitions.
     pub(super) listed_partitions: bool,

@@ -360,6 +360,21 @@ impl Membership {
         }
     }
 
+    /// Changes the subscription to `topics`. The caller repeats this, because it has no effect during a rebalance, whose
+    /// end would cancel the request to rejoin.
+    pub(super) fn subscribe(&mut self, topics: &[String]) {
+        if self.config.topics == topics || matches!(self.stage, Stage::Joining | Stage::Syncing) {
+            return;
+        }
+
+        self.config.topics = topics.to_vec();
+        if self.has_epochs() {
+            self.heartbeats.knows_subscription = false;
+        } else {
+            self.rejoin = true;
+        }
+    }
+
     /// Applies the group events that were deferred until the next `poll()`: a JoinGroup response, a new assignment, or
     /// the loss of all partitions. `positions` holds the offsets to commit before a revocation.
     fn catch_up(

@@ -11,6 +11,7 @@ use super::{Producer, Record, Topic};
 use crate::client::{
     accumulator::{Batch, Queue, batch_size_bound, record_size},
     metadata::Metadata,
+    partitioner::{Partitioner, round_robin},
 };
 
 impl Producer {
@@ -24,6 +25,7 @@ impl Producer {
             self.buffered_bytes -= record_size(&record);
             return self.fail_records(ctx, partition, vec![handle], None, ErrorCode::UnknownTopicOrPartition);
         };
+        topic.appended += 1;
         let queue = &mut topic.partitions[partition];
         let grown = queue.push(&record, handle, created_ms, record.timestamp.unwrap_or(now_ms), batch_size, serial);
         if is_sticky {
@@ -62,6 +64,10 @@ impl Producer {
         }
         let (metadata, batch_size) = (&self.metadata, self.config.batch_size);
         let has_leader = |p: usize| metadata.leader(&record.topic, p as i32).is_some();
+        if self.config.partitioner == Partitioner::RoundRobin {
+            let partition = round_robin(topic.appended, count, has_leader);
+            return Some((topic, partition, false));
+        }
         // A batch that was only partly full at the last append may have been sent since.
         if let Some(here) = topic.sticky.partition() {
             topic.sticky.record_append(0, batch_size, topic.partitions[here].is_full(batch_size));

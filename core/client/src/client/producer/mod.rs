@@ -86,6 +86,8 @@ struct Topic {
     waiting: Vec<(Record, u64, u64)>,
     partitions: Vec<Queue>,
     sticky: Sticky,
+    /// The number of records that have been appended to the topic's batches.
+    appended: u64,
 }
 
 #[derive(Clone, Debug)]

@@ -97,6 +97,7 @@ impl Producer {
             self.sensors.queue_time.record(ctx.ms(), ctx.ms().saturating_sub(batch.created_ms));
             batch.attempts += 1;
             batch.leader = leader;
+            batch.set_codec(self.config.compression_type);
             let bytes = batch.seal(numbered, self.config.transactional_id.is_some());
             size += bytes.len();
             let (base_sequence, records, attempt) = (batch.sequence(), batch.records(), batch.attempts);

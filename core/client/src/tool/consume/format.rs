@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::source::Polled;
+use super::{offset_commits, source::Polled};
 use crate::{
     client::FetchedRecord,
     tool::{
@@ -15,6 +15,40 @@ use crate::{
 const KEYS: &str = "print.timestamp print.partition print.offset print.delivery print.epoch print.headers print.key \
                     print.value key.separator line.separator headers.separator null.literal key.deserializer \
                     value.deserializer headers.deserializer";
+
+const OFFSETS_FORMATTER: &str = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter";
+
+/// The class that `--formatter` selects.
+pub(super) enum Formatter {
+    Default(Format),
+    OffsetCommits,
+}
+
+impl Formatter {
+    pub fn read(flags: &Flags) -> Result<Self, Stop> {
+        match flags.value("formatter").filter(|class| !class.ends_with(".DefaultMessageFormatter")) {
+            None => Format::read(flags).map(Self::Default),
+            Some(OFFSETS_FORMATTER) => {
+                let of_default =
+                    ["property", "formatter-property", "formatter-config", "key-deserializer", "value-deserializer"];
+                flags.exclude("formatter", &of_default).map(|()| Self::OffsetCommits)
+            }
+            Some(class) => failed(format!(
+                "The formatter {class} is not supported: the lab has DefaultMessageFormatter and {OFFSETS_FORMATTER}. \
+                 `kafka-lab consume TOPIC --decode --json` decodes the internal topics, and records with a schema."
+            )),
+        }
+    }
+
+    pub fn line(&self, polled: &Polled) -> Result<Vec<u8>, String> {
+        match self {
+            Self::Default(format) => format.line(polled),
+            Self::OffsetCommits => {
+                offset_commits::line(&polled.record).map(String::into_bytes).map_err(|error| error.to_string())
+            }
+        }
+    }
+}
 
 #[derive(Clone, Default)]
 pub(super) struct Format {
@@ -46,9 +80,6 @@ enum Deserializer {
 
 impl Format {
     pub fn read(flags: &Flags) -> Result<Self, Stop> {
-        if let Some(class) = flags.value("formatter").filter(|class| !class.ends_with(".DefaultMessageFormatter")) {
-            return failed(format!("The formatter {class} is not supported: the lab has only DefaultMessageFormatter"));
-        }
         let mut format = Self {
             value: true,
             key_separator: "\t".into(),

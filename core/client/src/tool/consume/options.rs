@@ -14,9 +14,10 @@ use crate::{
 };
 
 pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<ConsumerConfig, Stop> {
-    let Some(topic) = flags.value("topic") else {
+    let topic = flags.value("topic");
+    if topic.is_some() == flags.has("include") {
         return misused("Exactly one of the following arguments is required: [topic], [include]");
-    };
+    }
     let mut config = ConsumerConfig {
         id: client.id,
         name: "console-consumer".into(),
@@ -39,15 +40,19 @@ pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Resu
     if !config.topics.is_empty() && !flags.has("partition") {
         return failed("The property subscribe requires --partition");
     }
+    let topics = Vec::from_iter(topic.map(String::from));
     match (flags.number::<i32>("partition")?, group(flags)?) {
         (Some(..0), _) => return misused("The partition must not be negative."),
         (Some(_), Some(_)) => return misused("Options group and partition cannot be specified together."),
-        (Some(partition), None) => config.partitions = vec![TopicPartition::new(topic, partition)],
+        (Some(partition), None) => {
+            let Some(topic) = topic else { return misused("The topic is required when partition is specified.") };
+            config.partitions = vec![TopicPartition::new(topic, partition)];
+        }
         (None, _) if flags.has("offset") => return misused("The partition is required when offset is specified."),
-        (None, Some(group)) => (config.topics, config.group_id) = (vec![topic.into()], Some(group.into())),
+        (None, Some(group)) => (config.topics, config.group_id) = (topics, Some(group.into())),
         // A generated group is never used again, so its offsets are not worth committing.
         (None, None) => {
-            config.topics = vec![topic.into()];
+            config.topics = topics;
             config.group_id = Some(format!("console-consumer-{}", client.seed % 100_000));
             config.enable_auto_commit &= properties::get(flags, "enable.auto.commit").is_some();
         }
