@@ -1,6 +1,7 @@
 //! `kafka-lab tool kafka-topics --list`: Kafka's command-line tools with their usual flags, without Java.
 
 mod host;
+mod replacements;
 mod storage;
 
 use clap::Args;
@@ -45,6 +46,10 @@ pub(super) fn run(args: &ToolArgs) -> Outcome {
         Some(name) => format!("there is no tool named '{}'", printable(name)),
         None => "the name of a tool is required".into(),
     };
+    if let Some(advice) = args.words.first().and_then(|name| replacements::find(name)) {
+        return Err(Failure::usage(cause).next(advice));
+    }
+
     eprintln!("kafka-lab: {cause}\n\n{}", tools());
     Err(Failure::exit(2))
 }

@@ -6,7 +6,7 @@ use lab_core::wire::batch::{Codec, batches};
 use serde_json::{Value, json};
 
 use super::{Tools, numbered};
-use crate::lab::{Cluster, stderr};
+use crate::lab::{Cluster, run, stderr};
 
 impl Tools {
     #[track_caller]
@@ -130,4 +130,26 @@ fn a_generated_plan_spreads_the_replicas_and_can_be_executed() {
         executed.contains(current) && executed.contains("started partition reassignments for t-0,t-1"),
         "{executed}"
     );
+}
+
+#[test]
+fn kafkas_other_scripts_name_commands_that_exist() {
+    let scripts = "connect-distributed connect-internal-topics connect-mirror-maker connect-plugin-path connect-standalone \
+        kafka-client-metrics kafka-consumer-perf-test kafka-delegation-tokens kafka-dump-log kafka-e2e-latency kafka-jmx \
+        kafka-metadata-shell kafka-preferred-replica-election kafka-producer-perf-test kafka-replica-verification \
+        kafka-run-class kafka-server-start kafka-server-stop kafka-share-consumer-perf-test \
+        kafka-streams-application-reset kafka-verifiable-consumer kafka-verifiable-producer \
+        kafka-verifiable-share-consumer trogdor zookeeper-server-start";
+    for script in scripts.split(' ') {
+        let output = run(&["tool", &format!("bin/{script}.sh"), "--topic", "t"]);
+        let text = stderr(&output);
+        assert!(output.status.code() == Some(2) && text.lines().count() == 2 && text.contains("`kafka-lab "), "{text}");
+
+        // The help is printed only if the words before it are valid.
+        for command in text.split('`').filter_map(|part| part.strip_prefix("kafka-lab ")) {
+            let words = command.split(' ').map(|word| if word.chars().all(char::is_uppercase) { "1" } else { word });
+            let output = run(&words.chain(["--help"]).collect::<Vec<_>>());
+            assert!(output.status.success(), "{command}: {}", stderr(&output));
+        }
+    }
 }
