@@ -8,6 +8,12 @@ use std::{
 };
 
 use kafka_lab::admin::Client;
+use lab_core::wire::{
+    batch::BatchBuilder,
+    create_topics::{CreatableTopic, CreateTopicsRequest},
+    fetch::{FetchPartition, FetchRequest, FetchTopic},
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+};
 
 use crate::lab::{self, lab, signal, stderr};
 
@@ -49,6 +55,44 @@ fn all_topics_exist_when_it_is_ready() {
     signal(child.id(), "TERM");
     assert!(child.wait().unwrap().success());
     assert_eq!(entries(tmp.path()), 0);
+}
+
+#[test]
+fn the_first_request_to_a_new_topic_succeeds() {
+    let requests: [fn(&mut Client, String) -> i16; 3] = [
+        |client, name| client.metadata(Some(&[name])).unwrap().topics[0].error_code,
+        |client, name| {
+            let mut batch = BatchBuilder::new();
+            batch.push(0, None, Some(b"tea"), &[]);
+            let partition_data = vec![PartitionProduceData { index: 0, records: batch.build().into() }];
+            let topic_data = vec![TopicProduceData { name, partition_data, ..Default::default() }];
+            let request = ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data, ..Default::default() };
+            client.call_up_to(12, &request).unwrap().responses[0].partition_responses[0].error_code
+        },
+        |client, topic| {
+            let topics = vec![FetchTopic { topic, partitions: vec![FetchPartition::default()], ..Default::default() }];
+            let request = FetchRequest { topics, ..Default::default() };
+            client.call_up_to(12, &request).unwrap().responses[0].partitions[0].error_code
+        },
+    ];
+    let tmp = tempfile::tempdir().unwrap();
+    let (mut child, address) = ready(tmp.path(), &["--port", "0"], 1);
+    let [mut admin, mut client] = [(); 2].map(|()| Client::connect(&address).unwrap());
+
+    // A broker that does not wait for its metadata loses the race about once in a hundred times.
+    let mut errors = Vec::new();
+    for (number, request) in requests.iter().cycle().take(300).enumerate() {
+        let name = format!("topic-{number}");
+        let topic =
+            CreatableTopic { name: name.clone(), num_partitions: 1, replication_factor: 1, ..Default::default() };
+        let creation = CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
+        assert_eq!(admin.call(&creation).unwrap().topics[0].error_code, 0);
+        errors.push(request(&mut client, name));
+    }
+
+    signal(child.id(), "TERM");
+    child.wait().unwrap();
+    assert_eq!(errors, [0; 300]);
 }
 
 #[test]

@@ -12,10 +12,7 @@ use lab_protocol::wire::{
     incremental_alter_configs::IncrementalAlterConfigsRequest,
     primitive::{DecodeError, Writer},
 };
-use lab_runtime::{
-    reply::Reply,
-    seam::{Ctx, Part},
-};
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 use super::{
     Broker,
@@ -92,9 +89,7 @@ impl Broker {
                     self.reject_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
                 }
             }
-            (ErrorCode::None, Some(data)) => {
-                self.conns.respond_with_frame(ctx, &forwarded.reply, vec![Part::Bytes(data)])
-            }
+            (ErrorCode::None, Some(data)) => self.respond_to_forwarded(ctx, forwarded.reply, &forwarded.body, data),
             (ErrorCode::NotController, _) => self.channels.forwarding.retry(ctx, question),
             // The controller denied the broker, not the client (`ForwardingManagerImpl`).
             (ErrorCode::ClusterAuthorizationFailed, _) => {

@@ -16,6 +16,7 @@ mod controller_channel;
 mod controller_requests;
 mod forward;
 mod lifecycle;
+mod new_topics;
 mod observer;
 mod shutdown;
 
@@ -121,6 +122,7 @@ const COMPONENTS: &[&dyn Component] = &[
     &controller_requests::ControllerChannelsComponent,
     &shutdown::ShutdownComponent,
     &connections::ConnectionsComponent,
+    &new_topics::NewTopicsComponent,
 ];
 
 /// A broker node, or the broker role of a combined node.
@@ -152,6 +154,8 @@ pub struct Broker {
     channels: ControllerChannels,
     /// Topics with an auto-creation request in flight.
     creating: SortedSet<String>,
+    /// The CreateTopics responses that wait for their topics, or `None` if this broker holds none, as in Kafka.
+    held_responses: Option<Vec<new_topics::HeldResponse>>,
     shutdown: Option<Shutdown>,
 
     conns: Connections<Client>,
@@ -196,6 +200,7 @@ impl Broker {
             lifecycle: Lifecycle::new(&config, previous_broker_epoch, now),
             channels: ControllerChannels::new(&config),
             creating: SortedSet::new(),
+            held_responses: None,
             shutdown: None,
             conns: Connections::default(),
             quotas: AppliedQuotas::default(),

@@ -5,6 +5,7 @@
 
 use std::thread;
 
+use lab_server::broker::Broker;
 use rustix::process::Signal;
 use tokio::{
     net::UnixStream,
@@ -42,7 +43,8 @@ impl EmbeddedNode {
     pub(crate) fn start(config: ServerConfig, ports: Ports, clock: Clock) -> Outcome<Self> {
         let config = super::security::with_oauth(config)?;
         let (sender, events) = mpsc::channel(256);
-        let machines = super::start(&config, ports, &Options::default(), clock, &sender, &[])?;
+        let machines =
+            super::start(&config, ports, &Options::default(), clock, &sender, &[], Broker::awaiting_new_topics)?;
         let mut this = Self { config, node: Supervised::new(machines, None), events, frozen: Vec::new() };
         for machine in &mut this.node.machines {
             let started = wait(machine.started.take().expect("taken once"));

@@ -147,7 +147,7 @@ async fn run_async(
     // Bind all ports before any state machine starts, so that a port conflict cannot leave a half-started node.
     let metrics = options.metrics_port.map(|port| endpoint::bind_metrics_on(options.metrics_host.as_deref(), port));
     let (metrics, ports) = (metrics.transpose()?, Ports::reserve_as(&mut config, options.supervised)?);
-    let mut machines = start(&config, ports, options, clock, &tell_events, locks)?;
+    let mut machines = start(&config, ports, options, clock, &tell_events, locks, |broker| broker)?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
         let started = started.map_err(|_| Failure::new(format!("the {} exited during startup", machine.name)))?;
@@ -299,6 +299,7 @@ fn start(
     clock: Clock,
     events: &mpsc::Sender<Vec<lab_runtime::trace::Event>>,
     locks: &[DirLock],
+    adapt_broker: fn(Broker) -> Broker,
 ) -> Outcome<Vec<Running>> {
     let mut node = config.node.clone();
     node.incarnation_id = random_uuid();
@@ -349,7 +350,7 @@ fn start(
     let mut machines = Vec::new();
     // The broker comes first so that it stops first, while there is still a quorum to hand over to.
     if let Some(plan) = broker_plan {
-        machines.push(machine::spawn(plan, move |ctx| Broker::start(node, ctx)));
+        machines.push(machine::spawn(plan, move |ctx| Broker::start(node, ctx).map(adapt_broker)));
     }
     if let Some(plan) = controller_plan {
         machines.push(machine::spawn(plan, move |ctx| Controller::start(controller_node, ctx)));
