@@ -377,7 +377,7 @@ impl Checks {
                 continue;
             }
             let committed_end = self.committed.end(p.key);
-            let lost = self.committed.lose(p, disk, &self.remote, found);
+            let lost = self.committed.lose(id, p, disk, &self.remote, &self.losses, found);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
             self.losses.cut(&p.name, p.key, leader_epoch, from);
             self.lost_copies.elected(p.key, &self.remote);
