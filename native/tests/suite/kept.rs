@@ -1,6 +1,6 @@
 //! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
 
-use std::{fs, path::Path, process::Command};
+use std::{fs, path::Path, process::Command, thread};
 
 use kafka_lab::admin::Client;
 use lab_core::{
@@ -24,6 +24,20 @@ fn releases() -> Vec<String> {
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
     assert!(releases.len() >= 5, "{releases:?}");
     releases
+}
+
+/// Runs `test` for the release `first` and each later one. They run at the same time, because a cluster that was killed
+/// mostly waits for its broker session to expire.
+fn for_releases_since(first: &str, test: impl Fn(&str) + Sync) {
+    let numbers = |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u32>().expect(version)));
+    let releases = releases();
+    assert!(releases.iter().any(|release| release == first), "{first} has no archive");
+
+    thread::scope(|scope| {
+        for release in releases.iter().filter(|release| numbers(release) >= numbers(first)) {
+            thread::Builder::new().name(release.clone()).spawn_scoped(scope, || test(release)).unwrap();
+        }
+    });
 }
 
 /// Extracts `entry`, a top-level file or directory, from the test archive of an earlier `release` into `directory`. For
@@ -94,7 +108,7 @@ fn a_directory_of_0_2_0_starts_with_all_its_data() {
 
 #[test]
 fn directories_since_0_3_0_also_keep_their_groups_quotas_and_security() {
-    for release in releases().iter().filter(|release| !["0.1.0", "0.2.0"].contains(&release.as_str())) {
+    for_releases_since("0.3.0", |release| {
         let cluster = start(release, "cluster");
         let bootstrap = assert_data_intact(&cluster);
         let client = |words: &str| {
@@ -113,24 +127,23 @@ fn directories_since_0_3_0_also_keep_their_groups_quotas_and_security() {
         assert_eq!(secure.control(&["consume", "orders", "--exit"]), "secret\n");
         let acls = run(&["tool", "--dir", &secure.dir.path().to_string_lossy(), "kafka-acls", "--list"]);
         assert!(String::from_utf8_lossy(&acls.stdout).contains("User:app"), "{}", stderr(&acls));
-    }
+    });
 }
 
 #[test]
 fn directories_since_0_4_0_keep_their_disks_remote_segments_and_schemas() {
-    for release in releases().iter().filter(|release| !["0.1.0", "0.2.0", "0.3.0"].contains(&release.as_str())) {
+    for_releases_since("0.4.0", |release| {
         let cluster = start_with(release, "storage", &["--disks", "2", "--tiered", "--schema-registry", "0"]);
         assert_eq!(sorted_lines(&cluster.control(&["consume", "moved", "--exit"])), ["partition 0", "partition 1"]);
         assert!(cluster.dir.path().join("node-1/data-2/moved-0").is_dir(), "{release}: the replica left its disk");
         assert_tiering_resumes(&cluster);
         assert_schemas_unchanged(release, &cluster);
-    }
+    });
 }
 
 #[test]
 fn directories_since_0_5_0_resume_replication_after_a_clean_shutdown() {
-    let earlier = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
-    for release in releases().iter().filter(|release| !earlier.contains(&release.as_str())) {
+    for_releases_since("0.5.0", |release| {
         let cluster = start_nodes(release, "replicated", &[1, 2, 3, 101, 102, 103], &[]);
         assert_data_intact(&cluster);
 
@@ -141,7 +154,7 @@ fn directories_since_0_5_0_resume_replication_after_a_clean_shutdown() {
             };
             until("the replicas to agree", || (segment(1) == segment(2) && segment(1) == segment(3)).then_some(()));
         }
-    }
+    });
 }
 
 fn sorted_lines(text: &str) -> Vec<&str> {
