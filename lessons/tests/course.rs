@@ -62,8 +62,14 @@ fn every_step_and_question_of_a_release_leads_to_a_current_one() {
     for line in include_str!("merged-0.3.0.txt").lines().skip(1) {
         assert!(assert_leads_to_a_lesson(line).is_merged(), "{line}");
     }
-    for line in include_str!("steps-0.4.0.txt").lines().skip(1) {
-        assert_leads_to_a_lesson(line);
+
+    let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap().map(Result::unwrap);
+    let lists = Vec::from_iter(files.filter(|file| file.file_name().to_string_lossy().starts_with("steps-")));
+    assert!(lists.len() >= 2, "{lists:?}");
+    for list in lists {
+        for line in std::fs::read_to_string(list.path()).unwrap().lines().skip(1) {
+            assert_leads_to_a_lesson(line);
+        }
     }
 }
 

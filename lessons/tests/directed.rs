@@ -1,5 +1,7 @@
 //! Directed steps: their pictures follow the engine's events, and a mistake in one is named.
 
+use std::{fs, path::Path, process::Command};
+
 use lab_core::goal::Value;
 use lab_lessons::{
     FOLDERS, Lesson, LessonFiles, StepKind, Variables,
@@ -152,4 +154,42 @@ fn every_lesson_but_an_incident_is_directed() {
     for lesson in lab_lessons::lessons().iter().filter(|lesson| !lesson.boss) {
         assert!(directed::is_directed(lesson), "{}", lesson.name);
     }
+}
+
+/// The released lessons that use most of the format. The others are played only with `--full`, because that is slow.
+const ALWAYS_PLAYED: [&str; 3] = ["kill-the-leader", "testing", "committed-means-next"];
+
+/// Tests the lessons in each `directed-VERSION.tar.gz`, which stand for those that authors wrote for that release.
+#[test]
+fn the_directed_lessons_of_releases_still_play() {
+    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap().map(Result::unwrap);
+    let mut count = 0;
+    for archive in files.filter(|file| file.file_name().to_string_lossy().starts_with("directed-")) {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(archive.file_name());
+        fs::create_dir_all(&directory).unwrap();
+        let status = Command::new("tar").arg("xzf").arg(archive.path()).arg("-C").arg(&directory).status();
+        assert!(status.expect("tar").success());
+
+        for entry in fs::read_dir(&directory).unwrap() {
+            assert_plays(&entry.unwrap().path());
+            count += 1;
+        }
+        fs::remove_dir_all(directory).unwrap();
+    }
+    assert!(count >= 16, "only {count} lessons were found");
+}
+
+/// Asserts that the lesson in `directory` loads, and that its pictures, predictions and tries agree with its texts.
+fn assert_plays(directory: &Path) {
+    let files = LessonFiles::open(directory).unwrap();
+    let lesson = Lesson::read(&files).unwrap_or_else(|mistakes| panic!("{directory:?}: {mistakes:#?}"));
+    assert!(directed::is_directed(&lesson), "{directory:?}");
+    if !ALWAYS_PLAYED.contains(&files.name) && std::env::var_os("LAB_FULL").is_none() {
+        return;
+    }
+
+    // The order of terms depends on today's course and glossary, and not on the format.
+    let mut mistakes = directed::mistakes(&lesson);
+    mistakes.retain(|mistake| !mistake.problem.contains("is used before it is introduced"));
+    assert!(mistakes.is_empty(), "{directory:?}: {mistakes:#?}");
 }
