@@ -4,7 +4,7 @@ use std::{io::ErrorKind, net::TcpListener};
 
 use serde_json::{Value, json};
 
-use crate::{page::Page, server::Server};
+use crate::{kept::fixtures, page::Page, server::Server};
 
 const NONE: Vec<String> = Vec::new();
 const RIGHT: &str = include_str!("../../../xtask/challenges/at-least-once/right-each-message.js");
@@ -208,17 +208,24 @@ async fn reports_open_on_a_phone_unless_they_are_damaged() {
 async fn reports_of_releases_open() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#challenges"), 1440, 900).await;
-    // Chromium does not read a file whose path contains `..`.
-    let fixtures = std::fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).expect("it exists");
-    page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-failed.json")).await;
-    until_text(&page, ".vd-headline", "order-1175 and 119 other records are not in the topic").await;
-    assert_eq!(page.eval(SOLVED).await, json!([]));
+    let open = async |report: &std::path::Path| {
+        page.eval("localStorage.clear(); history.replaceState(null, '', '#challenges')").await;
+        page.reload().await;
+        page.until("the list", "!!document.querySelector('input[type=file]')", |it| it == true).await;
+        page.choose_file("input[type=file]", report).await;
+    };
 
-    page.goto(&server.url("/#challenges")).await;
-    page.until("the list", "!!document.querySelector('input[type=file]')", |it| it == true).await;
-    page.choose_file("input[type=file]", &fixtures.join("0.4.0-report-passed.json")).await;
-    until_text(&page, ".ch-pass", "The pass is recorded").await;
-    assert_eq!(page.eval(SOLVED).await, json!(["durable-producer"]));
+    for report in fixtures("-report-failed.json") {
+        open(&report).await;
+        until_text(&page, ".vd-headline", "order-1175 and 119 other records are not in the topic").await;
+        assert_eq!(page.eval(SOLVED).await, json!([]), "{report:?}");
+    }
+
+    for report in fixtures("-report-passed.json") {
+        open(&report).await;
+        until_text(&page, ".ch-pass", "The pass is recorded").await;
+        assert_eq!(page.eval(SOLVED).await, json!(["durable-producer"]), "{report:?}");
+    }
     assert_eq!(page.console_errors().await, NONE);
     page.close().await;
 }

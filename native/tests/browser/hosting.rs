@@ -11,7 +11,11 @@ use std::{
 use lab_lessons::merged;
 use serde_json::{Value, json};
 
-use crate::{page::Page, server::Server};
+use crate::{
+    kept::{fixtures, until_step},
+    page::Page,
+    server::Server,
+};
 
 const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
 const ALERT: &str = "document.querySelector('.say')?.innerText ?? ''";
@@ -158,9 +162,7 @@ fn includes(saved: &Value, old: &Value) -> bool {
 async fn progress_of_releases_opens_whole() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
-    // Chromium does not read a file whose path contains `..`.
-    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/testdata").canonicalize().expect("it exists");
-    let read = |name: &str| std::fs::read_to_string(fixtures.join(name)).expect(name);
+    let read = |path: &Path| std::fs::read_to_string(path).unwrap();
     let has_all_of = async |text: &str| {
         let saved = saved_file(&page).await;
         for (field, value) in serde_json::from_str::<Value>(text).expect("JSON").as_object().expect("an object") {
@@ -169,38 +171,40 @@ async fn progress_of_releases_opens_whole() {
         assert_eq!(saved["unreadable"], Value::Null);
     };
 
-    let named = |ending: &str| {
-        let names =
-            std::fs::read_dir(&fixtures).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-        names.filter(|name| name.ends_with(ending)).collect::<std::collections::BTreeSet<_>>()
-    };
-    for name in named("-file.json") {
+    for path in fixtures("-file.json") {
         store(&page, "learner", "{}").await;
         page.reload().await;
         open_settings(&page).await;
-        page.choose_file("input[type=file]", &fixtures.join(&name)).await;
+        page.choose_file("input[type=file]", &path).await;
         until_shown(&page, "document.querySelector('.dialog').innerText", "Added.").await;
-        has_all_of(&read(&name)).await;
+        has_all_of(&read(&path)).await;
     }
-    for name in named("-storage.json") {
+    for path in fixtures("-storage.json") {
         page.goto(&server.url("/#sandbox")).await;
-        store(&page, "learner", &read(&name)).await;
+        store(&page, "learner", &read(&path)).await;
         page.reload().await;
-        has_all_of(&read(&name)).await;
-        if name != "0.1.0-storage.json" {
-            resumes_lesson_and_interview(&page, &server).await;
+        has_all_of(&read(&path)).await;
+        if !path.ends_with("0.1.0-storage.json") {
+            resumes_lesson_and_interview(&page, &server, &serde_json::from_str(&read(&path)).expect("JSON")).await;
         }
     }
     page.close().await;
 }
 
-async fn resumes_lesson_and_interview(page: &Page, server: &Server) {
-    // In the saved session a broker is down, which no step of today's lesson does. So a link opens that cluster.
+async fn resumes_lesson_and_interview(page: &Page, server: &Server, stored: &Value) {
     page.goto(&server.url("/#lesson=isr")).await;
-    until_shown(page, ALERT, "This link opens the cluster that you left").await;
-    let link = page.eval("document.querySelector('.shared-link').textContent").await;
-    page.goto(link.as_str().expect("text")).await;
-    assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
+    let place = &stored["places"]["isr"];
+    if place["is_directed"] == true {
+        until_step(page, "isr", place["step_name"].as_str().expect("a step")).await;
+        until_shown(page, "document.querySelector('.dr-status')?.innerText ?? ''", "Not quite.").await;
+    } else {
+        // In the saved session a broker is down, which no step of today's lesson does. So a link opens that cluster.
+        until_shown(page, ALERT, "This link opens the cluster that you left").await;
+        let link = page.eval("document.querySelector('.shared-link').textContent").await;
+        page.goto(link.as_str().expect("text")).await;
+        assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
+    }
+
     page.goto(&server.url("/#interview")).await;
     until_shown(page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
 }

@@ -24,6 +24,7 @@ mod handbook;
 mod home;
 mod hosting;
 mod interview;
+mod kept;
 mod lessons;
 mod monitoring;
 mod offline;

@@ -1,0 +1,199 @@
+//! The addresses that earlier releases gave out still open: links, embedded views, plain pages and searches.
+//! `web/testdata/README.md` describes the files.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::PathBuf,
+};
+
+use lab_core::sim::Session;
+use lab_lessons::{Lesson, merged};
+use serde_json::{Value, json};
+
+use crate::{
+    learner::PLACE,
+    page::Page,
+    server::Server,
+    site::{seek, until_text},
+    topics::{run, until_offsets},
+};
+
+const NONE: [&str; 0] = [];
+
+/// Returns the files of `web/testdata` whose names have this `ending`, of which each release has one.
+pub fn fixtures(ending: &str) -> BTreeSet<PathBuf> {
+    // Chromium does not read a file whose path contains `..`.
+    let directory = fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).unwrap();
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let found = BTreeSet::from_iter(paths.filter(|path| path.to_string_lossy().ends_with(ending)));
+    assert!(!found.is_empty(), "no fixture ends in {ending}");
+    found
+}
+
+/// Waits until the page shows the lesson and step that a release called `lesson` and `step`.
+pub async fn until_step(page: &Page, lesson: &str, step: &str) {
+    let (lesson, index) = current_step(lesson, step);
+    until_text(page, ".ls-place h1", &lesson.words.title).await;
+
+    let place = format!("Step {} of {}", index + 1, lesson.steps.len());
+    page.until(&place, PLACE, |shown| *shown == place).await;
+}
+
+fn current_step(lesson: &str, step: &str) -> (Lesson, usize) {
+    let current = lab_lessons::lesson(lesson).expect(lesson);
+    let index = current.steps.iter().position(|it| it.name == merged::step(lesson, step)).expect(step);
+    (current, index)
+}
+
+fn lines(ending: &str) -> BTreeSet<String> {
+    let mut lines = BTreeSet::new();
+    for path in fixtures(ending) {
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(!text.is_empty(), "{path:?} is empty");
+        lines.extend(text.lines().map(str::to_owned));
+    }
+    lines
+}
+
+/// Returns the decoded values of `name` in the fragment of `address`.
+fn values(address: &str, name: &str) -> Vec<String> {
+    let (_, fragment) = address.split_once('#').expect(address);
+    let pairs = url::form_urlencoded::parse(fragment.as_bytes());
+    pairs.filter(|(key, _)| key == name).map(|(_, value)| value.into_owned()).collect()
+}
+
+fn value(address: &str, name: &str) -> String {
+    values(address, name).pop().unwrap_or_else(|| panic!("{address} has no {name}"))
+}
+
+/// Opens `address` in a new document, even if only its fragment differs, and does not wait for `window.lab`.
+async fn load(page: &Page, server: &Server, address: &str) {
+    page.eval(&format!("history.replaceState(null, '', {})", json!(server.url(address)))).await;
+    page.reload_document().await;
+}
+
+#[tokio::test]
+async fn links_of_releases_open_at_their_place() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    for address in lines("-links.txt") {
+        page.goto(&server.url(&address)).await;
+        let Some(link) = address.strip_prefix("/#s=").and_then(|rest| rest.split('&').next()) else {
+            until_step(&page, &value(&address, "lesson"), &value(&address, "step")).await;
+            continue;
+        };
+
+        let cursor = Session::from_link(link).expect(link).cursor;
+        page.until(&address, "lab.view().at", |at| *at == cursor.0).await;
+        assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 1).process").await, "down", "{address}");
+    }
+    assert_eq!(page.console_errors().await, NONE);
+    page.close().await;
+}
+
+#[tokio::test]
+async fn embedded_views_of_releases_play() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 900, 720).await;
+    for address in lines("-embedded.txt") {
+        load(&page, &server, &address).await;
+        assert_eq!(page.text("h1").await, value(&address, "title"));
+
+        page.press_button("Start").await;
+        page.until(&address, "!!document.querySelector('.em-stage, [role=alert]')", |it| it == true).await;
+        assert_eq!(page.text("[role=alert]").await, "", "{address}");
+
+        page.press_button("Rewind").await;
+        if address.contains("#s=") {
+            assert_plays_session(&page, &address).await;
+        } else {
+            assert_plays_step(&page, &address).await;
+        }
+    }
+    assert_eq!(page.console_errors().await, NONE);
+    page.close().await;
+}
+
+async fn assert_plays_session(page: &Page, address: &str) {
+    let clock = |name| format!("{:.1} s", value(address, name).parse::<f64>().unwrap());
+    assert_eq!(page.text(".ls-clock").await, clock("from"), "{address}");
+    assert_eq!(page.eval("document.querySelector('[data-scene]').dataset.scene").await, value(address, "scene"));
+    assert!(page.text(".cl-heading b").await.contains(&value(address, "partition")), "{address}");
+    assert!(!page.text(".em-stage").await.contains("fenced"), "{address}");
+
+    seek_to_end(page, address).await;
+    until_text(page, ".ls-clock", &clock("until")).await;
+    until_text(page, ".em-stage", "fenced").await;
+}
+
+async fn assert_plays_step(page: &Page, address: &str) {
+    let (lesson, index) = current_step(&value(address, "lesson"), &value(address, "step"));
+    assert_eq!(page.text("h1").await, lesson.words.title, "{address}");
+    if values(address, "caption").is_empty() {
+        until_text(page, ".em-text h2", lesson.words.heading(&format!("step.{}", lesson.steps[index].name))).await;
+    }
+
+    seek_to_end(page, address).await;
+}
+
+/// Moves a view from its start to its end, and asserts that they have the first and the last caption of `address`.
+async fn seek_to_end(page: &Page, address: &str) {
+    let captions = values(address, "caption");
+    let text = |caption: Option<&String>| caption.map_or("", |it| it.split_once(':').unwrap().1).to_owned();
+    assert_eq!(page.text(".em-caption").await, text(captions.first()), "{address}");
+
+    seek(page, "End").await;
+    page.until("the end", "document.querySelector('.ls-slider').style.cssText", |it| it.to_string().contains("100.0%"))
+        .await;
+    assert_eq!(page.text(".em-caption").await, text(captions.last()), "{address}");
+}
+
+/// Tests the list from which `cargo xtask site` writes the pages, because writing them takes too long for CI.
+#[tokio::test]
+async fn plain_pages_of_releases_keep_their_paths() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 900, 720).await;
+    load(&page, &server, "/embed.html#plain=").await;
+    page.press_button("Start").await;
+    let list = page.until("the list", "document.querySelector('[data-plain]')?.textContent", Value::is_string).await;
+    let list = list.as_str().unwrap();
+    let current: Vec<Value> = serde_json::from_str(list).expect(list);
+    let current = BTreeSet::from_iter(current.iter().map(|page| page["path"].as_str().unwrap().to_owned()));
+
+    let released = lines("-plain-pages.txt");
+    let gone = Vec::from_iter(released.difference(&current));
+    assert!(gone.is_empty(), "other sites link to these paths; keep them in web/src/pages/plain/catalog.rs: {gone:?}");
+
+    let one_of_each_kind = BTreeMap::from_iter(released.iter().map(|path| (path.split('/').next(), path)));
+    for path in one_of_each_kind.values() {
+        page.eval(&format!("location.hash = 'plain={path}'")).await;
+        let article = format!("document.querySelector('[data-plain=\"{path}\"] article')?.textContent ?? ''");
+        page.until(path, &article, |text| text != "").await;
+    }
+    assert_eq!(page.console_errors().await, NONE);
+    page.close().await;
+}
+
+#[tokio::test]
+async fn searches_and_stored_formats_of_releases_find_their_records() {
+    let Some(server) = Server::dev(&["--topic", "counts:2"]) else { return };
+    let produce = "produce counts --key-separator = --key-format long --value-format double --partition 1";
+    run(&server, &Vec::from_iter(produce.split(' ')), "42=0.5\n7=1\n42=2.5\n");
+
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    for path in fixtures("-search.json") {
+        let search: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+        page.eval("localStorage.clear()").await;
+        load(&page, &server, search["address"].as_str().unwrap()).await;
+        until_text(&page, "section[aria-label=Record]", "2.5").await;
+        until_offsets(&page, [2]).await;
+
+        // This address names no formats, so only the stored ones can decode the key.
+        page.eval(&format!("localStorage.clear(); void Object.assign(localStorage, {})", search["storage"])).await;
+        load(&page, &server, "/#topic=counts&filter=key%20%3D%3D%2042").await;
+        until_offsets(&page, [2, 0]).await;
+    }
+    assert_eq!(page.console_errors().await, NONE);
+    page.close().await;
+}
