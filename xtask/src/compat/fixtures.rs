@@ -8,14 +8,19 @@ use anyhow::{Result, ensure};
 pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
 
 /// The files that a release needs, with `{}` for its version, and the first release that could write each.
-const FIXTURES: [(&str, &str); 7] = [
+const FIXTURES: [(&str, &str); 12] = [
     ("native/tests/kept/{}.tar.gz", "0.1.0"),
     ("web/testdata/{}-storage.json", "0.1.0"),
     ("web/testdata/{}-file.json", "0.2.0"),
     ("web/testdata/{}-report-passed.json", "0.4.0"),
     ("web/testdata/{}-report-failed.json", "0.4.0"),
+    ("web/testdata/{}-links.txt", "0.5.0"),
+    ("web/testdata/{}-embedded.txt", "0.5.0"),
+    ("web/testdata/{}-plain-pages.txt", "0.5.0"),
+    ("web/testdata/{}-search.json", "0.5.0"),
     ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0"),
     ("lessons/tests/steps-{}.txt", "0.4.0"),
+    ("lessons/tests/directed-{}.tar.gz", "0.5.0"),
 ];
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
@@ -64,5 +69,12 @@ mod tests {
             assert!(error.contains(part), "{error}");
         }
         assert!(!error.contains("0.1.0"), "{error}");
+
+        write("CHANGELOG.md", "## 0.7.0\n## 0.6.0\n## 0.5.0\n## 0.4.0\n");
+        let error = check(root.path(), "0.7.0").unwrap_err().to_string();
+        for file in ["{}-links.txt", "{}-embedded.txt", "{}-plain-pages.txt", "{}-search.json", "directed-{}.tar.gz"] {
+            let is_demanded = |version| error.contains(&file.replace("{}", version));
+            assert_eq!(["0.4.0", "0.5.0", "0.6.0", "0.7.0"].map(is_demanded), [false, true, true, false], "{error}");
+        }
     }
 }
