@@ -270,6 +270,12 @@ bugs! {
         OfflineReplicaRecreated,
         /// Injected bug: A restart counts as clean although a log directory has no clean shutdown marker.
         OneMarkerSuffices,
+        /// Injected bug: A broker accepts metadata that has lost records, and deletes the replicas that it lacks.
+        AbsentTopicDeleted,
+        /// Injected bug: A replica that has less than its checkpoints show stays eligible for leadership.
+        ShortLogTrusted,
+        /// Injected bug: A follower deletes the committed records that its leader lacks, instead of setting them aside.
+        CommittedRecordsDeleted,
         /// Injected bug: A future replica replaces the current one without copying the latest records.
         MoveSkipsLatestRecords,
         /// Injected bug: A future replica keeps the records that the current one has truncated.

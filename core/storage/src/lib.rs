@@ -3,6 +3,7 @@
 #![forbid(unsafe_code)]
 
 pub mod disk;
+pub mod disposal;
 pub mod log;
 
 mod deprecated;

@@ -107,6 +107,14 @@ pub trait Disk {
     fn replays_old_recording(&self) -> bool {
         false
     }
+    /// Whether the node keeps more than Kafka does: it sets records aside unless it has
+    /// [evidence](crate::disposal::Evidence) for deleting them, and looks for lost records at startup.
+    ///
+    /// This holds for every real disk. It does not hold in lessons, which show Kafka's losses, or in the replay of a
+    /// recording of release 0.5.0 or earlier.
+    fn has_safeguards(&self) -> bool {
+        false
+    }
     /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
     /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;

@@ -2,7 +2,10 @@
 //! `read_committed` consumers receive these entries and skip the aborted records. The file exists only if it has
 //! entries.
 
-use crate::disk::{Disk, DiskError, DiskResult};
+use crate::{
+    disk::{Disk, DiskError, DiskResult},
+    disposal::{remove_file, write_file},
+};
 
 const VERSION: i16 = 0;
 const LEN: usize = 34;
@@ -120,8 +123,8 @@ impl AbortedTxns {
                 disk.close(file);
                 appended?;
             }
-            None if self.entries.is_empty() => disk.remove(&self.path)?,
-            None => disk.replace(&self.path, &bytes(&self.entries), false)?,
+            None if self.entries.is_empty() => remove_file(disk, &self.path)?,
+            None => write_file(disk, &self.path, &bytes(&self.entries), false)?,
         }
         self.written = self.entries.len();
         Ok(())

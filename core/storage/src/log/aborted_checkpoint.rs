@@ -5,7 +5,10 @@
 //! would become visible.
 
 use super::partition_log::Log;
-use crate::disk::{Disk, DiskResult};
+use crate::{
+    disk::{Disk, DiskResult},
+    disposal::write_file,
+};
 
 impl Log {
     /// Writes the `aborted-checkpoint` file, which lists each segment's last abort marker so that a lost `.txnindex`
@@ -14,7 +17,7 @@ impl Log {
         let text = self.last_abort_markers();
         // No flush syncs this file, so a power loss could tear it at any later time.
         let durable = !disk.replays_old_recording();
-        if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), durable) }
+        if text.is_empty() { Ok(()) } else { write_file(disk, &self.aborted_checkpoint(), text.as_bytes(), durable) }
     }
 
     /// Whether the `aborted-checkpoint` file is missing or damaged, or predates an abort marker.

@@ -4,7 +4,10 @@ use std::{collections::BTreeMap, fmt::Write};
 
 use lab_common::id::{TopicPartition, Uuid};
 
-use crate::disk::{Disk, DiskError, DiskResult};
+use crate::{
+    disk::{Disk, DiskError, DiskResult},
+    disposal::{remove_file, write_file},
+};
 
 /// The name of the checkpoint file that stores the high watermark of every partition in a data directory.
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";
@@ -15,6 +18,9 @@ pub const RECOVERY_POINT: &str = "recovery-point-offset-checkpoint";
 pub const LOG_START_OFFSET: &str = "log-start-offset-checkpoint";
 /// The name of the checkpoint file that stores the offset up to which each compacted log has been cleaned.
 pub const CLEANER_OFFSET: &str = "cleaner-offset-checkpoint";
+/// The name of the checkpoint file that stores the size of each log at a clean shutdown. Kafka has no such file. It
+/// tells a gap that compaction has left from a missing segment.
+pub const LOG_SIZE: &str = "log-size-checkpoint";
 /// The name of the file that marks a clean shutdown. It is written as the last step of shutdown, and removed as the
 /// first step of startup.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
@@ -43,7 +49,7 @@ pub fn write_offsets<'a>(
         writeln!(lines, "{} {} {offset}", partition.topic, partition.partition).expect("writing to a string");
         count += 1;
     }
-    disk.replace(path, format!("0\n{count}\n{lines}").as_bytes(), durable)
+    write_file(disk, path, format!("0\n{count}\n{lines}").as_bytes(), durable)
 }
 
 fn parse_offsets(bytes: &[u8]) -> Option<BTreeMap<TopicPartition, i64>> {
@@ -73,7 +79,7 @@ pub fn partition_metadata(dir: &str) -> String {
 /// Writes `topic_id` to the `partition.metadata` file in the partition directory `dir`. The file is not synced here,
 /// but later, together with the log's records.
 pub fn write_partition_metadata(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) -> DiskResult<()> {
-    disk.replace(&partition_metadata(dir), format!("version: 0\ntopic_id: {topic_id}").as_bytes(), false)
+    write_file(disk, &partition_metadata(dir), format!("version: 0\ntopic_id: {topic_id}").as_bytes(), false)
 }
 
 /// Reads the topic id from `partition.metadata`. Returns `None` if the file is missing or corrupt.
@@ -94,7 +100,7 @@ pub fn write_clean_shutdown(disk: &mut dyn Disk, broker_epoch: i64) -> DiskResul
 
 /// Like [`write_clean_shutdown`], for the marker at `path`.
 pub fn write_clean_shutdown_at(disk: &mut dyn Disk, path: &str, broker_epoch: i64) -> DiskResult<()> {
-    disk.replace(path, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
+    write_file(disk, path, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
 }
 
 /// Reads and removes the clean shutdown marker. Returns the broker epoch that it holds (-1 if unreadable), or `None` if
@@ -110,7 +116,7 @@ pub fn take_clean_shutdown_at(disk: &mut dyn Disk, path: &str) -> DiskResult<Opt
         Err(DiskError::NotFound(_)) => return Ok(None),
         Err(error) => return Err(error),
     };
-    disk.remove(path)?;
+    remove_file(disk, path)?;
     let epoch = serde_json::from_slice::<serde_json::Value>(&bytes).ok().and_then(|v| v["brokerEpoch"].as_i64());
     Ok(Some(epoch.unwrap_or(-1)))
 }

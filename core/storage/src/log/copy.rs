@@ -14,7 +14,10 @@ use super::{
     segment::Segment,
     unflushed::{self, Unflushed},
 };
-use crate::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
+use crate::{
+    disk::{Disk, DiskError, DiskResult, FileId, SyncTarget},
+    disposal::{self, Evidence, destroy, rename_dir, write_file},
+};
 
 /// The files of a segment that only grow, unless their generation changes.
 const KINDS: [&str; 3] = [files::LOG, files::OFFSET_INDEX, files::TIME_INDEX];
@@ -132,7 +135,7 @@ impl LogCopy {
         self.assert_complete(log);
         // A tiered log cannot rebuild its leader epochs and producer snapshots from its local segments.
         self.copy_small_files(log, disk, log.has_remote_tier())?;
-        disk.rename(&self.dir, dir).map_err(Target)?;
+        rename_dir(disk, &self.dir, dir).map_err(Target)?;
         let mut old = Vec::new();
         for (segment, copy) in log.segments.iter_mut().zip(self.segments.drain(..)) {
             let path = |kind| files::path(dir, copy.base_offset, kind);
@@ -166,7 +169,10 @@ impl LogCopy {
         self.unflushed = Unflushed::default();
         let paths = disk.list(&self.dir)?.into_iter().map(|name| format!("{}/{name}", self.dir));
         let kept = checkpoint::partition_metadata(&self.dir);
-        paths.rev().filter(|path| *path != kept).try_for_each(|path| disk.remove(&path))
+        paths
+            .rev()
+            .filter(|path| *path != kept)
+            .try_for_each(|path| destroy(disk, disposal::Target::Path(&path), Evidence::Duplicate))
     }
 
     pub fn close_files(&mut self, disk: &mut dyn Disk) {
@@ -206,7 +212,9 @@ impl LogCopy {
         let mut stale: Vec<CopiedSegment> = self.segments.drain(..expired).collect();
         stale.extend(self.segments.drain(valid..).rev());
         stale.iter().flat_map(|segment| segment.copies).for_each(|file| disk.close(file));
-        stale.iter().try_for_each(|segment| files::remove(disk, &self.dir, segment.base_offset))?;
+        stale
+            .iter()
+            .try_for_each(|segment| files::remove(disk, &self.dir, segment.base_offset, Evidence::Duplicate))?;
         let last = self.segments.last().map_or(0, |copy| copy.base_offset);
         self.unflushed.remove(disk, &self.dir, |base| base >= last)
     }
@@ -229,13 +237,13 @@ impl LogCopy {
         let path = |name: &String| format!("{}/{name}", self.dir);
         for name in disk.list(&self.dir).map_err(Target)?.into_iter().filter(is_small) {
             if names.binary_search(&name).is_err() {
-                disk.remove(&path(&name)).map_err(Target)?;
+                destroy(disk, disposal::Target::Path(&path(&name)), Evidence::Duplicate).map_err(Target)?;
             }
         }
         for name in &names {
             let bytes = disk.read(&format!("{}/{name}", log.dir)).map_err(Source)?;
             if disk.read(&path(name)).ok().as_ref() != Some(&bytes) {
-                disk.replace(&path(name), &bytes, durable).map_err(Target)?;
+                write_file(disk, &path(name), &bytes, durable).map_err(Target)?;
             }
         }
         Ok(names.iter().map(path).collect())

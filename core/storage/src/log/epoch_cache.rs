@@ -4,7 +4,10 @@
 
 use std::fmt::Write;
 
-use crate::disk::{Disk, DiskResult};
+use crate::{
+    disk::{Disk, DiskResult},
+    disposal::{remove_file, write_file},
+};
 
 /// The value that stands for an unknown leader epoch in the Kafka protocol.
 const NO_EPOCH: i32 = -1;
@@ -49,7 +52,7 @@ impl EpochCache {
     /// too, instead of being kept only in memory. Called when the log's files are first created.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if !self.entries.is_empty() {
-            disk.replace(&self.path, format(&self.entries).as_bytes(), false)?;
+            write_file(disk, &self.path, format(&self.entries).as_bytes(), false)?;
             self.dirty = true;
         }
         self.in_memory = false;
@@ -203,19 +206,41 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
+    /// Like [`Self::truncate_from_start`], once the segments before `start` are deleted.
+    ///
+    /// With safeguards, a file with an earlier start would show them as lost. On a full disk it is therefore removed
+    /// until the next append, and recovery would rebuild it.
+    pub(super) fn follow_deletion(&mut self, disk: &mut dyn Disk, start: i64) -> DiskResult<()> {
+        match self.truncate_from_start(disk, start) {
+            Err(error) if error.is_transient() && disk.has_safeguards() && !self.is_durable => {
+                remove_file(disk, &self.path)?;
+                self.change_or_defer(|epochs| epochs.truncate_from_start(disk, start))
+            }
+            result => result,
+        }
+    }
+
     pub(super) fn clear(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.entries.is_empty() { Ok(()) } else { self.store(disk, Vec::new()) }
     }
 
     pub(super) fn store(&mut self, disk: &mut dyn Disk, entries: Vec<(i32, i64)>) -> DiskResult<()> {
         if !self.in_memory {
-            disk.replace(&self.path, format(&entries).as_bytes(), self.is_durable)?;
+            if self.is_durable && disk.has_safeguards() && first_offset(&entries) > first_offset(&self.entries) {
+                let dir = self.path.rsplit_once('/').map_or("", |(dir, _)| dir);
+                super::tier::write_marker(disk, dir, &entries)?;
+            }
+            write_file(disk, &self.path, format(&entries).as_bytes(), self.is_durable)?;
             self.dirty = true;
             self.deferred = false;
         }
         self.entries = entries;
         Ok(())
     }
+}
+
+pub(super) fn first_offset(entries: &[(i32, i64)]) -> Option<i64> {
+    entries.first().map(|(_, start)| *start)
 }
 
 /// Returns the text of a `leader-epoch-checkpoint` file with these `entries`. It has a line with the version 0, a line

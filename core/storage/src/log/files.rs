@@ -1,7 +1,10 @@
 //! Segment file names, defined once for all code that creates, finds, renames or removes them (`LogFileUtils`).
 
 use super::{cleaner::swap, unflushed::Unflushed};
-use crate::disk::{Disk, DiskError, DiskResult};
+use crate::{
+    disk::{Disk, DiskError, DiskResult},
+    disposal::{Evidence, Target, destroy, remove_file},
+};
 
 /// The extension of the file that holds the record batches. A segment exists if this file does.
 pub(super) const LOG: &str = "log";
@@ -19,8 +22,8 @@ pub(super) const PRODUCER_SNAPSHOT: &str = "snapshot";
 /// from the log file.
 const ALL: [&str; 3] = [LOG, OFFSET_INDEX, TIME_INDEX];
 
-/// The empty file that marks a log as having segments in remote storage. Kafka has no such file, because it reads the
-/// topic's configuration before it opens the log.
+/// The file that marks a log as having segments in remote storage. Kafka has no such file, because it reads the
+/// topic's configuration before it opens the log. It is empty, or repeats the first offset of the leader epochs.
 const TIER_MARKER: &str = "remote-storage-enabled";
 
 pub(super) fn tier_marker(dir: &str) -> String {
@@ -33,21 +36,28 @@ pub(super) fn path(dir: &str, base_offset: i64, kind: &str) -> String {
 }
 
 /// Removes the log and index files of the segment at `base_offset` from `dir`. Missing files are ignored.
-pub(super) fn remove(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<()> {
-    remove_as(disk, dir, base_offset, "")
+pub(super) fn remove(disk: &mut dyn Disk, dir: &str, base_offset: i64, evidence: Evidence) -> DiskResult<()> {
+    remove_as(disk, dir, base_offset, "", evidence)
 }
 
 /// Removes the files of the segment at `base_offset` whose names have the extra `suffix`, such as `.cleaned`. Missing
 /// files are ignored.
-pub(super) fn remove_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix: &str) -> DiskResult<()> {
-    of_segment(dir, base_offset).try_for_each(|path| disk.remove(&format!("{path}{suffix}")))
+pub(super) fn remove_as(
+    disk: &mut dyn Disk,
+    dir: &str,
+    base_offset: i64,
+    suffix: &str,
+    evidence: Evidence,
+) -> DiskResult<()> {
+    of_segment(dir, base_offset).try_for_each(|path| destroy(disk, Target::Path(&format!("{path}{suffix}")), evidence))
 }
 
-/// Changes the suffix of a segment's file names from `from` to `to`, for example from `.cleaned` to `.swap`. The log
-/// file is renamed first. A missing transaction index is not an error.
+/// Changes the suffix of a compacted segment's file names from `from` to `to`, such as from `.cleaned` to `.swap`. The
+/// log file is renamed first. A missing transaction index is not an error.
 pub(super) fn rename(disk: &mut dyn Disk, dir: &str, base_offset: i64, from: &str, to: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| {
-        match disk.rename(&format!("{path}{from}"), &format!("{path}{to}")) {
+        let target = Target::Rename { from: &format!("{path}{from}"), to: &format!("{path}{to}") };
+        match destroy(disk, target, Evidence::Compaction) {
             Err(DiskError::NotFound(_)) if path.ends_with(ABORTED) => Ok(()),
             renamed => renamed,
         }
@@ -60,16 +70,29 @@ fn of_segment(dir: &str, base_offset: i64) -> impl Iterator<Item = String> {
 
 /// Renames a segment's files to `.deleted`, so that they are no longer loaded. Returns the new paths, to be removed
 /// later.
-pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Vec<String>> {
-    disk.remove(&path(dir, base_offset, ABORTED))?;
+pub(super) fn mark_deleted(
+    disk: &mut dyn Disk,
+    dir: &str,
+    base_offset: i64,
+    evidence: Evidence,
+) -> DiskResult<Vec<String>> {
+    remove_file(disk, &path(dir, base_offset, ABORTED))?;
     let mut renamed = Vec::new();
     for kind in ALL {
         let path = path(dir, base_offset, kind);
         let deleted = format!("{path}.deleted");
-        disk.rename(&path, &deleted)?;
+        unless_missing(destroy(disk, Target::Rename { from: &path, to: &deleted }, evidence))?;
         renamed.push(deleted);
     }
     Ok(renamed)
+}
+
+/// Treats it as a success if a file that was to leave the log is already gone, for example because a user deleted it.
+pub(super) fn unless_missing(result: DiskResult<()>) -> DiskResult<()> {
+    match result {
+        Err(DiskError::NotFound(_)) => Ok(()),
+        result => result,
+    }
 }
 
 /// The contents of a log's directory.
@@ -77,6 +100,10 @@ pub(super) struct Listing {
     /// The segments in ascending order, as (base offset, whether both its offset and time index files exist).
     pub bases: Vec<(i64, bool)>,
     pub is_tiered: bool,
+    /// The base offsets of the segments whose deletion had begun.
+    pub deleted: Vec<i64>,
+    /// The base offsets of the other segments of which only an index was left.
+    pub orphans: Vec<i64>,
     pub unflushed: Unflushed,
 }
 
@@ -88,13 +115,24 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Listing> {
     let mut bases: Vec<i64> = of_segments().filter(|(_, (_, kind))| *kind == LOG).map(|(_, (base, _))| base).collect();
     bases.sort_unstable();
     let left_over = of_segments().filter(|(_, (base, _))| bases.binary_search(base).is_err()).map(|(name, _)| name);
-    for name in names.iter().filter(|name| name.ends_with(".deleted")).chain(left_over) {
-        disk.remove(&format!("{dir}/{name}"))?;
+
+    let mut deleted = Vec::new();
+    for name in names.iter().filter_map(|name| name.strip_suffix(".deleted")) {
+        destroy(disk, Target::Path(&format!("{dir}/{name}.deleted")), Evidence::DeletionBegun)?;
+        deleted.extend(parse(name).map(|(base, _)| base));
     }
+    let mut orphans = Vec::new();
+    for name in left_over {
+        orphans.extend(parse(name).map(|(base, _)| base).filter(|base| !deleted.contains(base)));
+        remove_file(disk, &format!("{dir}/{name}"))?;
+    }
+
     let is_whole = |base: i64| ALL.iter().all(|kind| names.binary_search(&format!("{base:020}.{kind}")).is_ok());
     Ok(Listing {
         bases: bases.into_iter().map(|base| (base, is_whole(base))).collect(),
         is_tiered: names.iter().any(|name| name == TIER_MARKER),
+        deleted,
+        orphans,
         unflushed: Unflushed::among(&names),
     })
 }

@@ -3,7 +3,10 @@
 //! New entries are buffered in memory and written a page at a time. Entries lost in a crash are rebuilt from the
 //! segment, so an append never waits for an index or fails because of one.
 
-use crate::disk::{Disk, DiskResult, FileId};
+use crate::{
+    disk::{Disk, DiskResult, FileId},
+    disposal::truncate_index,
+};
 
 /// A fixed-size entry of a segment's offset index or time index, with its encoding in the index file.
 pub(super) trait Entry: Copy + std::fmt::Debug {
@@ -32,7 +35,7 @@ impl<E: Entry> Index<E> {
         let len = disk.len(file)?;
         let written = len as usize / E::LEN;
         if !len.is_multiple_of(E::LEN as u64) {
-            disk.truncate(file, (written * E::LEN) as u64)?;
+            truncate_index(disk, &path, file, (written * E::LEN) as u64)?;
         }
         let mut index = Self { path, file, written, ..Self::without_file() };
         index.last = if written == 0 { None } else { Some(index.get(disk, written - 1)?) };
@@ -134,7 +137,7 @@ impl<E: Entry> Index<E> {
             return Ok(());
         }
         if len < self.written {
-            disk.truncate(self.file, (len * E::LEN) as u64)?;
+            truncate_index(disk, &self.path, self.file, (len * E::LEN) as u64)?;
             self.written = len;
             self.pending.clear();
         } else {

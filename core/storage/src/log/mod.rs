@@ -35,8 +35,10 @@ mod copy;
 mod read;
 mod recovery;
 mod retention;
+mod salvage;
 mod tier;
 mod truncate;
+mod verify;
 
 pub use self::{
     aborted::AbortedTxn,
@@ -57,6 +59,8 @@ pub use self::{
 
 #[cfg(test)]
 mod property_tests;
+#[cfg(test)]
+mod salvage_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

@@ -14,7 +14,10 @@ use super::{
     tier::Tier,
     unflushed::Unflushed,
 };
-use crate::disk::{Disk, DiskResult, SyncTarget};
+use crate::{
+    disk::{Disk, DiskError, DiskResult, SyncTarget},
+    disposal::remove_file,
+};
 
 /// The log of one partition. It does not own a disk: the caller passes the same one to every method.
 #[derive(Clone, Debug)]
@@ -89,6 +92,12 @@ impl Log {
         }
         // Write the topic id first, because a directory without one is treated as stray.
         if let Some(topic_id) = self.topic_id {
+            // Where file names ignore case, `Orders-0` leads to the directory of `orders-0`.
+            if disk.has_safeguards()
+                && let Some(owner) = checkpoint::read_partition_metadata(disk, &self.dir).filter(|id| *id != topic_id)
+            {
+                return Err(DiskError::Damaged(format!("{} belongs to the topic ID {owner}", self.dir)));
+            }
             checkpoint::write_partition_metadata(disk, &self.dir, topic_id)?;
         }
         self.epochs.write(disk)?;
@@ -259,7 +268,7 @@ impl Log {
         if !self.has_files {
             return Flush { up_to: 0, targets, truncations, last_epoch, tier_synced_to };
         }
-        // Without its topic id, the log would be removed as stray after a restart.
+        // Without its topic id, the log would be set aside after a restart.
         if self.topic_id.is_some() && !self.topic_id_synced {
             targets.push(SyncTarget::Path(checkpoint::partition_metadata(&self.dir)));
         }
@@ -317,7 +326,7 @@ impl Log {
         self.checkpoint_aborted(disk)?;
         self.producers.write_snapshot(disk, &self.dir, end)?;
         for offset in snapshots(disk, &self.dir)?.into_iter().filter(|&offset| offset > end) {
-            disk.remove(&super::producer_state::snapshot_path(&self.dir, offset))?;
+            remove_file(disk, &super::producer_state::snapshot_path(&self.dir, offset))?;
         }
         self.remove_obsolete_markers(disk)?;
         self.close_files(disk);

@@ -16,7 +16,10 @@ use super::{
     transactions::{CompletedTxn, Transactions},
     validator::Origin,
 };
-use crate::disk::{Disk, DiskResult};
+use crate::{
+    disk::{Disk, DiskResult},
+    disposal::write_file,
+};
 
 /// The number of recent batches whose metadata is cached per producer, to detect duplicates. A client can have five
 /// requests in flight, and may retry any of them.
@@ -289,7 +292,7 @@ impl ProducerStates {
     /// Writes the producer state to the file `<offset>.snapshot` in `dir`. The state must reflect exactly the records
     /// before `offset`.
     pub(super) fn write_snapshot(&self, disk: &mut dyn Disk, dir: &str, offset: i64) -> DiskResult<()> {
-        disk.replace(&snapshot_path(dir, offset), &self.encode(), false)
+        write_file(disk, &snapshot_path(dir, offset), &self.encode(), false)
     }
 
     /// Reads the producer state from the snapshot file `<offset>.snapshot` in `dir`. Returns `None` if the file is

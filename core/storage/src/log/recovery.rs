@@ -1,22 +1,27 @@
 //! Opening a log, with recovery after an unclean shutdown.
 //!
-//! The checkpoints only spare work. Recovery deletes a valid batch only if the log's own files show that an earlier one
+//! The checkpoints only spare work. Recovery removes a valid batch only if the log's own files show that an earlier one
 //! is lost: an invalid batch, overlapping segments, or a segment that is shorter than its marker (`unflushed.rs`).
+//! That is no evidence against the batch itself, so it is set aside (`salvage.rs`).
 
 use lab_common::{bug, id::Uuid};
-use lab_protocol::wire::batch::BatchHeader;
+use lab_protocol::wire::batch::{BatchHeader, HEADER_LEN};
 
 use super::{
     config::LogConfig,
-    epoch_cache::EpochCache,
+    epoch_cache::{EpochCache, first_offset},
     files::{self, Listing},
     partition_log::Log,
     producer_state::ProducerStates,
+    salvage::Removal,
     scan::{SMALL_WINDOW, Scan, ScanError},
     segment::Segment,
     tier::Tier,
 };
-use crate::disk::{Disk, DiskError, DiskResult};
+use crate::{
+    disk::{Disk, DiskError, DiskResult},
+    disposal::remove_file,
+};
 
 /// The checkpointed state of a log, read from the data directory before the log is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,6 +47,12 @@ pub struct Recovery {
     pub cut_bytes: u64,
     pub reason: Option<String>,
     pub log_end_offset: i64,
+    /// The directory that holds the removed bytes, if any were set aside.
+    pub set_aside: Option<String>,
+    /// Whether a batch was invalid in a way that an interrupted write does not explain.
+    pub is_corrupt: bool,
+    /// Offsets that the indexes or leader epochs show the log to have had. A gap around one is not from compaction.
+    pub known_offsets: Vec<i64>,
 }
 
 impl Log {
@@ -68,7 +79,7 @@ impl Log {
     ) -> DiskResult<(Self, Recovery)> {
         let mut epochs = EpochCache::new(dir);
         let epochs_known = epochs.load(disk);
-        let Listing { bases, is_tiered, unflushed } = files::find(disk, dir)?;
+        let Listing { bases, is_tiered, deleted, orphans, unflushed } = files::find(disk, dir)?;
         epochs.is_durable = is_tiered;
         // Epochs rebuilt from the local segments would disown the remote ones.
         if is_tiered && !epochs_known && bases.first().is_some_and(|(base, _)| *base > from.log_start_offset) {
@@ -78,7 +89,11 @@ impl Log {
                 epochs.path()
             )));
         }
-        let stored_start = epochs.entries().first().map(|(_, start)| *start);
+        if is_tiered && disk.has_safeguards() {
+            check_tiered(disk, dir, &epochs, bases.first().map(|(base, _)| *base), &from)?;
+        }
+
+        let stored_start = first_offset(epochs.entries());
         let mut log = Self {
             dir: dir.into(),
             config,
@@ -97,16 +112,32 @@ impl Log {
             tier: is_tiered.then_some(Tier::UNKNOWN),
         };
         let (mut recovery, epochs_agree) = log.open_segments(disk, &bases, &from)?;
+        recovery.known_offsets.extend(orphans);
         if log.segments.is_empty() {
             log.segments.push(Segment::create(disk, dir, from.log_start_offset.max(0))?);
         }
+
+        let mut checkpointed_start = from.log_start_offset;
+        if let Some(stored_start) = stored_start.filter(|_| disk.has_safeguards() && from.topic_id.is_some()) {
+            // Both files follow the log start offset, and neither has a checksum. So a record counts as deleted only if
+            // both say so, and as missing only if neither does.
+            checkpointed_start = checkpointed_start.min(stored_start);
+            let start = from.log_start_offset.max(stored_start);
+            let first = log.segments[0].base_offset;
+            let is_deleting = !from.clean_shutdown && deleted.iter().any(|base| *base < first);
+            if start < first && !is_tiered && !is_deleting && !bug!(ShortLogTrusted) {
+                log.replace_missing_start(disk, start)?;
+                recovery.known_offsets.push(start);
+            }
+        }
+
         let end = log.log_end_offset();
         // The leader epochs of a tiered log begin at its log start offset, and are newer than the checkpoint.
         let first = log.segments[0].base_offset;
         let epochs_start = log.epochs.entries().first().map_or(0, |(_, start)| *start);
         // Recovery adds only the epochs of the segments that it validates, which says nothing about earlier records.
         let start = if is_tiered { epochs_start.min(stored_start.unwrap_or(first)) } else { first };
-        log.log_start_offset = from.log_start_offset.max(start).min(end);
+        log.log_start_offset = checkpointed_start.max(start).min(end);
         if !epochs_known {
             // Validation has added some epochs, without regard to the gaps before their batches.
             log.epochs.clear(disk)?;
@@ -114,7 +145,7 @@ impl Log {
         if !epochs_known || !epochs_agree {
             log.rebuild_epochs(disk)?;
         }
-        log.epochs.truncate_from_start(disk, log.log_start_offset)?;
+        log.epochs.follow_deletion(disk, log.log_start_offset)?;
         log.epochs.truncate_from_end(disk, end)?;
         // A clean shutdown does not necessarily sync, so the recovery point does not advance.
         log.recovery_point = from.recovery_point.min(end);
@@ -122,6 +153,18 @@ impl Log {
         log.recover_producers(disk, &bases, if from.clean_shutdown { end } else { log.recovery_point })?;
         recovery.log_end_offset = end;
         Ok((log, recovery))
+    }
+
+    /// Puts an empty segment at `start`, in place of the first segments, which are missing. A higher log start offset
+    /// would make the other replicas delete those records, and this one too if the files return.
+    fn replace_missing_start(&mut self, disk: &mut dyn Disk, start: i64) -> DiskResult<()> {
+        let segment = Segment::create(disk, &self.dir, start)?;
+        // Retention goes by this time, and the later segments must not wait for it.
+        if let Some(ms) = self.segments[0].largest_timestamp(disk) {
+            disk.set_modified_ms(segment.file, ms);
+        }
+        self.segments.insert(0, segment);
+        Ok(())
     }
 
     /// Restores the producer state, and rebuilds the transaction indexes that are damaged or follow offset `trusted`.
@@ -132,7 +175,7 @@ impl Log {
         let lacking = self.first_incomplete_txn_index(disk);
         self.rebuild_producers(disk, [unindexed, damaged, lacking].into_iter().flatten().fold(trusted, i64::min))?;
         if lacking.is_some() {
-            disk.remove(&self.aborted_checkpoint())?;
+            remove_file(disk, &self.aborted_checkpoint())?;
         }
         if lacking.is_some() || (!disk.replays_old_recording() && self.is_aborted_checkpoint_stale(disk)) {
             // Ignore errors: a full disk must not prevent the log from opening.
@@ -141,7 +184,7 @@ impl Log {
         Ok(())
     }
 
-    /// Opens and validates the log's segments in order. Where batches are lost, truncates the log and deletes all later
+    /// Opens and validates the log's segments in order. Where batches are lost, truncates the log and removes all later
     /// segments. Returns a summary, and whether the leader epochs agree with the segments that skipped validation.
     ///
     /// A segment with valid indexes skips validation if the shutdown was clean or it ends before the recovery point.
@@ -156,15 +199,24 @@ impl Log {
         let mut epochs_agree = true;
         // Set once a segment is truncated, because later segments no longer continue it.
         let mut torn = false;
+        let mut removal = Removal::new(disk, &self.dir, None);
         for (i, &(base, has_indexes)) in bases.iter().enumerate() {
             let mut segment = Segment::open(disk, &self.dir, base)?;
+            // The segment that an empty one had replaced may have returned.
+            if disk.has_safeguards()
+                && segment.size == 0
+                && self.segments.last().is_some_and(|it| it.next_offset > base)
+            {
+                removal.segment(disk, &segment)?;
+                continue;
+            }
             if !torn && let Some(reason) = self.break_before(base, from) {
                 torn = true;
                 recovery.reason = Some(reason);
             }
             if torn {
                 recovery.cut_bytes += segment.size;
-                segment.delete(disk, &self.dir)?;
+                removal.segment(disk, &segment)?;
                 continue;
             }
             let active = i + 1 == bases.len();
@@ -177,14 +229,19 @@ impl Log {
                 epochs_agree &= !batches.iter().any(differs);
             } else {
                 recovery.segments_recovered += 1;
+                // Zeros are no entry.
+                let indexed = segment.times.last().filter(|last| last.timestamp > 0);
+                recovery.known_offsets.extend(indexed.map(|last| base + i64::from(last.offset)));
                 let cut = segment.recover(disk, self.config.index_interval_bytes, |disk, batch| {
                     let header = &batch.header;
                     self.epochs.correct(disk, header.partition_leader_epoch, header.base_offset)?;
                     Ok(())
                 })?;
-                if let Some((bytes, error)) = cut {
+                if let Some((position, error)) = cut {
                     torn = true;
-                    recovery.cut_bytes += bytes;
+                    recovery.cut_bytes += segment.size - position;
+                    let may_be_torn = !durable && segment.next_offset >= from.recovery_point;
+                    recovery.is_corrupt = removal.invalid_tail(disk, &mut segment, position, may_be_torn)?;
                     recovery.reason = Some(error.to_string());
                 }
                 if !active {
@@ -194,6 +251,7 @@ impl Log {
             }
             self.segments.push(segment);
         }
+        recovery.set_aside = removal.stray;
         Ok((recovery, epochs_agree))
     }
 
@@ -229,6 +287,38 @@ impl Log {
         }
         Ok(())
     }
+}
+
+/// Fails if the other files of the tiered log in `dir` contradict its `epochs`. Recovery would adjust them, and the log
+/// would then disown its remote records. `first` is the base offset of its first segment.
+fn check_tiered(
+    disk: &mut dyn Disk,
+    dir: &str,
+    epochs: &EpochCache,
+    first: Option<i64>,
+    from: &OpenFrom,
+) -> DiskResult<()> {
+    let Some(start) = first_offset(epochs.entries()) else { return Ok(()) };
+    let damaged =
+        |what: String| Err(DiskError::Damaged(format!("{what}, and the records in remote storage depend on it")));
+
+    let marker = files::tier_marker(dir);
+    let repeated = str::from_utf8(&disk.read(&marker)?).ok().and_then(|it| it.strip_suffix('\n')?.parse::<i64>().ok());
+    if let Some(repeated) = repeated.filter(|repeated| *repeated < start) {
+        return damaged(format!("{} starts at offset {start}, but {marker} has {repeated}", epochs.path()));
+    }
+
+    let Some(first) = first else { return damaged(format!("{dir} lacks its active segment")) };
+    let file = disk.open(&files::path(dir, first, files::LOG))?;
+    let bytes = disk.read_at(file, 0, HEADER_LEN);
+    disk.close(file);
+    // Only a flush makes the epochs as new as the batches.
+    let is_flushed = from.clean_shutdown || first < from.recovery_point;
+    let contradicts = |header: BatchHeader| epochs.contradicts(header.partition_leader_epoch, first);
+    if start < first && is_flushed && BatchHeader::parse(&bytes?).is_ok_and(contradicts) {
+        return damaged(format!("{} lacks the leader epoch of offset {first}", epochs.path()));
+    }
+    Ok(())
 }
 
 /// Loads a segment that is known to be durable, trusting its indexes instead of validating every batch. Returns the

@@ -3,7 +3,10 @@
 use lab_common::bug;
 
 use super::{files, partition_log::Log, producer_state::snapshot_path, segment::Segment};
-use crate::disk::{Disk, DiskResult, FileId};
+use crate::{
+    disk::{Disk, DiskResult, FileId},
+    disposal::{Evidence, Target, destroy, remove_file},
+};
 
 /// A segment that was removed from the log. Its files, renamed to `.deleted`, remain for `file.delete.delay.ms` so that
 /// in-flight fetches can finish.
@@ -89,10 +92,17 @@ impl Log {
                 // A log needs an active segment, so roll before deleting the last one.
                 self.roll(disk)?;
             }
-            self.delete_first_segment(disk, now_ms)?;
+            self.delete_first_segment(
+                disk,
+                now_ms,
+                if stays_remote { Evidence::RemoteTier } else { Evidence::Retention },
+            )?;
             // Updated at once, because deleting the next segment may fail.
             if !stays_remote {
                 self.log_start_offset = self.local_log_start_offset();
+            }
+            if disk.has_safeguards() {
+                self.epochs.follow_deletion(disk, self.log_start_offset)?;
             }
             result.deleted += 1;
         }
@@ -120,23 +130,29 @@ impl Log {
         while let Some(at) = self.doomed.iter().position(|doomed| doomed.due_ms <= now_ms) {
             let doomed = self.doomed.swap_remove(at);
             doomed.close(disk);
-            doomed.paths.iter().try_for_each(|path| disk.remove(path))?;
+            doomed.paths.iter().try_for_each(|path| destroy(disk, Target::Path(path), Evidence::DeletionBegun))?;
         }
         Ok(())
     }
 
-    fn delete_first_segment(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
+    fn delete_first_segment(&mut self, disk: &mut dyn Disk, now_ms: i64, evidence: Evidence) -> DiskResult<()> {
         let first = self.segments[0].base_offset;
         self.unflushed.remove(disk, &self.dir, |base| base == first)?;
-        disk.remove(&snapshot_path(&self.dir, first))?;
-        self.delete_segment(disk, 0, now_ms)
+        remove_file(disk, &snapshot_path(&self.dir, first))?;
+        self.delete_segment(disk, 0, now_ms, evidence)
     }
 
     /// Removes the segment at index `at` from the log, and renames its files to `.deleted`. They are removed from disk
     /// `file.delete.delay.ms` after `now_ms`.
-    pub(super) fn delete_segment(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> DiskResult<()> {
+    pub(super) fn delete_segment(
+        &mut self,
+        disk: &mut dyn Disk,
+        at: usize,
+        now_ms: i64,
+        evidence: Evidence,
+    ) -> DiskResult<()> {
         let segment: &Segment = &self.segments[at];
-        let paths = files::mark_deleted(disk, &self.dir, segment.base_offset)?;
+        let paths = files::mark_deleted(disk, &self.dir, segment.base_offset, evidence)?;
         let files = [segment.file, segment.offsets.file(), segment.times.file()];
         let due_ms = now_ms.saturating_add(i64::try_from(self.config.file_delete_delay_ms).unwrap_or(i64::MAX));
         self.doomed.push(DeletedSegment { due_ms, files, paths });

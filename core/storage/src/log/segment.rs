@@ -11,11 +11,15 @@ use super::{
     config::LogConfig,
     files,
     offset_index::{OffsetEntry, OffsetIndex},
+    salvage::Removal,
     scan::{LARGE_WINDOW, SMALL_WINDOW, Scan, ScanError},
     tail::Tail,
     time_index::{TimeEntry, TimeIndex},
 };
-use crate::disk::{Disk, DiskResult, FileId};
+use crate::{
+    disk::{Disk, DiskError, DiskResult, FileId},
+    disposal::Evidence,
+};
 
 #[derive(Clone, Debug)]
 pub(super) struct Segment {
@@ -94,12 +98,22 @@ impl Segment {
         }
     }
 
-    /// Creates a segment, replacing any files with the same names. Leaves no files behind on failure.
+    /// Creates an empty segment. Fails if a file of its name already has content. Leaves no new file behind on failure.
     pub(super) fn create(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Self> {
-        files::remove(disk, dir, base_offset)?;
+        if disk.has_safeguards() {
+            let path = files::path(dir, base_offset, files::LOG);
+            match disk.read(&path) {
+                Ok(bytes) if !bytes.is_empty() => {
+                    return Err(DiskError::Damaged(format!("{path} appeared while the log was open")));
+                }
+                read => files::unless_missing(read.map(drop))?,
+            }
+        }
+
+        files::remove(disk, dir, base_offset, Evidence::NoRecords)?;
         let segment = Self::open(disk, dir, base_offset);
         if segment.is_err() {
-            let _ = files::remove(disk, dir, base_offset);
+            let _ = files::remove(disk, dir, base_offset, Evidence::NoRecords);
         }
         segment
     }
@@ -169,12 +183,6 @@ impl Segment {
     pub(super) fn preallocate(&mut self, disk: &mut dyn Disk, bytes: u32) -> DiskResult<()> {
         self.is_preallocated = true;
         disk.preallocate(self.file, bytes.into())
-    }
-
-    /// Closes this segment's log and index files, and removes them from `dir` immediately.
-    pub(super) fn delete(&self, disk: &mut dyn Disk, dir: &str) -> DiskResult<()> {
-        self.close(disk);
-        files::remove(disk, dir, self.base_offset)
     }
 
     /// Returns `offset` relative to the base offset, as the indexes store it.
@@ -282,9 +290,9 @@ impl Segment {
         Ok(false)
     }
 
-    /// Recovers the segment: validates each batch's checksum and offsets, truncates the file at the first invalid
-    /// batch, and rebuilds the indexes. Calls `visit` for each valid batch. Returns (bytes truncated, the error that
-    /// caused it), or `None` if every batch was valid.
+    /// Recovers the segment: validates each batch's checksum and offsets, and rebuilds the indexes. Calls `visit` for
+    /// each valid batch. Stops at the first invalid one, and returns its byte position and its error. The caller must
+    /// then truncate the file there.
     pub(super) fn recover(
         &mut self,
         disk: &mut dyn Disk,
@@ -316,10 +324,7 @@ impl Segment {
                 Err(ScanError::Batch(error)) => error,
                 Err(ScanError::Disk(error)) => return Err(error),
             };
-            let cut = self.size - at;
-            disk.truncate(self.file, at)?;
-            self.size = at;
-            return Ok(Some((cut, error)));
+            return Ok(Some((at, error)));
         }
     }
 
@@ -402,15 +407,20 @@ impl Segment {
 
     /// Removes the batch that starts at byte `position` and all later batches from the segment, and truncates the
     /// indexes to match. `offset` is the first offset to remove.
-    pub(super) fn truncate(&mut self, disk: &mut dyn Disk, position: u64, offset: i64) -> DiskResult<()> {
+    pub(super) fn truncate(
+        &mut self,
+        disk: &mut dyn Disk,
+        position: u64,
+        offset: i64,
+        removal: &mut Removal,
+    ) -> DiskResult<()> {
         let keep = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         self.offsets.truncate(disk, keep)?;
         let relative = self.relative(offset);
         let keep = self.times.partition_point(disk, |entry| entry.offset < relative)?;
         let keep = if bug!(TimeIndexNotTruncated) { usize::MAX } else { keep };
         self.times.truncate(disk, keep)?;
-        disk.truncate(self.file, position)?;
-        self.size = position;
+        removal.tail(disk, self, position)?;
         self.max_timestamp = -1;
         self.offset_of_max_timestamp = -1;
         self.load(disk).map_err(|error| error.into_disk_error("a segment"))?;

@@ -10,9 +10,13 @@ use super::{
     epoch_cache, files,
     partition_log::Log,
     producer_state::{ProducerStates, snapshot_path},
+    salvage::Removal,
     segment::Segment,
 };
-use crate::disk::{Disk, DiskResult, FileSlice, Part, SyncTarget};
+use crate::{
+    disk::{Disk, DiskResult, FileSlice, Part, SyncTarget},
+    disposal::{Evidence, remove_file, write_file},
+};
 
 /// A log's progress in moving to remote storage.
 #[derive(Clone, Copy, Debug)]
@@ -104,7 +108,7 @@ impl Log {
             return Ok(());
         }
         self.increment_log_start_offset(disk, self.local_log_start_offset())?;
-        disk.remove(&files::tier_marker(&self.dir))?;
+        remove_file(disk, &files::tier_marker(&self.dir))?;
         self.tier = None;
         self.epochs.is_durable = false;
         Ok(())
@@ -164,11 +168,12 @@ impl Log {
         let RemoteState { epochs, producers, next_offset } = state;
         bug!(TieredFollowerForgetsProducers => producers = ProducerStates::default());
         bug!(TieredFollowerForgetsEpochs => epochs = epochs[epochs.len() - 1..].iter().map(|it| (it.0, next_offset - 1)).collect());
-        self.delete_all_segments(disk)?;
+        let mut removal = Removal::new(disk, &self.dir, Some(Evidence::RemoteTier));
+        self.remove_segments(disk, &mut removal)?;
         self.join_remote_tier(disk)?;
         let log_start = log_start.clamp(epochs[0].1, next_offset);
         // The segment is created last, so that a crash never leaves it without the state that precedes it.
-        disk.replace(&snapshot_path(&self.dir, next_offset), &producers.encode(), true)?;
+        write_file(disk, &snapshot_path(&self.dir, next_offset), &producers.encode(), true)?;
         self.epochs.store(disk, epochs)?;
         self.epochs.truncate_from_start(disk, log_start)?;
         self.segments = vec![Segment::create(disk, &self.dir, next_offset)?];
@@ -202,7 +207,7 @@ impl Log {
             for segment in &self.segments[from..at] {
                 producers.replay(disk, segment, segment.base_offset, &self.dir)?;
             }
-            disk.replace(&snapshot_path(&self.dir, self.segments[at].base_offset), &producers.encode(), true)?;
+            write_file(disk, &snapshot_path(&self.dir, self.segments[at].base_offset), &producers.encode(), true)?;
         }
         Ok(producers)
     }
@@ -213,9 +218,19 @@ impl Log {
             // Recovery relies on the leader epochs once it finds the marker.
             self.epochs.is_durable = true;
             self.epochs.store(disk, self.epochs.entries().to_vec())?;
-            disk.replace(&files::tier_marker(&self.dir), b"", false)?;
+            write_marker(disk, &self.dir, self.epochs.entries())?;
             self.tier = Some(Tier::UNKNOWN);
         }
         Ok(())
     }
+}
+
+/// Writes the marker of the tiered log in `dir`, before its leader `epochs` are stored with a later start.
+///
+/// A leader deletes the remote segments before its first epoch, and that file has no checksum. With safeguards, the
+/// marker therefore repeats the offset.
+pub(super) fn write_marker(disk: &mut dyn Disk, dir: &str, epochs: &[(i32, i64)]) -> DiskResult<()> {
+    let start = epoch_cache::first_offset(epochs).filter(|_| disk.has_safeguards());
+    let text = start.map(|offset| format!("{offset}\n")).unwrap_or_default();
+    write_file(disk, &files::tier_marker(dir), text.as_bytes(), false)
 }

@@ -8,30 +8,54 @@ use super::{
     aborted::AbortedTxn,
     partition_log::Log,
     producer_state::{ProducerStates, snapshot_path, snapshots},
+    salvage::Removal,
     scan::{SMALL_WINDOW, Scan},
     segment::Segment,
     tier::Tier,
 };
-use crate::disk::{Disk, DiskResult};
+use crate::{
+    disk::{Disk, DiskResult},
+    disposal::{Evidence, remove_file},
+};
 
 impl Log {
-    /// Removes the batch that contains `offset` and all later batches, then rebuilds producer state.
+    /// Calls [`Self::truncate_with`] without evidence.
     pub fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
+        self.truncate_with(disk, offset, None).map(drop)
+    }
+
+    /// Removes the batch that contains `offset` and all later batches, then rebuilds producer state. Without
+    /// `evidence`, a disk with safeguards keeps them in a new directory, whose path is returned.
+    pub fn truncate_with(
+        &mut self,
+        disk: &mut dyn Disk,
+        offset: i64,
+        evidence: Option<Evidence>,
+    ) -> DiskResult<Option<String>> {
+        let mut removal = Removal::new(disk, &self.dir, evidence);
+        self.remove_from(disk, offset, &mut removal)?;
+        Ok(removal.stray)
+    }
+
+    fn remove_from(&mut self, disk: &mut dyn Disk, offset: i64, removal: &mut Removal) -> DiskResult<()> {
         if offset >= self.log_end_offset() {
             // A leader that recorded its epoch but appended nothing leaves an entry at the log end.
             return self.epochs.truncate_from_end(disk, self.log_end_offset());
         }
         if offset < self.segments[0].base_offset {
             // The producer state at `offset` is not on this disk, so a tiered log starts over from remote storage.
-            return self.truncate_fully_and_start_at(disk, offset.min(self.log_start_offset));
+            return self.remove_all(disk, offset.min(self.log_start_offset), removal);
         }
+        // This needs space, so it comes first: a full disk then leaves the log unchanged.
+        removal.prepare_tail(disk, &self.segments[self.segment_at(offset)], offset)?;
+
         self.truncations += 1;
         if let Some(tier) = &mut self.tier {
             *tier = Tier { highest_offset: tier.highest_offset.min(offset - 1), synced_to: -1 };
         }
         while self.segments.len() > 1 && self.active().base_offset > offset {
             let segment = self.segments.pop().expect("more than one");
-            segment.delete(disk, &self.dir)?;
+            removal.segment(disk, &segment)?;
         }
         self.remove_obsolete_markers(disk)?;
         let segment = self.active_mut();
@@ -39,7 +63,7 @@ impl Log {
             let mut scan = Scan::new(segment.file, position, segment.size, 0);
             let at = scan.header(disk).map_err(|error| error.into_disk_error("a segment"))?;
             let first = at.map_or(offset, |(_, header)| header.base_offset);
-            segment.truncate(disk, position, first.min(offset))?;
+            segment.truncate(disk, position, first.min(offset), removal)?;
             segment.next_offset = first.min(offset);
         } else {
             // The whole segment precedes the truncation point and becomes active again.
@@ -68,7 +92,19 @@ impl Log {
 
     /// Deletes all data and restarts the log at `offset`. Used when the leader no longer has the earlier offsets.
     pub fn truncate_fully_and_start_at(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
-        self.delete_all_segments(disk)?;
+        let is_passed = self.log_end_offset() <= offset.max(self.log_start_offset);
+        let mut removal = Removal::new(disk, &self.dir, is_passed.then_some(Evidence::LeaderStart));
+        self.remove_all(disk, offset, &mut removal)
+    }
+
+    /// Deletes all data and restarts the log at `end_offset`, where a durable snapshot of it ends (KIP-630).
+    pub fn restart_after_snapshot(&mut self, disk: &mut dyn Disk, end_offset: i64) -> DiskResult<()> {
+        let mut removal = Removal::new(disk, &self.dir, Some(Evidence::Snapshot));
+        self.remove_all(disk, end_offset, &mut removal)
+    }
+
+    fn remove_all(&mut self, disk: &mut dyn Disk, offset: i64, removal: &mut Removal) -> DiskResult<()> {
+        self.remove_segments(disk, removal)?;
         self.segments = vec![Segment::create(disk, &self.dir, offset)?];
         if !bug!(RestartKeepsEpochs) {
             self.epochs.clear(disk)?;
@@ -82,16 +118,18 @@ impl Log {
         Ok(())
     }
 
-    /// Deletes the files of all segments and producer snapshots. The caller must create a new segment.
-    pub(super) fn delete_all_segments(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+    /// Removes the files of all segments and producer snapshots. The caller must create a new segment.
+    pub(super) fn remove_segments(&mut self, disk: &mut dyn Disk, removal: &mut Removal) -> DiskResult<()> {
         self.make_files(disk)?;
         self.truncations += 1;
         self.tier = self.tier.map(|_| Tier::UNKNOWN);
         for segment in &self.segments {
-            segment.delete(disk, &self.dir)?;
+            removal.segment(disk, segment)?;
         }
         self.unflushed.remove(disk, &self.dir, |_| true)?;
-        snapshots(disk, &self.dir)?.into_iter().try_for_each(|offset| disk.remove(&snapshot_path(&self.dir, offset)))
+        snapshots(disk, &self.dir)?
+            .into_iter()
+            .try_for_each(|offset| remove_file(disk, &snapshot_path(&self.dir, offset)))
     }
 
     /// Rebuilds the producer state by loading the newest usable snapshot at or before the offset `trusted`, and
@@ -123,7 +161,7 @@ impl Log {
                     break;
                 }
                 // The snapshot is for deleted or truncated records, or is corrupt.
-                None => disk.remove(&snapshot_path(&self.dir, offset))?,
+                None => remove_file(disk, &snapshot_path(&self.dir, offset))?,
             }
         }
         for at in self.segment_at(from)..self.segments.len() {

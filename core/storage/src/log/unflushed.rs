@@ -7,7 +7,10 @@
 use lab_common::sorted::SortedSet;
 
 use super::{files, partition_log::Log, segment::Segment};
-use crate::disk::{Disk, DiskResult};
+use crate::{
+    disk::{Disk, DiskResult},
+    disposal::{remove_file, write_file},
+};
 
 const SUFFIX: &str = ".unflushed";
 
@@ -27,7 +30,7 @@ impl Unflushed {
             return Ok(());
         }
         self.remove(disk, dir, |base| base == base_offset)?;
-        disk.replace(&path(dir, base_offset, size), b"", false)?;
+        write_file(disk, &path(dir, base_offset, size), b"", false)?;
         self.0.insert((base_offset, size));
         Ok(())
     }
@@ -41,7 +44,7 @@ impl Unflushed {
     ) -> DiskResult<()> {
         let obsolete: Vec<(i64, u64)> = self.0.iter().copied().filter(|(base, _)| is_obsolete(*base)).collect();
         for (base_offset, size) in obsolete {
-            disk.remove(&path(dir, base_offset, size))?;
+            remove_file(disk, &path(dir, base_offset, size))?;
             self.0.remove(&(base_offset, size));
         }
         Ok(())

@@ -55,6 +55,7 @@ pub struct MemDisk {
     clock_ms: Option<i64>,
     /// Whether every change and every sync fails.
     read_only: bool,
+    has_safeguards: bool,
     /// The other volumes, each with its path prefix. They store whole paths, and have no mounts of their own.
     mounts: Vec<(String, Self)>,
 }
@@ -129,6 +130,11 @@ impl MemDisk {
     pub fn set_clock(&mut self, wall_ms: i64) {
         self.clock_ms = Some(wall_ms);
         self.mounted().for_each(|volume| volume.set_clock(wall_ms));
+    }
+
+    /// Sets the result of [`Disk::has_safeguards`].
+    pub fn set_safeguards(&mut self, has_safeguards: bool) {
+        self.has_safeguards = has_safeguards;
     }
 
     /// Returns the path and content of every file, sorted by path.
@@ -427,6 +433,10 @@ impl Disk for MemDisk {
         if let Some(file) = volume.handles.get(&file).and_then(|file| volume.files.get_mut(file)) {
             file.modified_ms = Some(ms);
         }
+    }
+
+    fn has_safeguards(&self) -> bool {
+        self.has_safeguards
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

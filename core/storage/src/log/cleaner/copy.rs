@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     disk::{Disk, DiskResult, SyncTarget},
+    disposal::Evidence,
     log::{files, partition_log::Log, producer_state::ProducerEntry, segment::Segment},
 };
 
@@ -33,7 +34,7 @@ impl SegmentCopy {
     pub fn begin(log: &Log, disk: &mut dyn Disk, sources: Vec<Source>) -> DiskResult<Self> {
         let base_offset = sources[0].base_offset;
         // Remove files left by an earlier attempt.
-        files::remove_as(disk, &log.dir, base_offset, CLEANED)?;
+        files::remove_as(disk, &log.dir, base_offset, CLEANED, Evidence::Duplicate)?;
         let last_offset = |entry: &ProducerEntry| entry.batches.back().map(|batch| batch.last_offset);
         let producers = log.producers.iter().map(|(id, entry)| (id, (last_offset(entry), entry.producer_epoch)));
         Ok(Self {
@@ -141,7 +142,7 @@ impl SegmentCopy {
 
     pub fn discard(self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
         self.into.close(disk);
-        files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED)
+        files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED, Evidence::Duplicate)
     }
 
     /// Whether the source segments of this compacted copy are all still in `log`, unchanged. If not, the copy must be

@@ -10,6 +10,7 @@ use lab_common::bug;
 
 use crate::{
     disk::{Disk, DiskResult, FileId},
+    disposal::{Evidence, Target, destroy, remove_file},
     log::{
         files,
         partition_log::Log,
@@ -90,9 +91,9 @@ impl Log {
         // Delete oldest first, so that an interruption never leaves an older value without the newer one.
         for source in old {
             if source.base_offset != base_offset {
-                disk.remove(&snapshot_path(&self.dir, source.base_offset))?;
+                remove_file(disk, &snapshot_path(&self.dir, source.base_offset))?;
             }
-            self.delete_segment(disk, at, now_ms)?;
+            self.delete_segment(disk, at, now_ms, Evidence::Compaction)?;
         }
         files::rename(disk, &self.dir, base_offset, SWAP, "")?;
         let mut segment = Segment::open(disk, &self.dir, base_offset)?;
@@ -115,7 +116,7 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
     // Remove the incomplete `.swap` files first: without the `.cleaned` files they would look complete.
     let cleaned = others.iter().copied().filter(|name| name.ends_with(CLEANED));
     for name in undone.into_iter().chain(cleaned) {
-        disk.remove(&format!("{dir}/{name}"))?;
+        destroy(disk, Target::Path(&format!("{dir}/{name}")), Evidence::Duplicate)?;
     }
     let swaps: Vec<&str> = swaps.into_iter().filter_map(|name| name.strip_suffix(SWAP)).collect();
     for (from, kind) in swaps.iter().filter_map(|place| files::parse(place)) {
@@ -124,10 +125,16 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
             let is_old = |name: &&&String| {
                 files::parse(name).is_some_and(|(base, _)| base == from || (from..to).contains(&base))
             };
-            others.iter().filter(is_old).try_for_each(|name| disk.remove(&format!("{dir}/{name}")))?;
+            for name in others.iter().filter(is_old) {
+                destroy(disk, Target::Path(&format!("{dir}/{name}")), Evidence::Compaction)?;
+            }
         }
     }
-    swaps.iter().try_for_each(|place| disk.rename(&format!("{dir}/{place}{SWAP}"), &format!("{dir}/{place}")))
+    for place in swaps {
+        let target = Target::Rename { from: &format!("{dir}/{place}{SWAP}"), to: &format!("{dir}/{place}") };
+        destroy(disk, target, Evidence::Compaction)?;
+    }
+    Ok(())
 }
 
 /// Returns the offset after the last record in a segment file, or `None` if it has no records.
