@@ -17,7 +17,10 @@ use lab_protocol::{
         metadata_records::{FeatureLevelRecord, UserScramCredentialRecord},
     },
 };
-use lab_storage::disk::{Disk, DiskError};
+use lab_storage::{
+    disk::{Disk, DiskError},
+    disposal,
+};
 use thiserror::Error;
 
 pub(crate) use self::log_dirs::read_identity;
@@ -64,11 +67,15 @@ pub enum StartError {
     #[error("configuration {key}={value} is not allowed: {why}")]
     BadConfig { key: String, value: String, why: String },
     #[error(
-        "{file} is damaged: {what}. Restore it from a backup, or reformat this voter if a majority of voters is intact"
+        "{file} is damaged: {what}. Restore it from a backup. If the other controllers are intact, you can instead \
+         move this node's metadata log directory away, and the node fetches it from them"
     )]
     Damaged { file: String, what: String },
     #[error("disk: {0}. Free or repair the disk and start again")]
     Disk(#[from] DiskError),
+    /// The only voter lacks metadata that it has committed. The message names the remedies.
+    #[error("{0}")]
+    MetadataLost(String),
     /// The security settings are invalid. The message holds no secret.
     #[error("{0}")]
     Security(String),
@@ -196,11 +203,11 @@ pub fn format_with_voters(
     }
     records.extend(initial);
     format_log_dirs(disk, config)?;
-    disk.replace(BOOTSTRAP_CHECKPOINT, &bootstrap_checkpoint(&records), true)?;
+    disposal::write_file(disk, BOOTSTRAP_CHECKPOINT, &bootstrap_checkpoint(&records), true)?;
     if !voters.is_empty() {
-        disk.replace(&initial_voters_path(), &snapshot::encode_with_voters(0, 0, voters, &[]), true)?;
+        disposal::write_file(disk, &initial_voters_path(), &snapshot::encode_with_voters(0, 0, voters, &[]), true)?;
     }
-    disk.replace(META_PROPERTIES, meta.text().as_bytes(), true)?;
+    disposal::write_file(disk, META_PROPERTIES, meta.text().as_bytes(), true)?;
     Ok(meta)
 }
 

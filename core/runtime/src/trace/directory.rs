@@ -67,6 +67,24 @@ pub enum DirectoryChange {
     MoveFailed {
         why: String,
     },
+    /// The node took records out of a log, and keeps them at `path`, because it has no evidence for deleting them.
+    RecordsSetAside {
+        path: String,
+        why: String,
+    },
+    /// The metadata has the topic ID of the log that was set aside at `path` again, so the broker uses that log.
+    TakenBack {
+        path: String,
+    },
+    /// The node stops, because the quorum lacks committed metadata that it has. `why` names the remedies.
+    MetadataLost {
+        why: String,
+    },
+    /// The log at `path` lacks records that it had, or has a damaged one.
+    Incomplete {
+        path: String,
+        why: String,
+    },
 }
 
 impl From<DirectoryEvent> for EventKind {
@@ -96,7 +114,11 @@ impl DirectoryEvent {
             | DirectoryChange::CheckpointIgnored { .. }
             | DirectoryChange::UnknownSetAside { .. }
             | DirectoryChange::ReplicaDamaged { .. }
+            | DirectoryChange::RecordsSetAside { .. }
+            | DirectoryChange::TakenBack { .. }
+            | DirectoryChange::Incomplete { .. }
             | DirectoryChange::DamagedSetAside => "LogManager.loadLog",
+            DirectoryChange::MetadataLost { .. } => "KafkaRaftClient, KIP-595",
             DirectoryChange::CompactionStopped { .. } => "LogCleanerManager.markPartitionUncleanable",
             _ => "ReplicaAlterLogDirsThread, KIP-113",
         }
@@ -121,7 +143,7 @@ impl DirectoryEvent {
             DirectoryChange::Failed { path, error } => {
                 format!("{who} took {directory} ({path}) and its replicas offline: {error}")
             }
-            DirectoryChange::Halted { why } => format!("{who} stops: {why}"),
+            DirectoryChange::Halted { why } | DirectoryChange::MetadataLost { why } => format!("{who} stops: {why}"),
             DirectoryChange::Placed => format!("{who} placed {partition} in {directory}"),
             DirectoryChange::Recreated => {
                 format!(
@@ -151,6 +173,15 @@ impl DirectoryEvent {
             ),
             DirectoryChange::CompactionStopped { why } => format!("{who} stopped compacting {partition}: {why}"),
             DirectoryChange::MoveFailed { why } => format!("{who} cannot move {partition} to {directory}: {why}"),
+            DirectoryChange::RecordsSetAside { path, why } => {
+                format!("{who} keeps records of {partition} in {path}, and no longer serves them: {why}")
+            }
+            DirectoryChange::TakenBack { path } => {
+                format!("{who} took {path} back as {partition}, because the metadata assigns that topic ID to it again")
+            }
+            DirectoryChange::Incomplete { path, why } => format!(
+                "{who} has lost records of {partition} in {path}: {why}. It fetches them if another replica has them"
+            ),
         }
     }
 }

@@ -121,16 +121,21 @@ impl EventKind {
 impl DirectoryChange {
     fn level(&self) -> LogLevel {
         match self {
-            Self::Failed { .. } | Self::Halted { .. } | Self::ReplicaDamaged { .. } => LogLevel::Error,
+            Self::Failed { .. } | Self::Halted { .. } | Self::ReplicaDamaged { .. } | Self::MetadataLost { .. } => {
+                LogLevel::Error
+            }
             Self::Recreated
             | Self::SetAside
             | Self::CheckpointIgnored { .. }
             | Self::UnknownSetAside { .. }
             | Self::DamagedSetAside
+            | Self::RecordsSetAside { .. }
+            | Self::Incomplete { .. }
             | Self::CompactionStopped { .. }
             | Self::MoveFailed { .. } => LogLevel::Warn,
             Self::Injected { .. }
             | Self::Placed
+            | Self::TakenBack { .. }
             | Self::MoveStarted { .. }
             | Self::Moved { .. }
             | Self::MoveCancelled => LogLevel::Info,

@@ -183,7 +183,7 @@ impl Broker {
         dirs.iter_mut().filter(|dir| dir.mount.is_empty()).try_for_each(|dir| dir.take_marker(ctx.disk))?;
         let raft = Raft::observer(&config, METADATA_DIR, ctx)?;
         let replicas = ReplicaManager::open_in(dirs, Arc::clone(&config), ctx)?;
-        let previous_broker_epoch = replicas.previous_broker_epoch();
+        let previous_broker_epoch = replicas.previous_broker_epoch(ctx.disk);
         let mut broker = Self {
             raft,
             loader: MetadataLoader::new(),

@@ -178,7 +178,10 @@ impl Broker {
             .and_then(|record| self.image.apply(&record, offset).map_err(|error| error.to_string()));
         match applied {
             Ok(Change::Acl { .. }) => self.authorizer.acls_changed(),
-            Ok(change) => delta.add(change),
+            Ok(change) => {
+                self.replicas.note_change(&change, &self.image);
+                delta.add(change);
+            }
             // As in Kafka, the broker skips the record and reports the fault.
             Err(why) => self.loader.fault = Some(format!("offset {offset}: {why}")),
         }
@@ -193,6 +196,7 @@ impl Broker {
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
         if !self.loader.publishing {
             self.loader.publishing = true;
+            self.replicas.review_logs(ctx, &self.image);
             let delta = Delta::between(&MetadataImage::default(), &self.image);
             self.publish(ctx, &delta);
         }

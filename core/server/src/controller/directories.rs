@@ -22,11 +22,12 @@ use lab_runtime::trace::ElectionTrigger;
 use super::{
     api::{Command, Decision, State},
     election::PartitionChange,
+    succession,
     write::Batch,
 };
 use crate::metadata::{
     image::TopicImage,
-    registration::{BrokerRegistration, LOST_DIRECTORY},
+    registration::{BrokerRegistration, INCOMPLETE_LOG, LOST_DIRECTORY},
 };
 
 impl Command for AssignReplicasToDirsRequest {
@@ -46,7 +47,10 @@ impl Command for AssignReplicasToDirsRequest {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
             // A second change of the partition would be computed from the state before the first.
-            if seen.insert((topic_id, index)) {
+            let is_first = seen.insert((topic_id, index));
+            if is_first && directory == INCOMPLETE_LOG {
+                succession::pass_over(broker.id, topic, index, state, &mut batch);
+            } else if is_first {
                 let is_online = directory.is_zero() || broker.log_dirs.contains(&directory);
                 assign(broker.id, topic, index, if is_online { directory } else { LOST_DIRECTORY }, state, &mut batch);
             }

@@ -133,13 +133,7 @@ impl<'a> PartitionChange<'a> {
     /// choice of leader, or `None` if nothing about the partition would change.
     pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, ElectionReason)> {
         let before = self.partition;
-        let mut record = PartitionChangeRecord {
-            topic_id: self.topic_id,
-            partition_id: self.partition_id,
-            leader: NO_LEADER_CHANGE,
-            leader_recovery_state: -1,
-            ..Default::default()
-        };
+        let mut record = unchanged(self.topic_id, self.partition_id);
         let completed = self.complete_reassignment();
         let mut elr = self.target_elr();
         let (leader, found) = self.elect(&elr);
@@ -319,14 +313,18 @@ impl<'a> PartitionChange<'a> {
 
 /// Whether the record changes nothing (Kafka: `PartitionChangeBuilder.changeRecordIsNoOp`).
 fn is_no_op(record: &PartitionChangeRecord) -> bool {
-    let nothing = PartitionChangeRecord {
-        topic_id: record.topic_id,
-        partition_id: record.partition_id,
+    *record == unchanged(record.topic_id, record.partition_id)
+}
+
+/// Returns the record that changes nothing about a partition.
+pub(super) fn unchanged(topic_id: Uuid, partition_id: i32) -> PartitionChangeRecord {
+    PartitionChangeRecord {
+        topic_id,
+        partition_id,
         leader: NO_LEADER_CHANGE,
         leader_recovery_state: -1,
         ..Default::default()
-    };
-    *record == nothing
+    }
 }
 
 fn explain(leader: i32, found: ElectionResult, before: i32) -> String {

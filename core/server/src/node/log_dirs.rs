@@ -3,7 +3,10 @@
 
 use lab_common::{hash::child_seed, id::Uuid};
 use lab_protocol::config::NodeConfig;
-use lab_storage::disk::{Disk, DiskError, mount};
+use lab_storage::{
+    disk::{Disk, DiskError, mount},
+    disposal,
+};
 
 use super::{META_PROPERTIES, MetaProperties, StartError};
 use crate::{broker, controller};
@@ -38,7 +41,7 @@ pub fn format_log_dirs(disk: &mut dyn Disk, config: &NodeConfig) -> Result<Vec<(
         let directory_id = Uuid::random(&mut fastrand::Rng::with_seed(seed));
         let meta =
             MetaProperties { cluster_id: config.cluster_id.clone(), node_id: config.node_id.to_string(), directory_id };
-        let written = disk.replace(&format!("{mount}{META_PROPERTIES}"), meta.text().as_bytes(), true);
+        let written = disposal::write_file(disk, &format!("{mount}{META_PROPERTIES}"), meta.text().as_bytes(), true);
         written.or_else(|error| rejected(path, format!("cannot be formatted: {error}")))?;
         Ok((path.to_owned(), directory_id))
     };

@@ -38,6 +38,7 @@ impl Raft {
             ctx.out.note(|| EventKind::OutOfSpace { full });
         }
         self.deliver(ctx);
+        self.save_committed(ctx.disk);
         self.finish_shutdown();
         if cfg!(debug_assertions) {
             self.assert_invariants();

@@ -115,6 +115,10 @@ impl Raft {
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
+            // This voter may have been part of the majority that had the records.
+            if self.lacks_committed() && self.committed.includes(its_log.1) {
+                return Err(format!("the candidate's log (end {}) lacks committed records", its_log.1));
+            }
             let is_up_to_date = its_log >= own_log;
             bug!(VoteForLongerLog => is_up_to_date = is_up_to_date || its_log.1 > own_log.1);
             if is_up_to_date {
@@ -201,7 +205,9 @@ impl Raft {
         let majority = self.majority();
         let voters = self.voters().len();
         match &self.role {
-            Role::Prospective { ballots, .. } if ballots.granted.len() >= majority => self.become_candidate(ctx),
+            Role::Prospective { ballots, .. } if ballots.granted.len() >= majority && !self.lacks_committed() => {
+                self.become_candidate(ctx)
+            }
             Role::Prospective { ballots, .. } if voters.saturating_sub(ballots.rejected.len()) < majority => {
                 let deadline = self.election_deadline();
                 self.pre_vote_lost(ctx, deadline);

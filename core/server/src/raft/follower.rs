@@ -13,6 +13,7 @@ use lab_protocol::wire::{
     fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse, PartitionSnapshot, SnapshotId, TopicSnapshot},
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_storage::disposal::Evidence;
 
 use super::{
     Raft, Role,
@@ -102,6 +103,13 @@ impl Raft {
         };
         let error = ErrorCode::from_code(partition.error_code);
         let leader = partition.current_leader.leader_id;
+        // The epoch of a single voter never falls, whereas one of several may just not know of the latest election.
+        let epoch = partition.current_leader.leader_epoch;
+        let is_only_voter = self.kraft_version() == 0 && self.voters().len() == 1;
+        if is_only_voter && leader >= 0 && epoch < self.log.last_epoch() && self.committed.includes(0) {
+            let symptom = format!("its leader is in epoch {epoch}, and not in {} or later", self.log.last_epoch());
+            return self.keep_committed(ctx, &symptom);
+        }
         let node = response.node_endpoints.into_iter().find(|node| node.node_id == leader);
         let endpoint = node.and_then(|node| Some(Endpoint { host: node.host, port: node.port.try_into().ok()? }));
         self.learn_leader(ctx, partition.current_leader.leader_epoch, leader, endpoint);
@@ -132,7 +140,7 @@ impl Raft {
                 }
                 self.back_off(from);
             }
-            Err(ApplyError::Never(why)) => self.fail(ctx, why),
+            Err(ApplyError::Never(symptom)) => self.keep_committed(ctx, &symptom),
         }
     }
 
@@ -145,6 +153,10 @@ impl Raft {
         }
         if partition.snapshot_id.epoch >= 0 || partition.snapshot_id.end_offset >= 0 {
             let key = SnapshotKey { end_offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch };
+            if key.end_offset > 0 && self.committed.includes(key.end_offset) && !self.lacks_committed() {
+                let symptom = format!("its leader's snapshot ends at offset {}", key.end_offset);
+                return Err(ApplyError::Never(symptom));
+            }
             if key.end_offset <= 0 || key.epoch < 0 || self.high_watermark.is_some_and(|known| key.end_offset < known) {
                 return Err(ApplyError::Later);
             }
@@ -203,23 +215,25 @@ impl Raft {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };
         let to = to.max(self.log.start_offset());
-        if self.high_watermark.is_some_and(|committed| to < committed) {
-            let committed = self.high_watermark.unwrap_or(-1);
-            return Err(ApplyError::Never(format!(
-                "the quorum leader requires truncating the metadata log to offset {to}, but it is committed up to {committed}"
-            )));
+        let was_committed = self.committed.includes(to.min(end_offset)) && !self.lacks_committed();
+        if was_committed || self.high_watermark.is_some_and(|committed| to < committed) {
+            let symptom = format!("its leader requires truncating the metadata log to offset {}", to.min(end_offset));
+            return Err(ApplyError::Never(symptom));
         }
         let from = self.log.end_offset();
         if to >= from {
             // There is nothing to truncate, so back off before retrying.
             return Err(ApplyError::Later);
         }
-        let truncated = self.log.truncate_to(ctx.disk, to);
+        let truncated = self.log.truncate_with(ctx.disk, to, self.is_uncommitted(to).then_some(Evidence::Diverged));
         if self.voters.truncate_to(self.log.end_offset()) {
             self.voters_changed(ctx);
         }
-        truncated.map_err(|_| ApplyError::Later)?;
+        let stray = truncated.map_err(|_| ApplyError::Later)?;
         ctx.out.note(|| EventKind::MetadataTruncated { to, from });
+        if let Some(stray) = stray {
+            self.note_set_aside(ctx, &stray, format!("the quorum leader lacks the offsets from {to} on"));
+        }
         Ok(())
     }
 
@@ -291,6 +305,6 @@ impl Raft {
 pub(super) enum ApplyError {
     /// A retriable error, such as a full disk or an invalid response. The replica backs off and fetches again.
     Later,
-    /// A fatal error: the leader requires this replica to truncate committed records. Holds the error message.
+    /// A fatal error: the leader requires this replica to truncate committed records. Holds what shows that.
     Never(String),
 }

@@ -18,6 +18,7 @@ use lab_protocol::{
 use lab_runtime::seam::{Outbox, Part};
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
+    disposal::{self, Evidence, Target},
     log::{AppendError, Flush, Log, LogConfig, OpenFrom, SegmentSummary},
 };
 
@@ -66,10 +67,13 @@ impl MetadataLog {
     /// Opens the metadata log in `dir`, and returns it with the newest snapshot, if any. The log and the snapshot are
     /// not yet treated as durable, because the previous process may have died after writing them but before syncing
     /// them.
+    ///
+    /// Adds each directory in which it keeps damaged files to `set_aside`, with the reason.
     pub(super) fn open(
         disk: &mut dyn Disk,
         dir: &str,
         node: &NodeConfig,
+        set_aside: &mut Vec<(String, String)>,
     ) -> Result<(Self, Option<Snapshot>), StartError> {
         let mut snapshots = snapshot::list(disk, dir)?;
         let mut newest = None;
@@ -79,16 +83,23 @@ impl MetadataLog {
                 newest = Some(Snapshot { end_offset: key.end_offset, epoch: key.epoch, records });
                 break;
             }
-            // The snapshot was torn by a power loss. The log below it should still exist, which is checked below.
-            disk.remove(&path)?;
+            // The log below the damaged snapshot may still exist, which is checked below.
+            if let Some(evidence) = Evidence::or_unguarded(None, disk) {
+                disposal::destroy(disk, Target::Path(&path), evidence)?;
+            } else {
+                let stray = disposal::unused_stray_dir(disk, dir, 1)?;
+                disposal::set_aside(disk, &path, &stray)?;
+                set_aside.push((stray, format!("the snapshot {} is damaged", key.file_name())));
+            }
             snapshots.pop();
         }
         let config = LogConfig { segment_bytes: SEGMENT_BYTES, retention_ms: -1, retention_bytes: -1, ..node.into() };
         let start = newest.as_ref().map_or(0, |snapshot| snapshot.end_offset);
         let from = OpenFrom { log_start_offset: start, ..OpenFrom::default() };
-        let (mut log, _) = Log::open_from(disk, dir, config, from)?;
+        let (mut log, recovery) = Log::open_from(disk, dir, config, from)?;
+        set_aside.extend(recovery.set_aside.zip(recovery.reason));
         if log.log_end_offset() < start {
-            log.truncate_fully_and_start_at(disk, start)?;
+            log.restart_after_snapshot(disk, start)?;
         }
         // After a power loss, the leader epoch checkpoint may list records that the log has lost. Votes compare the
         // last epoch, so it must belong to a record or the snapshot.
@@ -97,8 +108,9 @@ impl MetadataLog {
             return Err(StartError::Damaged {
                 file: dir.into(),
                 what: format!(
-                    "the metadata log begins at offset {} and there is no snapshot of the earlier records",
-                    log.log_start_offset()
+                    "the metadata log begins at offset {} and there is no snapshot of the earlier records{}",
+                    log.log_start_offset(),
+                    set_aside.iter().map(|(stray, why)| format!(" ({why}; see {stray})")).collect::<String>()
                 ),
             });
         }
@@ -109,6 +121,12 @@ impl MetadataLog {
             let what = format!("the metadata log lacks the offsets {} to {}", segment.next_offset, next - 1);
             return Err(StartError::Damaged { file: dir.into(), what });
         }
+        if disk.has_safeguards() {
+            let end = super::committed::intact_end(disk, dir)?.max(start);
+            let stray = log.truncate_with(disk, end, None)?;
+            set_aside.extend(stray.map(|stray| (stray, format!("a batch header after offset {end} is damaged"))));
+        }
+
         let dir = dir.into();
         let flush = None;
         let serving = None;
@@ -204,9 +222,15 @@ impl MetadataLog {
         }
     }
 
-    pub(super) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
+    /// See [`Log::truncate_with`].
+    pub(super) fn truncate_with(
+        &mut self,
+        disk: &mut dyn Disk,
+        offset: i64,
+        evidence: Option<Evidence>,
+    ) -> DiskResult<Option<String>> {
         self.backlog.retain(|batch| batch.header.next_offset() <= offset);
-        self.log.truncate_to(disk, offset)
+        self.log.truncate_with(disk, offset, evidence)
     }
 
     pub(super) fn read(&self, disk: &dyn Disk, offset: i64, max_bytes: i32) -> DiskResult<Vec<Part>> {
@@ -305,7 +329,7 @@ impl MetadataLog {
         install: Option<Downloaded>,
     ) -> DiskResult<()> {
         let path = self.path_of(key);
-        disk.replace(&path, file, true)?;
+        disposal::write_file(disk, &path, file, true)?;
         self.writing.insert(out.sync(SyncTarget::Path(path)), (key, install));
         Ok(())
     }
@@ -317,7 +341,7 @@ impl MetadataLog {
     /// Empties the log so that it starts at the end of the snapshot `key`, which was downloaded from the leader.
     /// Deletes all other snapshots.
     pub(super) fn restart_at(&mut self, disk: &mut dyn Disk, key: SnapshotKey) -> DiskResult<()> {
-        self.log.truncate_fully_and_start_at(disk, key.end_offset)?;
+        self.log.restart_after_snapshot(disk, key.end_offset)?;
         self.backlog.clear();
         self.is_full = false;
         self.keep_only(disk, key);
@@ -336,7 +360,7 @@ impl MetadataLog {
     fn keep_only(&mut self, disk: &mut dyn Disk, key: SnapshotKey) {
         for old in std::mem::replace(&mut self.snapshots, vec![key]) {
             if old != key {
-                let _ = disk.remove(&self.path_of(old));
+                let _ = disposal::destroy(disk, Target::Path(&self.path_of(old)), Evidence::Snapshot);
             }
         }
     }

@@ -20,6 +20,7 @@
 //! election until it knows that its removal is committed.
 
 mod announce;
+pub mod committed;
 mod describe;
 mod drive;
 mod election;
@@ -97,6 +98,7 @@ pub struct Raft {
     election: ElectionState,
     store: Store,
     log: MetadataLog,
+    committed: committed::Committed,
 
     role: Role,
     /// The number of role changes so far, such as from follower to candidate. A response is stale if this number has

@@ -10,7 +10,10 @@ use lab_common::{
     sorted::SortedMap,
 };
 use lab_runtime::seam::{Outbox, Time};
-use lab_storage::disk::{Disk, DiskError, DiskResult, SyncTarget};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult, SyncTarget},
+    disposal,
+};
 use serde::{Deserialize, Serialize};
 
 use super::voters::VoterSet;
@@ -166,7 +169,7 @@ impl Store {
 
     fn attempt(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         let json = self.voters.as_ref().map_or_else(|| state.to_dynamic_json(), |voters| state.to_json(voters));
-        let result: DiskResult<()> = disk.replace(&self.path, json.as_bytes(), true);
+        let result: DiskResult<()> = disposal::write_file(disk, &self.path, json.as_bytes(), true);
         self.is_full = result == Err(DiskError::Full);
         match result {
             Ok(()) => {

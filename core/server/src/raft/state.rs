@@ -99,8 +99,11 @@ impl Raft {
         let damaged = |what: String| StartError::Damaged { file: format!("{dir}/quorum-state"), what };
         let voters = config.voters.iter().map(|voter| voter.id).collect();
         let (store, mut election) = super::Store::open(ctx.disk, dir, voters).map_err(damaged)?;
-        let (log, snapshot) = super::MetadataLog::open(ctx.disk, dir, config)?;
-        if log.last_epoch() > election.epoch {
+        let mut set_aside = Vec::new();
+        let (log, snapshot) = super::MetadataLog::open(ctx.disk, dir, config, &mut set_aside)?;
+        // An observer has no vote to remember, and would never find the leader with an epoch that is too high.
+        let is_unconfirmed = !can_vote && ctx.disk.has_safeguards() && log.last_epoch() < election.epoch;
+        if log.last_epoch() > election.epoch || is_unconfirmed {
             election = ElectionState { epoch: log.last_epoch(), leader: None, voted: None };
         }
         let listener = super::respond::listener(config);
@@ -128,6 +131,7 @@ impl Raft {
             election,
             store,
             log,
+            committed: super::committed::Committed::load(ctx.disk, dir),
             role: Role::Unattached { deadline: Time::MAX },
             round: 0,
             high_watermark: None,
@@ -151,6 +155,11 @@ impl Raft {
             was_full: false,
             now: ctx.now.mono,
         };
+
+        for (stray, why) in set_aside {
+            raft.note_set_aside(ctx, &stray, why);
+        }
+        raft.check_committed(ctx)?;
         raft.join(ctx, snapshot);
         Ok(raft)
     }

@@ -2,14 +2,14 @@
 //! (`ReplicaManager.applyDelta`).
 
 use lab_common::{
-    id::{EventId, TopicPartition, Uuid},
+    id::{EventId, TopicPartition},
     sorted::SortedMap,
 };
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
 use lab_storage::{disk::DiskError, log::Log};
 
 use super::{
-    PartitionKey, directories,
+    PartitionKey, incomplete,
     log_dir::event,
     manager::ReplicaManager,
     partition::{Partition, Transition},
@@ -91,6 +91,7 @@ impl ReplicaManager {
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
+        partition.unclean_epoch = self.replayed.unclean_epochs.get(&key).copied();
         let previous_isr = partition.registration.isr.clone();
         let is_flush_due = partition.is_flush_due();
         let is_tiered = partition.log.config().tiering.is_some();
@@ -110,6 +111,7 @@ impl ReplicaManager {
             Ok(Transition::BecameFollower) => self.follow(key),
             Err(error) => self.take_offline(ctx, key, &error),
         }
+        self.refetch_lost(ctx, key);
         if is_tiered {
             self.check_remote_storage(ctx, key);
         }
@@ -135,7 +137,7 @@ impl ReplicaManager {
                     break;
                 }
             }
-            match self.host(ctx, image, (key, name), registration.directory(self.local)) {
+            match self.host(ctx, image, (key, name), registration) {
                 Ok(true) => return true,
                 Err((at, DiskError::Damaged(why))) => self.mark_damaged(ctx, at, (key, name), why),
                 Err((at, error)) => {
@@ -156,17 +158,24 @@ impl ReplicaManager {
         false
     }
 
-    /// Adds the replica of a partition, with the log that was found at startup or a new one. `assigned` is its directory
-    /// according to the controller. Returns false if the log may be in an offline directory.
+    /// Adds the replica of a partition, with the log that was found at startup or a new one. Returns false if the log
+    /// may be in an offline directory.
     fn host(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
         (key, name): (PartitionKey, &TopicPartition),
-        assigned: Uuid,
+        registration: &PartitionRegistration,
     ) -> Result<bool, DirError> {
+        let assigned = registration.directory(self.local);
         let settings = Settings::of_topic(&name.topic, image, &self.config);
-        let existing = self.existing_log(ctx, (key, name), assigned)?;
+        let mut existing = self.existing_log(ctx, (key, name), assigned)?;
+        let mut is_lost = existing.is_none() && self.had_log(name, assigned);
+        // A reassignment starts afresh, because an old log may have values whose tombstones have expired since.
+        if existing.is_none() && !registration.adding_replicas.contains(&self.local) {
+            existing = self.take_back(ctx, (key, name))?;
+        }
+
         let is_new = existing.is_none();
         let (at, log, high_watermark) = match existing {
             Some((at, mut log)) => {
@@ -181,8 +190,9 @@ impl ReplicaManager {
             None if self.awaits_source(key) => return Ok(false),
             None => {
                 let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
-                let has_renamed = self.dirs[at].make_room(ctx.disk, name, key.topic_id).map_err(|error| (at, error))?;
+                let has_renamed = self.dirs[at].make_room(ctx, name, key.topic_id).map_err(|error| (at, error))?;
                 if has_renamed {
+                    is_lost = true;
                     let path = self.dirs[at].real_path(name);
                     ctx.out.note(|| event(at, Some(name), DirectoryChange::UnknownSetAside { path }));
                 }
@@ -195,11 +205,16 @@ impl ReplicaManager {
         let mut partition = Partition::new(key, name.clone(), self.dirs[at].file(name), log, high_watermark, settings);
         partition.last_flush = ctx.now.mono;
         self.partitions.insert(key, partition);
+
+        if incomplete::is_checked(ctx.disk) {
+            self.incomplete.extend(is_lost.then_some(key));
+            self.report_loss(ctx, key, registration);
+        }
         self.resume_move(ctx, key, is_new);
         Ok(true)
     }
 
-    /// Stops this broker's replica of partition `key`, and deletes its log directory.
+    /// Stops this broker's replica of partition `key`, and deletes its log directory or sets it aside.
     fn remove(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.unfollow(key);
         self.alter_partition.cancel(key);
@@ -212,7 +227,11 @@ impl ReplicaManager {
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);
         self.cleaner.configured(key, false);
-        self.dirs.iter_mut().for_each(|dir| dir.drop_unclaimed(ctx.disk, key));
+        self.incomplete.remove(&key);
+
+        for at in 0..self.dirs.len() {
+            self.remove_unclaimed(ctx, at, key);
+        }
         let at = self.dir_of(key);
         if let Some(mut partition) = self.partitions.remove(&key) {
             let dir = &mut self.dirs[at];
@@ -222,28 +241,11 @@ impl ReplicaManager {
             partition.log.close_files(ctx.disk);
             dir.logs -= 1;
             if partition.log.has_files() && dir.is_online() {
-                directories::delete(ctx.disk, &partition.dir, &partition.name, key.topic_id);
+                let evidence = self.replayed.evidence(key, partition.log.last_epoch());
+                dir.drop_log(ctx, &partition.log, (key, &partition.name), evidence);
             }
             self.touch(ctx, key);
         }
-    }
-
-    /// Deletes the logs found on disk at startup whose partitions are not assigned to this broker (Kafka: stray
-    /// replicas). Call it only after the whole metadata log has been read.
-    pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        let is_stray = |key: &PartitionKey| {
-            !image.partition_by_id(key.topic_id, key.partition).is_some_and(|p| p.replicas.contains(&self.local))
-        };
-        for dir in &mut self.dirs {
-            dir.deferred.dirs.clear();
-            dir.vanished.clear();
-            dir.unidentified.clear();
-            let strays: Vec<PartitionKey> = dir.unclaimed.keys().copied().filter(is_stray).collect();
-            strays.into_iter().for_each(|key| dir.drop_unclaimed(ctx.disk, key));
-            // A failure costs only disk space.
-            for (_, path) in dir.futures.take_if(|key, _| is_stray(key)) {
-                let _ = ctx.disk.remove(&path);
-            }
-        }
+        self.replayed.removals.remove(&key);
     }
 }

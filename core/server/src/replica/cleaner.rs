@@ -330,7 +330,12 @@ impl ReplicaManager {
     /// the truncation may have lowered (`LogManager.truncateTo`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
+        let at = self.dir_of(key);
         let Some(partition) = self.partitions.get_mut(&key) else { return };
+        if let Some((stray, why)) = partition.set_aside.take().map(|boxed| *boxed) {
+            self.dirs[at].note_set_aside(ctx, &partition.name, &stray, why);
+        }
+
         let has_lost_committed = std::mem::take(&mut partition.has_lost_committed);
         // After an unclean election, the old high watermark and log start offset must not apply to the new records.
         // Kafka leaves them in the files until the next periodic checkpoint.

@@ -5,6 +5,7 @@
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{seam::Ctx, trace::DirectoryChange};
+use lab_storage::disk::DiskError;
 
 use super::{PartitionKey, log_dir::event, manager::ReplicaManager};
 use crate::metadata::registration::PartitionRegistration;
@@ -38,9 +39,10 @@ impl ReplicaManager {
         }
         for at in self.online_dirs() {
             self.dirs[at].release(ctx.disk, key, name);
-            match self.dirs[at].make_room(ctx.disk, name, key.topic_id) {
+            match self.dirs[at].make_room(ctx, name, key.topic_id) {
                 Ok(true) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::DamagedSetAside)),
                 Ok(false) => {}
+                Err(DiskError::Damaged(_)) => return false,
                 Err(error) => {
                     self.fail_directory(ctx, at, &error);
                     return false;

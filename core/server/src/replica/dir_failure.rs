@@ -34,7 +34,7 @@ impl ReplicaManager {
     pub(super) fn load_dirs(&mut self, ctx: &mut Ctx) -> DiskResult<()> {
         let mut found = vec![Found::new(); self.dirs.len()];
         for (at, found) in found.iter_mut().enumerate() {
-            match self.dirs[at].attach(ctx).and_then(|()| self.dirs[at].scan(ctx, at)) {
+            match self.dirs[at].attach(ctx).and_then(|()| self.dirs[at].scan(ctx)) {
                 Ok(logs) => *found = logs,
                 Err(error) => {
                     let is_dir_offline = self.fail_directory(ctx, at, &error);

@@ -7,6 +7,7 @@ use lab_common::{
 };
 use lab_storage::{
     disk::{Disk, DiskResult, mount_of},
+    disposal::{self, Evidence, Target},
     log::checkpoint,
 };
 
@@ -15,9 +16,6 @@ use crate::metadata::topic_name;
 
 const DELETE_SUFFIX: &str = "-delete";
 const FUTURE_SUFFIX: &str = "-future";
-const STRAY_SUFFIX: &str = "-stray";
-/// The longest file name on common file systems.
-const NAME_MAX: usize = 255;
 
 /// The partition directories left unopened at startup because they may be copies or leftovers: another directory has
 /// the same topic id and partition, or no checkpoint file lists them.
@@ -55,7 +53,7 @@ pub(super) fn is_deleted(dir: &str) -> bool {
 
 /// Returns the name of the directory into which a replica of partition `name` is copied.
 pub(super) fn future(name: &TopicPartition, topic_id: Uuid) -> String {
-    with_suffix(name, u128::from_be_bytes(topic_id.0), FUTURE_SUFFIX)
+    disposal::suffixed_dir(&name.to_string(), id_of(topic_id), FUTURE_SUFFIX)
 }
 
 /// Returns the partition of a directory named `TOPIC-N.ID-future`.
@@ -71,35 +69,51 @@ fn without_suffix(dir: &str, suffix: &str) -> Option<TopicPartition> {
 
 /// Deletes `dir`, which holds a log of partition `name`. The directory is first renamed to end in `-delete`, so that
 /// the next startup can recognize and finish an interrupted deletion.
-pub(super) fn delete(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) {
-    let renamed = mount_of(dir).to_owned() + &with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX);
-    let is_renamed = disk.rename(dir, &renamed).is_ok();
+pub(super) fn delete(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid, evidence: Evidence) {
+    let renamed = disposal::suffixed_dir(&format!("{}{name}", mount_of(dir)), id_of(topic_id), DELETE_SUFFIX);
+    let is_renamed = disposal::destroy(disk, Target::Rename { from: dir, to: &renamed }, evidence).is_ok();
     let path = if is_renamed { &renamed } else { dir };
     // A failure costs only disk space.
-    let _ = disk.remove(path);
-}
-
-/// Like [`delete`], for a directory that was found at startup.
-pub(super) fn delete_unclaimed(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) {
-    match partition_of(&dir[mount_of(dir).len()..]) {
-        Some(name) => delete(disk, dir, &name, topic_id),
-        None => _ = disk.remove(dir),
-    }
+    let _ = disposal::destroy(disk, Target::Path(path), evidence);
 }
 
 /// Makes the path `dir` available for a new log of partition `name`. If a non-empty directory has that path, it is
-/// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka. Returns whether there was one.
-pub(super) fn move_aside(disk: &mut dyn Disk, dir: &str, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
+/// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka. Returns its new path.
+pub(super) fn move_aside(
+    disk: &mut dyn Disk,
+    dir: &str,
+    name: &TopicPartition,
+    topic_id: Uuid,
+) -> DiskResult<Option<String>> {
     if disk.list(dir)?.is_empty() {
-        return Ok(false);
+        return Ok(None);
     }
-    let stray = |id| mount_of(dir).to_owned() + &with_suffix(name, id, STRAY_SUFFIX);
-    let mut id = u128::from_be_bytes(topic_id.0);
-    while !disk.list(&stray(id))?.is_empty() {
-        id = id.wrapping_add(1);
-    }
-    disk.rename(dir, &stray(id))?;
-    Ok(true)
+    // With safeguards, the topic ID marks a log that may be taken back.
+    let first_id = if disk.has_safeguards() { 1 } else { id_of(topic_id) };
+    rename_to_stray(disk, dir, name, first_id).map(Some)
+}
+
+/// Renames `dir` to `TOPIC-N.ID-stray`, with the first unused ID from `first_id` on. Returns that path.
+pub(super) fn rename_to_stray(
+    disk: &mut dyn Disk,
+    dir: &str,
+    name: &TopicPartition,
+    first_id: u128,
+) -> DiskResult<String> {
+    let stray = disposal::unused_stray_dir(disk, &format!("{}{name}", mount_of(dir)), first_id)?;
+    disposal::rename_dir(disk, dir, &stray)?;
+    Ok(stray)
+}
+
+/// Returns the other partition to whose directory the name of partition `name` leads in the log directory at `mount`.
+/// That happens where file names ignore case, as on macOS and Windows.
+pub(super) fn namesake(disk: &dyn Disk, mount: &str, name: &TopicPartition) -> Option<TopicPartition> {
+    let own = name.to_string();
+    let topic_id = |dir: &str| checkpoint::read_partition_metadata(disk, &format!("{mount}{dir}"));
+    let owner = disk.has_safeguards().then(|| topic_id(&own))??;
+
+    let is_same_dir = |dir: &&String| **dir != own && dir.eq_ignore_ascii_case(&own) && topic_id(dir) == Some(owner);
+    partition_of(disk.list(mount).ok()?.iter().find(is_same_dir)?)
 }
 
 /// Parses a directory name of the form `TOPIC-N`. Returns `None` unless it is exactly the name that a broker would give
@@ -110,11 +124,9 @@ pub(super) fn partition_of(dir: &str) -> Option<TopicPartition> {
     (topic_name::invalid(topic).is_none() && name.to_string() == dir).then_some(name)
 }
 
-/// Returns the name to which a partition's directory is renamed: `TOPIC-PARTITION.ID` followed by `suffix`, such as
-/// `-delete`. `id` is written as 32 hex digits. A long topic name is shortened to fit the file name limit.
-fn with_suffix(name: &TopicPartition, id: u128, suffix: &str) -> String {
-    let tail = format!("-{}.{id:032x}{suffix}", name.partition);
-    name.topic.chars().take(NAME_MAX - tail.len()).chain(tail.chars()).collect()
+/// Returns `topic_id` as the ID in a directory's name.
+pub(super) fn id_of(topic_id: Uuid) -> u128 {
+    u128::from_be_bytes(topic_id.0)
 }
 
 #[cfg(test)]
@@ -123,8 +135,8 @@ mod tests {
 
     #[test]
     fn only_the_full_pattern_marks_a_deleted_replica() {
-        let long = with_suffix(&TopicPartition::new("t".repeat(249), 12), 7, DELETE_SUFFIX);
-        assert_eq!(long.len(), NAME_MAX);
+        let long = disposal::suffixed_dir(&TopicPartition::new("t".repeat(249), 12).to_string(), 7, DELETE_SUFFIX);
+        assert_eq!(long.len(), 255);
         for dir in [&long, "a.b-c-0.0123456789abcdef0123456789abcdef-delete", "t-3.T8NU0swS8KGD-rwk9_g0Q0-delete"] {
             assert!(is_deleted(dir), "{dir}");
         }

@@ -8,7 +8,7 @@ use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
-use lab_storage::disk::DiskError;
+use lab_storage::{disk::DiskError, disposal};
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
@@ -88,10 +88,10 @@ impl ReplicaManager {
         if metadata_is_full {
             return;
         }
-        let probed = ctx.disk.replace(&full.probe, &vec![0; full.needed_bytes], false);
+        let probed = disposal::write_file(ctx.disk, &full.probe, &vec![0; full.needed_bytes], false);
         if probed.is_ok() {
             // The next probe replaces a file that could not be removed.
-            let _ = ctx.disk.remove(&full.probe);
+            let _ = disposal::remove_file(ctx.disk, &full.probe);
             self.full_disk = None;
             ctx.out.note_because(None, || EventKind::OutOfSpace { full: false });
         }

@@ -16,7 +16,12 @@ use lab_storage::{
     log::{Flush, checkpoint},
 };
 
-use super::{PartitionKey, log_dir::LogDir, manager::ReplicaManager, partition::Partition};
+use super::{
+    PartitionKey,
+    log_dir::{LogDir, broker_epoch_entry},
+    manager::ReplicaManager,
+    partition::Partition,
+};
 
 /// The log flushes in progress, by partition. A flush consists of several disk syncs; `tokens` maps each pending sync
 /// to its partition.
@@ -230,13 +235,23 @@ impl ReplicaManager {
         let is_whole = self.dirs.iter().all(LogDir::is_online) || bug!(OneMarkerSuffices);
         let broker_epoch = if is_whole { broker_epoch } else { -1 };
         for dir in self.dirs.iter().filter(|dir| dir.is_online()) {
+            if disk.has_safeguards() {
+                let mut kept = dir.checkpointed.size.clone();
+                kept.insert(broker_epoch_entry(), broker_epoch);
+                let size = |p: &Partition| p.loss.as_ref().and_then(|it| it.size).or(Some(p.log.size().cast_signed()));
+                let _ = self.write_checkpoint(disk, dir, (checkpoint::LOG_SIZE, &kept), size, false);
+            }
             let _ = checkpoint::write_clean_shutdown_at(disk, &dir.file(checkpoint::CLEAN_SHUTDOWN), broker_epoch);
         }
     }
 
     /// Returns the broker epoch at the last shutdown, if that was clean in every directory
-    /// (`LogManager.readBrokerEpochFromCleanShutdownFiles`).
-    pub(crate) fn previous_broker_epoch(&self) -> Option<i64> {
+    /// (`LogManager.readBrokerEpochFromCleanShutdownFiles`). Unlike in Kafka, the logs must also have all that their
+    /// checkpoints show.
+    pub(crate) fn previous_broker_epoch(&self, disk: &dyn Disk) -> Option<i64> {
+        if super::incomplete::is_checked(disk) && self.has_lost_records() {
+            return None;
+        }
         let epoch = self.dirs[0].clean_epoch;
         epoch.filter(|_| {
             self.dirs.iter().all(|dir| dir.is_online() && dir.clean_epoch == epoch) || bug!(OneMarkerSuffices)

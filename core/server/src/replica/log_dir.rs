@@ -14,6 +14,7 @@ use lab_runtime::{
 };
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult, SyncTarget, mount_of},
+    disposal::{self, Evidence, Target},
     log::{Log, OpenFrom, checkpoint},
 };
 
@@ -21,6 +22,7 @@ use super::{
     PartitionKey,
     directories::{self, Deferred},
     disk_space::PROBE_FILE,
+    incomplete::{self, Loss},
     partition::Partition,
     settings::Settings,
 };
@@ -28,6 +30,8 @@ use crate::{metadata::image::MetadataImage, node};
 
 #[derive(Clone, Debug)]
 pub(crate) struct LogDir {
+    /// The position in `log.dirs`, counted from 0.
+    pub(super) index: usize,
     /// The prefix of the directory's paths on the node's disk. It is empty if the directory holds the metadata log.
     pub mount: String,
     /// The absolute path, by which admin requests name the directory.
@@ -59,6 +63,12 @@ pub(crate) struct LogDir {
     pub(super) vanished: BTreeSet<TopicPartition>,
     /// The partitions whose log here had been flushed, but had no readable topic ID at startup.
     pub(super) unidentified: BTreeSet<TopicPartition>,
+    /// What each opened log has lost, until it is hosted.
+    pub(super) losses: SortedMap<TopicPartition, Loss>,
+    /// The bytes whose checksums may still be verified when a log is opened.
+    pub(super) unverified_bytes: u64,
+    /// Whether the broker has served since this directory's clean shutdown. Reset once the broker has started.
+    pub(super) is_outdated: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -67,12 +77,19 @@ pub(super) struct Checkpoints {
     pub recovery_point: BTreeMap<TopicPartition, i64>,
     pub log_start: BTreeMap<TopicPartition, i64>,
     pub cleaned: BTreeMap<TopicPartition, i64>,
+    /// The size of each log at the last shutdown, if that was clean.
+    pub size: BTreeMap<TopicPartition, i64>,
     /// Whether the files may still list a deleted log, whose offsets a new log of the same name would inherit.
     pub are_stale: bool,
 }
 
 /// The partition directories in a log directory, each with the key from its `partition.metadata`.
 pub(super) type Found = SortedMap<PartitionKey, Vec<TopicPartition>>;
+
+/// Returns the entry of `log-size-checkpoint` that holds the broker epoch of its shutdown. No topic has this name.
+pub(super) fn broker_epoch_entry() -> TopicPartition {
+    TopicPartition::new("@broker-epoch", 0)
+}
 
 /// Returns the event for a `change` in the directory at index `at`.
 pub(crate) fn event(at: usize, partition: Option<&TopicPartition>, change: DirectoryChange) -> EventKind {
@@ -82,7 +99,8 @@ pub(crate) fn event(at: usize, partition: Option<&TopicPartition>, change: Direc
 impl LogDir {
     /// Returns the configured directories, as if their last shutdown had been clean or not.
     pub(crate) fn all(config: &NodeConfig, clean_shutdown: bool) -> Vec<Self> {
-        let new = |(mount, path): (String, &str)| Self {
+        let new = |(index, (mount, path)): (usize, (String, &str))| Self {
+            index,
             id: if mount.is_empty() { config.directory_id } else { Uuid::ZERO },
             mount,
             path: path.into(),
@@ -92,6 +110,9 @@ impl LogDir {
             futures: SortedMap::new(),
             vanished: BTreeSet::new(),
             unidentified: BTreeSet::new(),
+            losses: SortedMap::new(),
+            unverified_bytes: incomplete::VERIFIED_BYTES,
+            is_outdated: false,
             clean_epoch: clean_shutdown.then_some(-1),
             checkpointed: Checkpoints::default(),
             high_watermarks_changed: true,
@@ -100,7 +121,7 @@ impl LogDir {
             unclaimed_dirs: SortedMap::new(),
             deferred: Deferred { dirs: SortedMap::new(), clean_shutdown },
         };
-        node::log_dirs(config).into_iter().map(new).collect()
+        node::log_dirs(config).into_iter().enumerate().map(new).collect()
     }
 
     /// Reads and removes the clean shutdown marker.
@@ -129,8 +150,8 @@ impl LogDir {
             if node::read_identity(disk, &self.mount)?.directory_id != self.id {
                 return Err(DiskError::Broken("meta.properties has another directory.id".into()));
             }
-            disk.replace(&self.file(PROBE_FILE), &[], false)?;
-            disk.remove(&self.file(PROBE_FILE))
+            disposal::write_file(disk, &self.file(PROBE_FILE), &[], false)?;
+            disposal::remove_file(disk, &self.file(PROBE_FILE))
         };
         test().or_else(|error| if error.is_transient() { Ok(()) } else { Err(error) })
     }
@@ -159,6 +180,21 @@ impl LogDir {
         format!("{}/{name}", self.path.trim_end_matches('/'))
     }
 
+    /// Like [`Self::real_path`], for a `path` on the node's disk.
+    pub(super) fn real_path_of(&self, path: &str) -> String {
+        self.real_path(&path[self.mount.len()..])
+    }
+
+    /// Returns the cause and the remedy if the name of partition `name` leads to another topic's directory.
+    pub(super) fn explain_namesake(&self, disk: &dyn Disk, name: &TopicPartition) -> Option<String> {
+        let other = directories::namesake(disk, &self.mount, name)?;
+        Some(format!(
+            "file names in {} ignore case, so the topics {} and {} would share the directory {other}. Delete the topic \
+             {1}, and use another name",
+            self.path, name.topic, other.topic
+        ))
+    }
+
     /// Adds the real path and a remedy to `what`, the text of a `DiskError::Damaged` from the log of partition `name`.
     pub(super) fn explain_damage(&self, name: &TopicPartition, what: &str) -> String {
         let dir = self.real_path(name);
@@ -166,7 +202,7 @@ impl LogDir {
             Some(rest) => format!("{dir}{rest}"),
             None => format!("in {dir}, {what}"),
         };
-        format!("{what}. Stop the broker and restore the file, or remove {dir} if another replica is in sync")
+        format!("{what}. Stop the broker and restore the file, or move {dir} away if another replica is in sync")
     }
 
     pub(crate) fn holds(&self, partition: &Partition) -> bool {
@@ -174,30 +210,29 @@ impl LogDir {
     }
 
     /// Reads the checkpoint files, finishes interrupted deletions, and returns the partition directories.
-    /// `at` is the directory's index.
-    pub(super) fn scan(&mut self, ctx: &mut Ctx, at: usize) -> DiskResult<Found> {
-        self.read_checkpoints(ctx, at)?;
-        let disk = &mut *ctx.disk;
-        let entries = disk.list(&self.mount)?;
+    pub(super) fn scan(&mut self, ctx: &mut Ctx) -> DiskResult<Found> {
+        self.read_checkpoints(ctx)?;
+        let entries = ctx.disk.list(&self.mount)?;
         let offsets = self.checkpointed.high_watermark.iter().chain(&self.checkpointed.recovery_point);
         let vanished =
             offsets.filter(|(name, offset)| **offset > 0 && entries.binary_search(&name.to_string()).is_err());
         self.vanished = vanished.map(|(name, _)| name.clone()).collect();
         let mut found = Found::new();
         for entry in entries {
+            let disk = &mut *ctx.disk;
             if directories::is_deleted(&entry) {
-                disk.remove(&self.file(&entry))?;
+                disposal::destroy(disk, Target::Path(&self.file(&entry)), Evidence::DeletionBegun)?;
             } else if let Some(name) = directories::future_of(&entry) {
                 let dir = self.file(&entry);
                 let key = checkpoint::read_partition_metadata(disk, &dir)
                     .map(|topic_id| PartitionKey { topic_id, partition: name.partition });
                 match key.filter(|key| !self.futures.contains_key(key)) {
                     Some(key) => _ = self.futures.insert(key, dir),
-                    // A listed copy is whole, and may be the only one that is left.
-                    None if self.checkpointed.lists(&name) => {
-                        _ = directories::move_aside(disk, &dir, &name, Uuid::ZERO)?
+                    // The copy may be the only one that is left. It is whole if the checkpoints list it.
+                    None if self.checkpointed.lists(&name) || disk.has_safeguards() => {
+                        self.set_aside(ctx, &dir, &name, "an unfinished move has left a copy that cannot be resumed")?;
                     }
-                    None => disk.remove(&dir)?,
+                    None => disposal::destroy(disk, Target::Path(&dir), Evidence::NoSafeguards)?,
                 }
             } else if let Some((name, topic_id)) = directories::replica_of(disk, &self.mount, &entry) {
                 found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
@@ -211,7 +246,9 @@ impl LogDir {
     }
 
     /// Reads the checkpoint files. The offsets of a malformed one are unknown, as are those of a missing one.
-    fn read_checkpoints(&mut self, ctx: &mut Ctx, at: usize) -> DiskResult<()> {
+    fn read_checkpoints(&mut self, ctx: &mut Ctx) -> DiskResult<()> {
+        let at = self.index;
+        let has_sizes = ctx.disk.has_safeguards() && self.deferred.clean_shutdown;
         let mut read = |name| {
             let error = match checkpoint::read_offsets(ctx.disk, &self.file(name)) {
                 Err(DiskError::Damaged(_)) => "the file is malformed".to_owned(),
@@ -226,8 +263,14 @@ impl LogDir {
             recovery_point: read(checkpoint::RECOVERY_POINT)?,
             log_start: read(checkpoint::LOG_START_OFFSET)?,
             cleaned: read(checkpoint::CLEANER_OFFSET)?,
+            size: if has_sizes { read(checkpoint::LOG_SIZE)? } else { BTreeMap::new() },
             are_stale: false,
         };
+
+        // Kafka and earlier releases write a new marker, and leave the old sizes.
+        if self.checkpointed.size.get(&broker_epoch_entry()) != self.clean_epoch.as_ref() {
+            self.checkpointed.size.clear();
+        }
         Ok(())
     }
 
@@ -278,7 +321,7 @@ impl LogDir {
     /// Opens the existing log of partition `name`, using the checkpointed recovery point and log start offset. After an
     /// unclean shutdown, also runs log recovery, which truncates any corrupt data.
     pub(super) fn open_log(
-        &self,
+        &mut self,
         ctx: &mut Ctx,
         config: &NodeConfig,
         name: &TopicPartition,
@@ -297,7 +340,7 @@ impl LogDir {
             log_start_offset: offset(&self.checkpointed.log_start),
             topic_id: Some(topic_id),
         };
-        let (log, recovery) = match Log::open_from(ctx.disk, &self.file(name), settings.log, from) {
+        let (mut log, recovery) = match Log::open_from(ctx.disk, &self.file(name), settings.log, from) {
             Err(DiskError::Damaged(what)) => return Err(DiskError::Damaged(self.explain_damage(name, &what))),
             opened => opened?,
         };
@@ -305,6 +348,14 @@ impl LogDir {
             let end_offset = log.log_end_offset();
             let cut_bytes = recovery.cut_bytes;
             ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
+        }
+        if let (Some(stray), Some(reason)) = (&recovery.set_aside, &recovery.reason) {
+            let why = format!("the log is damaged at offset {}: {reason}", recovery.log_end_offset);
+            self.note_set_aside(ctx, name, stray, why);
+        }
+
+        if incomplete::is_checked(ctx.disk) {
+            self.find_loss(ctx.disk, name, &mut log, &recovery).inspect_err(|_| log.close_files(ctx.disk))?;
         }
         Ok(log)
     }
@@ -334,7 +385,7 @@ impl LogDir {
         Ok(Some(log))
     }
 
-    /// Makes the future replica at the path `future` the log of partition `name`, and recovers it.
+    /// Makes the future or stray replica at the path `future` the log of partition `name`, and recovers it.
     pub(super) fn promote(
         &mut self,
         ctx: &mut Ctx,
@@ -346,9 +397,9 @@ impl LogDir {
         // Kafka checkpoints a future replica under its partition's name.
         let offsets = self.checkpointed.take(name);
         let is_taken = self.unclaimed_dirs.contains_key(&self.file(name));
-        self.make_room(ctx.disk, name, topic_id)?;
+        self.make_room(ctx, name, topic_id)?;
         self.checkpointed.put(name, if is_taken { [None; 4] } else { offsets });
-        ctx.disk.rename(future, &self.file(name))?;
+        disposal::rename_dir(ctx.disk, future, &self.file(name))?;
         let was_clean = std::mem::replace(&mut self.deferred.clean_shutdown, false);
         let log = self.open_log(ctx, config, name, topic_id);
         self.deferred.clean_shutdown = was_clean;
@@ -366,23 +417,20 @@ impl LogDir {
     }
 
     /// Frees the name of partition `name` for a new log. Returns whether it renamed a directory to end in `-stray`.
-    pub(super) fn make_room(&mut self, disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
-        // An existing directory of this name belongs to a topic that was deleted while this broker was down.
-        if let Some(&stale) = self.unclaimed_dirs.get(&self.file(name)) {
-            self.drop_unclaimed(disk, stale);
+    /// Fails with `DiskError::Damaged` if that directory is another topic's.
+    pub(super) fn make_room(&mut self, ctx: &mut Ctx, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
+        if let Some(why) = self.explain_namesake(ctx.disk, name) {
+            return Err(DiskError::Damaged(why));
         }
-        let has_renamed = directories::move_aside(disk, &self.file(name), name, topic_id)?;
-        self.checkpointed.discard(name);
-        Ok(has_renamed)
-    }
 
-    /// Deletes the unclaimed log of partition `key`, if there is one.
-    pub(super) fn drop_unclaimed(&mut self, disk: &mut dyn Disk, key: PartitionKey) {
-        if let Some(mut log) = self.unclaimed.remove(&key) {
-            self.unclaimed_dirs.remove(log.dir());
-            log.close_files(disk);
-            directories::delete_unclaimed(disk, log.dir(), key.topic_id);
+        // An existing directory of this name belongs to a topic that the metadata no longer has.
+        if let Some(&stale) = self.unclaimed_dirs.get(&self.file(name)) {
+            self.drop_unclaimed(ctx, stale, None);
         }
+        let stray = directories::move_aside(ctx.disk, &self.file(name), name, topic_id)?;
+        self.checkpointed.discard(name);
+        self.losses.remove(name);
+        Ok(stray.is_some())
     }
 }
 
@@ -396,6 +444,7 @@ impl Checkpoints {
     /// Removes the offsets of the partition `name`, and returns its high watermark, recovery point, log start offset and
     /// cleaner offset. A replica that the broker hosts tracks these itself.
     pub(super) fn take(&mut self, name: &TopicPartition) -> [Option<i64>; 4] {
+        self.size.remove(name);
         self.files().map(|offsets| offsets.remove(name))
     }
 

@@ -35,6 +35,7 @@ use super::{
     partition::Partition,
     partitions::Partitions,
     purgatory::{Expired, Purgatory},
+    replayed::Replayed,
     session::Sessions,
     settings::Settings,
     throttle::{ReplicationQuota, Side},
@@ -70,6 +71,9 @@ pub struct ReplicaManager {
     pub(super) offline: SortedSet<PartitionKey>,
     /// Replicas that are offline because of their own files, on a disk that works (`damage.rs`).
     pub(super) damaged: SortedSet<PartitionKey>,
+    /// Replicas that have lost records, until the controller is told (`incomplete.rs`).
+    pub(super) incomplete: SortedSet<PartitionKey>,
+    pub(super) replayed: Replayed,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
     pub(super) full_disk: Option<FullDisk>,
@@ -140,6 +144,8 @@ impl ReplicaManager {
             broken: SortedMap::new(),
             offline: SortedSet::new(),
             damaged: SortedSet::new(),
+            incomplete: SortedSet::new(),
+            replayed: Replayed::default(),
             flushes: Flushes::default(),
             flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
@@ -251,12 +257,19 @@ impl ReplicaManager {
 
     /// Takes a partition offline after a disk failure, with its whole log directory if the broker has several. It stays
     /// offline until the broker restarts, because its reads and acknowledgements can no longer be trusted
-    /// (`ReplicaManager.handleLogDirFailure`). A damaged file takes only its own replica offline.
+    /// (`ReplicaManager.handleLogDirFailure`). A damaged or missing file takes only its own replica offline.
     pub(super) fn take_offline(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
-        if let (DiskError::Damaged(what), Some(partition)) = (error, self.partitions.get(&key)) {
+        let damage = match error {
+            DiskError::Damaged(what) => Some(what.clone()),
+            DiskError::NotFound(path) if ctx.disk.has_safeguards() => Some(format!("{path} is missing")),
+            _ => None,
+        };
+        if let (Some(what), Some(partition)) = (damage, self.partitions.get(&key)) {
             let name = partition.name.clone();
             let at = self.dir_of(key);
-            self.mark_damaged(ctx, at, (key, &name), self.dirs[at].explain_damage(&name, what));
+            let dir = &self.dirs[at];
+            let why = dir.explain_namesake(ctx.disk, &name).unwrap_or_else(|| dir.explain_damage(&name, &what));
+            self.mark_damaged(ctx, at, (key, &name), why);
             return self.stop_serving(ctx, key, error);
         }
         if self.partitions.contains_key(&key) {

@@ -11,6 +11,8 @@
 //! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
 //! | The log directory of a replica; its failure; moves | `placement.rs`, `dir_failure.rs`, `moves.rs` |
 //! | A replica with a damaged file, or with two logs that disagree | `damage.rs` |
+//! | A replica that has lost records | `incomplete.rs` |
+//! | Deleting a replica, setting it aside and taking it back | `strays.rs`, with the evidence in `replayed.rs` |
 //! | Copying segments to remote storage, and reading them | `tiered.rs`, `fetch/remote.rs`, `fetcher/rebuild.rs` |
 //! | Replication throttles | `throttle.rs` |
 //! | Directing a consumer to a follower in its rack | `selector.rs` |
@@ -40,11 +42,14 @@ mod durability;
 pub mod fetch;
 mod fetcher;
 mod flush_policy;
+mod incomplete;
 mod moves;
 mod placement;
 pub mod produce;
+mod replayed;
 pub mod selector;
 mod stats;
+mod strays;
 pub(crate) mod throttle;
 mod tiered;
 mod walk;

@@ -24,6 +24,7 @@ use lab_runtime::{
 };
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult, FileId, SyncTarget},
+    disposal::Evidence,
     log::{CopyError, LogCopy, checkpoint},
 };
 
@@ -133,15 +134,15 @@ impl ReplicaManager {
     }
 
     /// Resumes the move that was in progress at the last shutdown, if the newly hosted replica `key` had one. `is_new`
-    /// says that its log is gone, so that a future log holds the only records that are left.
+    /// says that its log is gone. Then, or after a loss, a future log may hold records that no other log has.
     pub(super) fn resume_move(&mut self, ctx: &mut Ctx, key: PartitionKey, is_new: bool) {
         for at in 0..self.dirs.len() {
             let Some(dir) = self.dirs[at].futures.remove(&key) else { continue };
             let name = self.partitions[&key].name.clone();
-            if is_new {
+            if is_new || self.partitions[&key].loss.is_some() {
                 self.set_aside(ctx, at, &dir, (key, &name));
             } else if at == self.dir_of(key) || self.moves.contains(key) {
-                directories::delete(ctx.disk, &dir, &name, key.topic_id);
+                directories::delete(ctx.disk, &dir, &name, key.topic_id, Evidence::Duplicate);
             } else {
                 self.start_move(ctx, key, at, Some(dir));
             }
@@ -172,7 +173,7 @@ impl ReplicaManager {
                 true
             }
             Err(error) => {
-                directories::delete(ctx.disk, &dir, &name, key.topic_id);
+                directories::delete(ctx.disk, &dir, &name, key.topic_id, Evidence::Duplicate);
                 self.move_failed(ctx, key, to, &error);
                 false
             }
@@ -262,7 +263,7 @@ impl ReplicaManager {
             Ok(()) | Err(DiskError::NotFound(_)) if it.syncs.is_empty() && matches!(it.phase, Phase::Syncing) => {
                 it.phase = Phase::Announced;
                 self.unreported.insert(key);
-                self.list_copy(ctx.disk, key)
+                self.list_copy(ctx, key)
             }
             Ok(()) | Err(DiskError::NotFound(_)) => Ok(()),
             Err(error) => Err(error.clone()),
@@ -275,16 +276,16 @@ impl ReplicaManager {
 
     /// Durably lists the synced copy of replica `key` in its directory's checkpoints, under the partition's name as Kafka
     /// does. That tells the next start that the copy is a whole log, and from where to recover it.
-    fn list_copy(&mut self, disk: &mut dyn Disk, key: PartitionKey) -> DiskResult<()> {
+    fn list_copy(&mut self, ctx: &mut Ctx, key: PartitionKey) -> DiskResult<()> {
         let partition = &self.partitions[&key];
         let it = &self.moves.active[&key];
         let to = it.to;
         let [high_watermark, flushed, start, cleaned] = offsets_of(partition);
         assert!(matches!(it.phase, Phase::Announced) && it.syncs.is_empty(), "only a synced copy is listed");
         let synced = flushed.min(it.copy.synced_to());
-        self.dirs[to].make_room(disk, &partition.name, key.topic_id)?;
+        self.dirs[to].make_room(ctx, &partition.name, key.topic_id)?;
         self.dirs[to].checkpointed.put(&partition.name, [high_watermark, synced, start, cleaned]);
-        self.rewrite_checkpoints(disk, to)
+        self.rewrite_checkpoints(ctx.disk, to)
     }
 
     /// Durably removes the partition `name` from the checkpoints of directory `at`, which does not hold its replica.
@@ -306,7 +307,7 @@ impl ReplicaManager {
         let from = it.from;
         let to = it.to;
         // The destination's checkpoints must be current before the log has its final name.
-        self.list_copy(ctx.disk, key).map_err(CopyError::Target)?;
+        self.list_copy(ctx, key).map_err(CopyError::Target)?;
         self.dirs[to].checkpointed.discard(&name);
 
         let partition = self.partitions.get_mut(&key).expect("it was just found");
@@ -356,7 +357,7 @@ impl ReplicaManager {
         }
         let dir = if is_retiring { self.dirs[at].file(&name) } else { it.copy.dir().into() };
         assert_ne!(dir, self.partitions[&key].dir, "a move must not delete the log that the replica uses");
-        directories::delete(ctx.disk, &dir, &name, key.topic_id);
+        directories::delete(ctx.disk, &dir, &name, key.topic_id, Evidence::Duplicate);
         // After a failure, the checkpoints stay marked as stale.
         let _ = self.unlist(ctx.disk, at, &name);
         // If a power loss undoes the deletion, the next start resumes the move or sets the log aside.
@@ -412,6 +413,11 @@ impl ReplicaManager {
                 let name = &self.partitions[&key].name;
                 let why = self.dirs[self.dir_of(key)].explain_damage(name, what);
                 ctx.out.note(|| event(to, Some(name), DirectoryChange::MoveFailed { why }));
+                self.cancel_move(ctx, key);
+            }
+            CopyError::Target(DiskError::Damaged(why)) => {
+                let name = &self.partitions[&key].name;
+                ctx.out.note(|| event(to, Some(name), DirectoryChange::MoveFailed { why: why.clone() }));
                 self.cancel_move(ctx, key);
             }
             CopyError::Source(error) => self.take_offline(ctx, key, error),

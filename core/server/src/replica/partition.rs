@@ -9,11 +9,12 @@ use lab_common::{
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::{Ctx, Time},
-    trace::{EventKind, TieredChange},
+    trace::{DirectoryChange, EventKind, TieredChange},
     view::{FollowerView, RecordView, ReplicaView, TieredView},
 };
 use lab_storage::{
     disk::DiskError,
+    disposal::Evidence,
     log::{Log, RemoteState},
 };
 
@@ -45,6 +46,12 @@ pub struct Partition {
     high_watermark: i64,
     /// Whether a truncation has removed committed records since the checkpoints were written.
     pub(super) has_lost_committed: bool,
+    /// The directory in which the last truncation set records aside, and the reason, until that is reported.
+    pub(super) set_aside: Option<Box<(String, String)>>,
+    /// What the log had lost at startup, until the partition has a leader.
+    pub(super) loss: Option<Box<super::incomplete::Loss>>,
+    /// The latest leader epoch that may have begun with an unclean election.
+    pub(super) unclean_epoch: Option<i32>,
     /// The leader's high watermark, as reported in the last Fetch response that this follower received. It is used to
     /// compute the follower's lag. The value is -1 on a leader, and until the current leader's first response.
     pub(super) leader_high_watermark: i64,
@@ -116,6 +123,9 @@ impl Partition {
             dir,
             high_watermark,
             has_lost_committed: false,
+            set_aside: None,
+            loss: None,
+            unclean_epoch: None,
             leader_high_watermark: -1,
             last_flush: Time::ZERO,
             cut: VecDeque::new(),
@@ -294,6 +304,21 @@ impl Partition {
     /// Truncates the log to offset `to`, and lowers the high watermark if it is above that. The last removed records
     /// are kept for display. `why` produces the reason for the logged event.
     pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
+        // A follower's high watermark trails the leader's, so it alone does not show that records are uncommitted. A
+        // leader that was elected cleanly has all committed records.
+        let is_uncommitted = to >= self.high_watermark && self.log.epochs().epoch_at(to) >= self.unclean_epoch;
+        bug!(CommittedRecordsDeleted => is_uncommitted = true);
+        self.truncate_with(ctx, to, is_uncommitted.then_some(Evidence::Diverged), why)
+    }
+
+    /// Like [`Self::truncate`]. Without `evidence`, the records are set aside.
+    pub(super) fn truncate_with(
+        &mut self,
+        ctx: &mut Ctx,
+        to: i64,
+        evidence: Option<Evidence>,
+        why: impl FnOnce() -> String,
+    ) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         if to >= from {
             // There are no records to remove, but the log may have an entry for an epoch that this replica led and
@@ -302,7 +327,15 @@ impl Partition {
         }
         let lost = self.records(ctx.disk, to, from, RecordView::CUT);
         let is_remote = (self.log.log_start_offset()..self.log.local_log_start_offset()).contains(&to);
-        self.log.truncate_to(ctx.disk, to)?;
+        let stray = self.log.truncate_with(ctx.disk, to, evidence)?;
+        let why = why();
+        let cause = || format!("it truncated the offsets {to} to {}, which may be committed, because {why}", from - 1);
+        self.set_aside = stray.map(|stray| Box::new((stray, cause())));
+        if is_remote && evidence.is_none() && ctx.disk.has_safeguards() {
+            let change = DirectoryChange::RecordsSetAside { path: "remote storage".into(), why: cause() };
+            ctx.out.note(|| super::log_dir::event(0, Some(&self.name), change));
+        }
+
         let to = if is_remote { self.log.log_end_offset() } else { to };
         self.has_lost_committed |= to < self.high_watermark;
         // The log ends before `to` if that is inside a batch, or in a gap that compaction left (`UnifiedLog.truncateTo`).
@@ -312,7 +345,7 @@ impl Partition {
             self.cut.pop_front();
         }
         let partition = &self.name;
-        ctx.out.note(|| EventKind::Truncated { partition: partition.clone(), from, to, why: why() });
+        ctx.out.note(|| EventKind::Truncated { partition: partition.clone(), from, to, why });
         Ok(())
     }
 

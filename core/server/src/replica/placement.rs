@@ -17,7 +17,11 @@ use lab_storage::{
 };
 
 use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
-use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
+use crate::metadata::{
+    configs::Layers,
+    image::MetadataImage,
+    registration::{INCOMPLETE_LOG, LOST_DIRECTORY},
+};
 
 /// `AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST`.
 const MAX_ASSIGNMENTS: usize = 2250;
@@ -123,6 +127,14 @@ impl ReplicaManager {
         }
     }
 
+    /// Whether the checkpoints, or the directory ID `assigned` from the controller, show that there was a log of `name`.
+    pub(super) fn had_log(&self, name: &TopicPartition, assigned: Uuid) -> bool {
+        let is_elsewhere = !assigned.is_zero() && !self.dirs.iter().any(|dir| dir.is_online() && dir.id == assigned);
+        // The controller keeps the old ID of a single directory, so the checkpoints tell whether this is news.
+        let is_known = !self.has_several_dirs() && self.dirs[0].checkpointed.lists(name);
+        (is_elsewhere && !is_known) || self.dirs.iter().any(|dir| dir.vanished.contains(name))
+    }
+
     /// Chooses the directory of a new log. Returns `None` if the replica's log may be in an offline directory
     /// (`Partition.createLogInAssignedDirectoryId`).
     pub(super) fn place(
@@ -132,11 +144,9 @@ impl ReplicaManager {
         name: &TopicPartition,
         assigned: Uuid,
     ) -> Option<usize> {
-        let has_vanished = self.dirs.iter().any(|dir| dir.vanished.contains(name));
+        let had_log = self.had_log(name, assigned);
         if !self.has_several_dirs() {
-            // The controller keeps the old ID of a single directory, so the checkpoints tell whether this is news.
-            let is_elsewhere = !assigned.is_zero() && assigned != self.dirs[0].id;
-            if has_vanished || (is_elsewhere && !self.dirs[0].checkpointed.lists(name)) {
+            if had_log {
                 ctx.out.note(|| event(0, Some(name), DirectoryChange::Recreated));
             }
             return Some(0);
@@ -152,7 +162,7 @@ impl ReplicaManager {
         let open = || online.iter().copied().filter(|at| !self.is_cordoned(image, *at));
         let emptiest = || open().min_by_key(|at| self.dirs[*at].logs + self.dirs[*at].unclaimed.len());
         let at = preferred.or(hint).or_else(emptiest).or(online.first().copied())?;
-        if is_elsewhere || has_vanished {
+        if had_log {
             ctx.out.note(|| event(at, Some(name), DirectoryChange::Recreated));
         } else if hint != Some(at) {
             ctx.out.trace(|| event(at, Some(name), DirectoryChange::Placed));
@@ -181,7 +191,7 @@ impl ReplicaManager {
     }
 
     pub(crate) fn has_unreported_dirs(&self) -> bool {
-        !self.unreported.is_empty()
+        !self.unreported.is_empty() || !self.incomplete.is_empty()
     }
 
     /// Returns a request with the directories that differ from the controller's. Each change of a partition in the
@@ -189,12 +199,15 @@ impl ReplicaManager {
     pub(crate) fn next_assignments(&mut self, image: &MetadataImage) -> Option<AssignReplicasToDirsRequest> {
         let mut directories = SortedMap::<Uuid, Vec<TopicData>>::new();
         let mut count = 0;
-        while count < MAX_ASSIGNMENTS
-            && let Some(key) = self.unreported.pop_first()
-        {
+        // A request changes a partition only once, so the losses go first and alone.
+        let reports_losses = !self.incomplete.is_empty();
+        while count < MAX_ASSIGNMENTS {
+            let queue = if reports_losses { &mut self.incomplete } else { &mut self.unreported };
+            let Some(key) = queue.pop_first() else { break };
             let Some(partition) = image.partition_by_id(key.topic_id, key.partition) else { continue };
             let assigned = partition.directory(self.local);
-            let Some(actual) = self.directory_to_report(key, assigned).filter(|id| *id != assigned) else { continue };
+            let actual = if reports_losses { Some(INCOMPLETE_LOG) } else { self.directory_to_report(key, assigned) };
+            let Some(actual) = actual.filter(|id| *id != assigned) else { continue };
             let topics = directories.entry(actual).or_default();
             if topics.last().is_none_or(|topic| topic.topic_id != key.topic_id) {
                 topics.push(TopicData { topic_id: key.topic_id, partitions: Vec::new() });

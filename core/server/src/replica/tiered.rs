@@ -4,11 +4,15 @@
 mod status;
 
 use lab_common::{
-    id::{Token, Uuid},
+    id::{Token, TopicPartition, Uuid},
     sorted::SortedSet,
 };
 use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{remote::RemoteResult, seam::Ctx, trace::TieredChange};
+use lab_runtime::{
+    remote::RemoteResult,
+    seam::Ctx,
+    trace::{DirectoryChange, TieredChange},
+};
 use lab_storage::{
     disk::DiskResult,
     log::{RetentionResult, TimestampOffset},
@@ -133,7 +137,9 @@ impl ReplicaManager {
         let before = partition.log.log_start_offset();
         let mut must_flush = false;
         if partition.log.config().tiering.is_none() {
-            partition.log.leave_remote_tier(ctx.disk)?;
+            if self.replayed.may_untier(ctx.disk, key.topic_id) {
+                partition.log.leave_remote_tier(ctx.disk)?;
+            }
         } else if let Some(tier) = remote.catalog.tier(key, &partition.log) {
             let highest = tier.highest_offset();
             partition.list_remote_segments(remote.catalog.of(key).unwrap_or_default());
@@ -187,7 +193,13 @@ impl ReplicaManager {
             let segments = remote.catalog.of(key).unwrap_or_default();
             let may_delete =
                 |it: &RemoteSegment| it.metadata_offset <= image.offset() && !remote.tasks.is_working_on(it.id);
-            let any = |reason| Some((segments.iter().find(|segment| may_delete(segment))?, reason));
+            let mut unexplained = None;
+            let has_record = self.replayed.may_untier(ctx.disk, key.topic_id);
+            let mut any = |reason| {
+                let segment = segments.iter().find(|segment| may_delete(segment))?;
+                unexplained = (!has_record).then(|| TopicPartition::new(segment.topic.as_str(), key.partition));
+                has_record.then_some((segment, reason))
+            };
             let garbage = match self.partitions.get(&key).filter(|partition| leads(image, partition)) {
                 Some(partition) if partition.log.config().tiering.is_none() => any("the topic is no longer tiered"),
                 Some(partition) => {
@@ -201,6 +213,13 @@ impl ReplicaManager {
                 }
                 None => None,
             };
+            if let Some(name) = unexplained.filter(|_| !self.replayed.kept_remote.contains(&key)) {
+                self.replayed.kept_remote.insert(key);
+                let why =
+                    format!("the metadata has no tiered topic with the ID {}, and no record shows why", key.topic_id);
+                let change = DirectoryChange::RecordsSetAside { path: "remote storage".into(), why };
+                ctx.out.note(|| super::log_dir::event(0, Some(&name), change));
+            }
             if let Some((segment, reason)) = garbage {
                 let segment = segment.clone();
                 let shared = &mut Shared { catalog: &remote.catalog, store: &mut remote.store };

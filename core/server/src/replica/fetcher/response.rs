@@ -11,7 +11,7 @@ use lab_protocol::wire::{
     primitive::DecodeError,
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
-use lab_storage::log::AppendError;
+use lab_storage::{disk::DiskError, log::AppendError};
 
 use super::{FetcherRequest, OffsetResetStep, SentState, Session, stall};
 use crate::replica::{
@@ -243,8 +243,14 @@ impl ReplicaManager {
             None => leader_end.min(end),
         };
         let why = || format!("epoch {leader_epoch} ends at {leader_end} on the leader and at {end} on this replica");
+        let may_copy = ctx.disk.has_safeguards() && to >= partition.log.local_log_start_offset();
         match partition.truncate(ctx, to, why) {
             Ok(()) => self.truncated(ctx, key),
+            // There was no space to set the records aside, and the next fetch tries again.
+            Err(error @ DiskError::Full) if may_copy && partition.log.log_end_offset() == end => {
+                self.write_failed(ctx, key, &error, 0);
+                self.handle_disk_error(ctx, key, &error);
+            }
             Err(error) => self.take_offline(ctx, key, &error),
         }
     }
