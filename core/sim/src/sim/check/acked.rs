@@ -39,6 +39,8 @@ struct Tracked {
     id: PartitionId,
     /// The base offsets of the acknowledged batches, for [`Acked::len`].
     batches: SharedMap<i64, ()>,
+    /// For each producer ID, the epoch and the sequence number of the first batch that was acknowledged.
+    first_acknowledged: SortedMap<i64, (i16, i32)>,
     /// Each producer's acknowledged records, identified by send order, because a producer may renumber its batches.
     order: Vec<(NodeId, Checker)>,
 }
@@ -72,6 +74,9 @@ impl Acked {
         let tracked = self.partitions.entry(name.clone()).or_default();
         tracked.id = at.partition;
         tracked.batches.insert(at.offset, ());
+        // A leader accepts any sequence number from a producer that it does not know (`ProducerAppendInfo.checkSequence`).
+        let numbers = (delivery.producer_epoch, delivery.base_sequence);
+        let is_overtaken = numbers < *tracked.first_acknowledged.entry(delivery.producer_id).or_insert(numbers);
         let order = tracked.order_of(producer);
         // Within an ascending run of a batch, only the first and last records can be out of order with others.
         let mut offset = at.offset;
@@ -83,6 +88,7 @@ impl Acked {
                 if anomalies.iter().any(|it| it.kind == Kind::Reordered)
                     && delivery.producer_id >= 0
                     && producers.covers_record(producer, name, handle)
+                    && !found.waive(Exemption::OvertakenFirstBatch, is_overtaken)
                 {
                     let detail = format!("{name} of {producer}: record {handle} got offset {}", at.offset);
                     found.add("a producer's order is kept", detail);

@@ -29,8 +29,11 @@ pub(in crate::sim) enum Exemption {
     CompactedBeforeLoss,
     LostRemoteMetadata,
     ExpiredWhileLost,
-    // Damaged files (`high_watermark.rs`).
+    // Leader epochs that a compacted log does not show (`high_watermark.rs`).
     RebuiltEpochs,
+    CompactedEpoch,
+    // A producer that the leader does not know yet (`acked.rs`).
+    OvertakenFirstBatch,
     // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
     Seek,
     OverwrittenOffset,
@@ -72,6 +75,8 @@ impl Exemption {
             Self::LostRemoteMetadata => "lost remote metadata",
             Self::ExpiredWhileLost => "expired while lost",
             Self::RebuiltEpochs => "rebuilt epochs",
+            Self::CompactedEpoch => "compacted epoch",
+            Self::OvertakenFirstBatch => "overtaken first batch",
             Self::Seek => "seek",
             Self::OverwrittenOffset => "overwritten offset",
             Self::DeletedOffsets => "deleted offsets",

@@ -31,17 +31,39 @@ struct EpochStarts {
     actual: SortedMap<(PartitionKey, i32), i64>,
     /// The earlier starts, as (partition, offset, epoch). Compaction has removed the records from each to its next batch.
     assumed: SortedSet<(PartitionKey, i64, i32)>,
+    /// For each broker that has assumed a start, the actual one. Its log has no record between the two.
+    hollow: SortedMap<(NodeId, PartitionKey, i64), i64>,
+    /// The epochs, as in `assumed`, that a compacted log has passed without getting any of their batches.
+    skipped: SortedSet<(PartitionKey, i64, i32)>,
 }
 
 impl EpochStarts {
     /// Notes the `entries` of a log, as (epoch, start offset). An epoch is first seen on its leader.
-    fn observe(&mut self, key: PartitionKey, entries: &[(i32, i64)]) {
+    fn observe(&mut self, id: NodeId, key: PartitionKey, entries: &[(i32, i64)]) {
         for &(epoch, start) in entries {
             let actual = *self.actual.entry((key, epoch)).or_insert(start);
             if start < actual {
                 self.assumed.insert((key, start, epoch));
+                self.hollow.insert((id, key, start), actual);
             }
         }
+    }
+
+    /// Notes the epochs that lie between the `entries` of a compacted log. A follower learns of an epoch only from its
+    /// batches (`UnifiedLog.append`), and its leader may have compacted all of them away.
+    fn observe_compacted(&mut self, key: PartitionKey, entries: &[(i32, i64)]) {
+        for (before, after) in entries.iter().zip(entries.iter().skip(1)) {
+            for (&(_, epoch), &start) in self.actual.range((key, before.0 + 1)..(key, after.0)) {
+                if (before.1..after.1).contains(&start) {
+                    self.skipped.insert((key, start, epoch));
+                }
+            }
+        }
+    }
+
+    /// Whether a log has skipped an epoch up to `last_epoch` that starts at `offset`.
+    fn is_skipped(&self, key: PartitionKey, offset: i64, last_epoch: i32) -> bool {
+        self.skipped.range((key, offset, -1)..=(key, offset, last_epoch)).next().is_some()
     }
 
     /// Whether a log has assumed that an epoch after `last_epoch` starts at `offset`.
@@ -105,13 +127,18 @@ impl HighWatermark {
                 found.add("high watermark within the log", detail);
             }
             if before.is_none_or(|before| before.last_epoch != last_epoch) {
-                self.epochs.observe(p.key, p.log.epochs().entries());
+                self.epochs.observe(id, p.key, p.log.epochs().entries());
+                if p.settings.log.compacted {
+                    self.epochs.observe_compacted(p.key, p.log.epochs().entries());
+                }
             }
             let Some(before) = before else { continue };
             let starts_over = p.log.has_remote_tier() && log_end == p.log.log_start_offset();
-            if log_end < before.high_watermark
-                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, log_end))
+            let first_removed = self.epochs.hollow.get(&(id, p.key, log_end)).copied().unwrap_or(log_end);
+            if first_removed < before.high_watermark
+                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, first_removed))
                 && !found.waive(Exemption::RebuiltEpochs, self.epochs.is_assumed(p.key, log_end, before.last_epoch))
+                && !found.waive(Exemption::CompactedEpoch, self.epochs.is_skipped(p.key, log_end, before.last_epoch))
                 && !found
                     .waive(Exemption::DivergedRemoteTier, starts_over && before.has_diverged_remotely(p.key, losses))
             {
@@ -193,12 +220,25 @@ mod tests {
     fn a_follower_may_cut_back_only_to_an_assumed_start_and_only_until_it_has_that_epoch() {
         let key = PartitionKey { topic_id: Uuid::ZERO, partition: 0 };
         let mut epochs = EpochStarts::default();
-        epochs.observe(key, &[(0, 0), (2, 9)]);
+        epochs.observe(NodeId(1), key, &[(0, 0), (2, 9)]);
         assert!(!epochs.is_assumed(key, 9, 0));
-        epochs.observe(key, &[(0, 0), (2, 4)]);
+        epochs.observe(NodeId(1), key, &[(0, 0), (2, 4)]);
         assert!(epochs.is_assumed(key, 4, 0));
         assert!(!epochs.is_assumed(key, 3, 0));
         assert!(!epochs.is_assumed(key, 4, 2));
+    }
+
+    #[test]
+    fn a_follower_may_cut_back_only_to_the_start_of_an_epoch_that_a_compacted_log_has_skipped() {
+        let key = PartitionKey { topic_id: Uuid::ZERO, partition: 0 };
+        let mut epochs = EpochStarts::default();
+        epochs.observe(NodeId(1), key, &[(0, 0), (2, 4), (3, 9)]);
+        epochs.observe_compacted(key, &[(0, 0), (2, 4), (3, 9)]);
+        assert!(!epochs.is_skipped(key, 4, 2));
+        epochs.observe_compacted(key, &[(0, 0), (3, 9)]);
+        assert!(epochs.is_skipped(key, 4, 2));
+        assert!(!epochs.is_skipped(key, 3, 2));
+        assert!(!epochs.is_skipped(key, 4, 0));
     }
 
     #[test]

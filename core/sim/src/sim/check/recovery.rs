@@ -8,7 +8,7 @@ use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
 };
-use lab_storage::disk::MemDisk;
+use lab_storage::{disk::MemDisk, log::Log};
 
 use super::Findings;
 
@@ -24,7 +24,7 @@ impl Recovery {
         }
         // An offline replica may have failed in the middle of a write.
         for replica in broker.replicas().partitions().filter(|replica| replica.offline.is_none()) {
-            self.0.insert((id, replica.key), (replica.dir.clone(), replica.log.log_end_offset()));
+            self.0.insert((id, replica.key), (replica.dir.clone(), end_of_batches(&replica.log, disk)));
         }
     }
 
@@ -44,4 +44,17 @@ impl Recovery {
             }
         }
     }
+}
+
+/// Returns the log end offset that the files show. It is lower than the log's own after a truncation into a gap that
+/// compaction has left, until the next append.
+fn end_of_batches(log: &Log, disk: &MemDisk) -> i64 {
+    let end = log.log_end_offset();
+    let active = log.segment_base_offsets().last().unwrap_or(end);
+    if end == active || !log.read_batches(disk, end - 1, 1).is_ok_and(|batches| batches.is_empty()) {
+        return end;
+    }
+
+    let batches = log.read_batches(disk, active.max(log.log_start_offset()), usize::MAX).unwrap_or_default();
+    batches.last().map_or(active, |batch| batch.header.next_offset())
 }
