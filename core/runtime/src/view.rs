@@ -35,7 +35,7 @@ pub use self::{
         ApplicationPhase, ApplicationView, ClientIdentity, ClientView, ConnectedClient, ConsumerView, HeldRecord,
         PoolView, ProducerView, ShareConsumerView, TransactionPhase,
     },
-    directories::{DirectoryFault, DirectoryView, FileDamage, FutureView},
+    directories::{DirectoryFault, DirectoryView, FileDamage, FutureView, PathChange},
     failures::{CallbackView, ErrorClass, FailureChannel, ProducerCall, ProducerFailure},
     groups::{DeliveryState, GroupType, Reconciliation, SharePartitionView, ShareRangeView},
     mirror::{Failover, MirrorView, MirroredPartition, OffsetPair},

@@ -349,7 +349,19 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
-        "At startup, a broker deletes replicas that its checkpoints list and that are no longer assigned to it, and leaves other unknown directories as they are. Kafka renames both kinds to -stray.",
+        "At startup, a real broker deletes a replica that is no longer assigned to it if it replays the record that removed it. Otherwise it renames the replica to -stray, and takes it back if its topic ID returns. It leaves other unknown directories as they are. Kafka renames all of these for good, and a simulated broker deletes the replicas.",
+    ),
+    choice(
+        Area::Replication,
+        "A real node sets aside the intact batches that recovery removes, and the records that a follower truncates if they may be committed. Kafka deletes them, and so does the simulator without safeguards=on.",
+    ),
+    choice(
+        Area::Replication,
+        "A real broker verifies checksums at startup, and registers as uncleanly shut down if a log has less than its checkpoints show. If it was the last known leader, the replica that left the ISR before it is elected instead. Kafka and the simulator elect the damaged or empty replica.",
+    ),
+    choice(
+        Area::Replication,
+        "A real node stores how much of the metadata log is committed. It does not stand for election with less, and stops if the quorum has less. After a restart, Kafka and the simulator follow the quorum's leader.",
     ),
     choice(
         Area::Replication,

@@ -98,14 +98,14 @@ pub mod view {
         ExternalKind, ExternalView, Failover, FailureChannel, FileDamage, FollowerView, FrameView, FutureView,
         GroupState, GroupType, GroupView, Headline, HeldRecord, InTransaction, JoinInput, JoinKind, JoinResult,
         JoinView, LinkView, ListenerView, MemberTasks, MemberView, MessageView, MetadataRecordView, MirrorView,
-        MirroredPartition, NetworkUse, NodeState, NodeView, OffsetPair, PartitionView, Payload, PendingBatch, PoolView,
-        PositionView, Preset, ProcessState, ProducerCall, ProducerFailure, ProducerView, QueueView, QuotaView,
-        Reconciliation, RecordInProgress, RecordPreview, RecordView, RegistrationView, RemoteObject, RemoteOperation,
-        RemoteOperationView, RemoteSegmentState, RemoteSegmentView, RemoteStorageFault, RemoteStorageView, ReplicaView,
-        Row, SchemaView, SecurityView, ServiceView, ShareConsumerView, SharePartitionView, ShareRangeView, SourceKind,
-        StoreView, StoredBatch, StreamsView, TableView, TaskId, TaskView, Tasks, TerminalCommand, TieredView,
-        TopologyView, TransactionPhase, TransactionRecordView, TransactionView, WindowedRecord, Wiring,
-        replication_factor,
+        MirroredPartition, NetworkUse, NodeState, NodeView, OffsetPair, PartitionView, PathChange, Payload,
+        PendingBatch, PoolView, PositionView, Preset, ProcessState, ProducerCall, ProducerFailure, ProducerView,
+        QueueView, QuotaView, Reconciliation, RecordInProgress, RecordPreview, RecordView, RegistrationView,
+        RemoteObject, RemoteOperation, RemoteOperationView, RemoteSegmentState, RemoteSegmentView, RemoteStorageFault,
+        RemoteStorageView, ReplicaView, Row, SchemaView, SecurityView, ServiceView, ShareConsumerView,
+        SharePartitionView, ShareRangeView, SourceKind, StoreView, StoredBatch, StreamsView, TableView, TaskId,
+        TaskView, Tasks, TerminalCommand, TieredView, TopologyView, TransactionPhase, TransactionRecordView,
+        TransactionView, WindowedRecord, Wiring, replication_factor,
     };
 
     #[deprecated(since = "0.3.0", note = "renamed to `ClientIdentity`")]

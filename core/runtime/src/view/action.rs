@@ -217,4 +217,11 @@ pub enum Action {
     WithholdStore {
         node: NodeId,
     },
+    /// Changes the file or directory `path` of a node, where `.` is its first log directory. Except for a backup, the
+    /// node must be down, and the invariant checkers are turned off, because they assume intact batches.
+    ChangePath {
+        node: NodeId,
+        path: String,
+        change: super::PathChange,
+    },
 }

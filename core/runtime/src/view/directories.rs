@@ -66,3 +66,23 @@ pub enum FileDamage {
     /// It is cut to a random length.
     Truncate,
 }
+
+/// What happens to any one file or directory of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, EnumString)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum PathChange {
+    Remove,
+    /// A file loses its content. A log directory is formatted again.
+    Empty,
+    /// A file is cut to a random length.
+    Cut,
+    /// One random bit of a file changes.
+    Flip,
+    /// A backup is made, which replaces the node's previous one.
+    Backup,
+    /// The older copy in the backup is put back.
+    Older,
+    /// It becomes what it was before the node's last damage.
+    Undo,
+}

@@ -37,6 +37,10 @@ pub struct Header {
     /// Whether the program's logs marked their unflushed segments, which those of 0.4.0 and earlier did not.
     #[serde(default)]
     pub marks_segments: bool,
+    /// Whether the program ran with `Disk::has_safeguards`, which those of 0.5.0 and earlier did not. While it is
+    /// recorded, this value takes the place of its disk's.
+    #[serde(default)]
+    pub has_safeguards: bool,
 }
 
 fn first_release() -> Release {
@@ -53,6 +57,7 @@ impl Header {
             numbering: out.numbering(),
             release: out.release(),
             marks_segments: true,
+            has_safeguards: false,
         }
     }
 }

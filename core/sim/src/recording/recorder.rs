@@ -33,7 +33,7 @@ impl<S: Sink> Recorder<S> {
     /// each file on the disk as (path, content), sorted by path.
     pub fn new(mut sink: S, header: &Header, files: impl IntoIterator<Item = (String, Bytes)>) -> Self {
         sink.write(&file::begin(header));
-        let mut recorder = Self { sink, watch: Watch::default() };
+        let mut recorder = Self { sink, watch: Watch::of(header) };
         for (path, content) in files {
             recorder.write(&Entry::File { path, content });
         }

@@ -35,12 +35,17 @@ pub(super) struct Watch {
     is_replay: bool,
     /// The value of `Disk::replays_old_recording`.
     is_old: bool,
+    has_safeguards: bool,
     pub(super) outputs: u64,
 }
 
 impl Watch {
+    pub(super) fn of(header: &Header) -> Self {
+        Self { has_safeguards: header.has_safeguards, ..Self::default() }
+    }
+
     pub(super) fn for_replay_of(header: &Header) -> Self {
-        Self { is_old: !header.marks_segments, ..Self::default() }
+        Self { is_old: !header.marks_segments, ..Self::of(header) }
     }
 
     /// Sets the recorded disk errors to inject while the next input is replayed. Each is (index of the disk call that
@@ -245,6 +250,10 @@ impl Disk for WatchedDisk<'_> {
 
     fn replays_old_recording(&self) -> bool {
         self.watch.is_old
+    }
+
+    fn has_safeguards(&self) -> bool {
+        self.watch.has_safeguards
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

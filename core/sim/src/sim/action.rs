@@ -51,6 +51,9 @@ pub fn print_action(action: &Action) -> String {
         Action::DamageFiles { node, pattern, damage } => {
             format!("damage-files:{node}:{}:{}", escape(pattern), <&str>::from(damage))
         }
+        Action::ChangePath { node, path, change } => {
+            format!("change-path:{node}:{}:{}", escape(path), <&str>::from(change))
+        }
         Action::RemoveLog { node, partition, directory } => {
             format!("remove-log:{node}:{}:{directory}", escape(&partition.to_string()))
         }
@@ -170,6 +173,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "disk-withhold" => (words.directory(DirectoryFault::Withhold)?, 2),
         "disk-return" => (words.directory(DirectoryFault::Return)?, 2),
         "damage-files" => (words.damage_files()?, 3),
+        "change-path" => (words.change_path()?, 3),
         "remove-log" => (words.remove_log()?, 3),
         "withhold-store" => (Action::WithholdStore { node: words.node(0)? }, 1),
         "move-replica" => (words.move_replica()?, 3),
@@ -220,6 +224,11 @@ impl<'a> Arguments<'a> {
         let (node, pattern) = (self.node(0)?, self.text(1, "part of a path")?);
         let damage = self.parse(2, "kind of damage (remove, zeros, garbage or truncate)")?;
         Ok(Action::DamageFiles { node, pattern, damage })
+    }
+
+    fn change_path(&self) -> Result<Action, String> {
+        let change = self.parse(2, "change (remove, empty, cut, flip, backup, older or undo)")?;
+        Ok(Action::ChangePath { node: self.node(0)?, path: self.text(1, "path")?, change })
     }
 
     fn move_replica(&self) -> Result<Action, String> {

@@ -6,6 +6,7 @@ mod admin;
 mod any;
 mod built;
 mod converged;
+mod damage;
 mod deletions;
 mod disks;
 mod exemptions;
@@ -34,7 +35,7 @@ use lab_runtime::{
 
 pub use self::shrink::Shrink;
 use self::{
-    converged::{first_problem, rebalancing},
+    converged::{awaits_blocked_member, first_problem, rebalancing},
     exemptions::Exemptions,
 };
 use super::{Scenario, Session, World, reach::Reach};
@@ -46,6 +47,9 @@ const FAULTS_TO: Time = Time::from_ms(90_000);
 /// faults. The run fails beyond that. It must exceed `delivery.timeout.ms`, because producers take that long to give up
 /// on records for deleted partitions.
 const CONVERGENCE_MS: u64 = 130_000;
+/// The same limit for a rebalance that waits for a blocked member, which takes the default `max.poll.interval.ms`
+/// (`ClassicGroup.rebalanceTimeoutMs`).
+const REBALANCE_MS: u64 = 310_000;
 /// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
 /// cluster is still making progress. Share consumers that release every record on a slow network take over an hour.
 const SLOWEST_MS: u64 = 7_200_000;
@@ -175,7 +179,10 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
         _ => None,
     };
-    let drawn = drawn.map(|text| if STORAGE_FAMILIES.contains(&name) { intervals::vary(seed, text) } else { text });
+    // Most seeds run as real nodes do, and the others as in lessons.
+    let safeguards = if seed % 4 == 2 { "" } else { ",safeguards=on" };
+    let drawn = drawn
+        .map(|text| if STORAGE_FAMILIES.contains(&name) { intervals::vary(seed, text) + safeguards } else { text });
     // Background traffic would keep the logs from ever becoming quiescent.
     let scenario = Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))?;
     if scenario.mirror.is_some() {
@@ -197,6 +204,9 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     let actions = fuzz.world.actions().to_vec();
     // A cluster that has violated an invariant may never converge, and its clients may retry without a pause.
     let converged = fuzz.heal_and_converge(|world| !world.violations().is_empty());
+    // The damage turns the checkers off, which count these.
+    let acknowledged = fuzz.world.acknowledged();
+    let converged = converged.and_then(|()| fuzz.survive_damage());
     let (world, faults) = (fuzz.world, fuzz.faults);
     let mut violations = world.violations().to_vec();
     violations.extend(world.halted().map(ToString::to_string).or(converged.err()));
@@ -212,7 +222,7 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
         faults,
         sim_ms: world.now().as_ms(),
         frames: world.frames_delivered(),
-        acknowledged: world.acknowledged(),
+        acknowledged,
         records_lost: world.records_lost(),
         exemptions: world.exempted.iter().copied().collect(),
         hash: world.hash(),
@@ -238,7 +248,7 @@ pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String>
     let mut fuzz = Fuzz::new(seed, scenario, until)?;
     if fuzz.inject_faults().is_some() {
         // `run` reports the same violations.
-        let _ = fuzz.heal_and_converge(|_| false);
+        let _ = fuzz.heal_and_converge(|_| false).and_then(|()| fuzz.survive_damage());
     }
     Ok(fuzz.world)
 }
@@ -478,6 +488,9 @@ impl Fuzz {
             let waited_ms = now.ms_since(begun);
             let may_restart = problem.is_some() && waited_ms >= OPERATOR_MS && waited_ms.is_multiple_of(RESTART_MS);
             let fenced = may_restart.then(|| exemptions.member_of_fenced_share_group(&view)).flatten();
+            let is_late = problem.as_ref() == Some(&before) && now.ms_since(since) >= CONVERGENCE_MS;
+            let is_late = is_late
+                && !(now.ms_since(since) < REBALANCE_MS && awaits_blocked_member(&view, &before, &mut exemptions));
             // Exemptions that were granted on the way to convergence may not be needed in the end.
             if problem.is_none() || needs_election || fenced.is_some() {
                 let applied = exemptions.found.exempted;
@@ -491,7 +504,7 @@ impl Fuzz {
             } else if needs_election {
                 let line = "kafka-leader-election --bootstrap-server localhost:9092 --election-type unclean --all-topic-partitions";
                 self.act(Action::Type { line: line.into() });
-            } else if now.ms_since(since) >= CONVERGENCE_MS || now >= limit {
+            } else if is_late || now >= limit {
                 return Err(format!("everything converges after healing: for {} s {what}", now.ms_since(since) / 1000));
             }
         }

@@ -62,6 +62,10 @@ pub(super) struct Node {
     pub(super) has_failed_disk: bool,
     /// For each withheld log directory, by number, the disk as it was when that directory was last mounted.
     pub(super) withheld: SortedMap<usize, MemDisk>,
+    /// The files in the last `PathChange::Backup`.
+    pub(super) backup: super::paths::Files,
+    /// The files as they were before the last damage, for `PathChange::Undo`.
+    pub(super) undamaged: super::paths::Files,
     pub(super) out: Outbox,
     /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
     /// earlier start are dropped.
@@ -116,6 +120,8 @@ impl Node {
             out: Outbox::new(id, 0, tracing),
             has_failed_disk: false,
             withheld: SortedMap::new(),
+            backup: Vec::new(),
+            undamaged: Vec::new(),
             incarnation: 0,
             wake_at: None,
             idle_wakes: 0,

@@ -71,6 +71,7 @@ impl World {
             Action::MoveReplica { node, partition, directory } => self.move_replica(*node, partition, *directory),
             Action::FailSync { node, pattern } => self.fail_sync(*node, pattern),
             Action::DamageFiles { node, pattern, damage } => self.damage_files(*node, pattern, *damage),
+            Action::ChangePath { node, path, change } => self.change_path(*node, path, *change),
             Action::RemoveLog { node, partition, directory } => self.remove_log(*node, partition, *directory),
             Action::WithholdStore { node } => self.withhold_store(*node),
             Action::Reauthenticate { node, user, next_user } => self.reauthenticate(*node, [user, next_user]),

@@ -179,6 +179,8 @@ pub struct Scenario {
     pub bandwidth: u64,
     /// The number of log directories of each broker.
     pub disks: usize,
+    /// Whether the nodes keep records that Kafka would lose, as real nodes do (`Disk::has_safeguards`).
+    pub has_safeguards: bool,
     /// The time that a simulated disk takes for one fsync, in microseconds. It runs from a node's `Sync` request until
     /// the node receives `Synced`.
     pub fsync_us: u64,
@@ -290,6 +292,7 @@ impl Scenario {
             jitter_us: 500,
             bandwidth: 0,
             disks: 1,
+            has_safeguards: false,
             fsync_us: 2000,
             job_us: 100,
             opens_at: Time::from_ms(5000),

@@ -17,6 +17,7 @@
 //! | `kafka-transactions list`, ... | runs a Kafka tool to completion |
 //! | `break-disk 1 orders-0`, `mend-disk 1 orders-0` | makes every access to a node's file or directory fail, or undoes that |
 //! | `files 1 orders-0` | lists the files in a directory |
+//! | `strays` | lists the segments that the nodes have set aside |
 //! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | prints that part of the cluster view |
 //! | `view remote-errors` | prints the error of each replica for which remote storage is failing |
 //! | `shares workers` | prints the start offset and the in-flight records of each partition of that share group |
@@ -43,7 +44,7 @@ use lab_runtime::{seam::Time, view::Action};
 use self::{
     admin::{config, delete, delete_records, elect, metadata, reassign},
     events::{events, until},
-    show::{files, log, processed, shares, view},
+    show::{files, log, processed, shares, strays, view},
 };
 use super::{Scenario, Session, World, parse_action};
 use crate::goal::{Evidence, Expr, Scope};
@@ -134,6 +135,7 @@ impl Script {
             "delete" => delete(world, &words, out),
             "break-disk" => break_disk(world, &words, Some("input/output error")),
             "mend-disk" => break_disk(world, &words, None),
+            "strays" => strays(world, out),
             "files" => files(world, &words, out),
             "view" => view(&world.view(), words.first().map_or("", String::as_str), out),
             "processed" => {

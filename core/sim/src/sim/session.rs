@@ -187,6 +187,7 @@ mod tests {
             Action::Directory { node: a, directory: 2, fault: lab_runtime::view::DirectoryFault::Withhold },
             Action::Directory { node: a, directory: 1, fault: lab_runtime::view::DirectoryFault::Return },
             Action::DamageFiles { node: a, pattern: "@2/t-0/".into(), damage: lab_runtime::view::FileDamage::Zeros },
+            Action::ChangePath { node: a, path: "@2/t-0".into(), change: lab_runtime::view::PathChange::Older },
             Action::RemoveLog { node: a, partition: at.clone(), directory: 1 },
             Action::WithholdStore { node: a },
             Action::FailSync { node: a, pattern: "orders-0/0".into() },

@@ -118,13 +118,32 @@ pub(super) fn rebalancing(view: &ClusterView, mut is_exempt: impl FnMut(&GroupVi
     Some(format!("group {} is {}", group.id, group.state.name()))
 }
 
+/// Whether `problem` is the rebalance of a group with an application that cannot poll, because its transaction
+/// coordinator is stuck.
+pub(super) fn awaits_blocked_member(view: &ClusterView, problem: &str, exemptions: &mut Exemptions) -> bool {
+    let has_no_blocked_member = |group: &GroupView| {
+        let mut members = view.applications().filter(|it| it.consumer.group_id.as_ref() == Some(&group.id));
+        !members.any(|it| exemptions.is_stuck(it.producer.transactional_id.as_deref()))
+    };
+    rebalancing(view, has_no_blocked_member).is_some_and(|rebalance| rebalance == problem)
+}
+
 /// Checks that, in each consumer group, exactly one running member reads each subscribed partition. Returns a
 /// description of the first violation, or `None` if there is none. A partition without a reader is accepted if
 /// `exemptions` allows it to be unassigned.
 fn assignment_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
+    // An application that cannot poll does not notice that it has left its group.
+    let has_left = |c: &ConsumerView| {
+        !view.groups().iter().flat_map(|it| &it.members).any(|it| Some(&it.id) == c.member_id.as_ref())
+    };
+    let mut blocked = Vec::new();
+    for it in view.applications().filter(|it| has_left(&it.consumer)) {
+        blocked.extend(exemptions.is_stuck(it.producer.transactional_id.as_deref()).then_some(it.consumer.id));
+    }
+
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;
-        view.consumers().filter(mine).collect::<Vec<_>>()
+        view.consumers().filter(mine).filter(|c| !blocked.contains(&c.id)).collect::<Vec<_>>()
     };
     for group in view.groups().iter().filter(|group| !members(&group.id).is_empty()) {
         let configs = scenario.consumers().chain(scenario.applications().map(|it| &it.consumer));

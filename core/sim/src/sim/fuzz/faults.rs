@@ -57,6 +57,7 @@ impl Fuzz {
             return self.inject_quorum_faults();
         }
         self.advance_to(FAULTS_FROM)?;
+        self.servers().into_iter().for_each(|node| self.back_up(node));
         // Records dominate the cost of a run, and faults affect only those in flight, so most generated worlds are busy
         // only around faults.
         let is_calm = self.any && self.rng.u8(..10) > 0;

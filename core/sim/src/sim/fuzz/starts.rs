@@ -40,6 +40,7 @@ impl Fuzz {
             self.act(Action::PowerLoss { node });
         }
         self.bring_down(node)?;
+        self.back_up(node);
         let mut undo = Vec::new();
         if (1..=2).contains(&choice) {
             undo = self.withhold_disk(node);

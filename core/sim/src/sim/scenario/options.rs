@@ -18,7 +18,8 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_CONTROLLERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 19] = [
+const KNOWN: [&str; 20] = [
+    "safeguards",
     "disks",
     "remote-storage",
     "authorizer",
@@ -108,6 +109,8 @@ impl Scenario {
         match (key, value.to_ascii_lowercase().as_str()) {
             _ if Self::is_security_option(key) => return self.set_security_option(key, value),
             ("linger", _) => return self.set_of_all("linger.ms", value),
+            ("safeguards", state @ ("on" | "off")) => self.has_safeguards = state == "on",
+            ("safeguards", _) => return Err(format!("{key}={value} is not a state; write on or off")),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),

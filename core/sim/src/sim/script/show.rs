@@ -206,6 +206,21 @@ pub(super) fn files(world: &mut World, words: &[String], out: &mut String) -> Re
     Ok(())
 }
 
+/// Prints the segments that each node has set aside, with their sizes.
+pub(super) fn strays(world: &World, out: &mut String) -> Result<(), String> {
+    let before = out.len();
+    for node in &world.nodes {
+        let is_stray = |path: &str| path.contains("-stray/") && (path.ends_with(".log") || path.ends_with(".damaged"));
+        for (path, bytes) in node.disk.files().filter(|(path, _)| is_stray(path)) {
+            writeln!(out, "{}  {path}, {bytes} bytes", node.id).expect("text grows");
+        }
+    }
+    if out.len() == before {
+        out.push_str("nothing is set aside\n");
+    }
+    Ok(())
+}
+
 /// Prints one line per partition of `topic` to `out`: how many records consumers processed, the offsets processed more
 /// than once, and the offsets committed without being processed.
 pub(super) fn processed(world: &World, topic: &str, out: &mut String) {

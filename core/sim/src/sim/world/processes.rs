@@ -30,6 +30,8 @@ impl World {
         let tool = if let Role::Tool(line) = self.nodes[ix].role { Some(self.tool(ix, line)) } else { None };
         let node = &mut self.nodes[ix];
         node.disk.set_clock(now.wall_ms);
+        let has_safeguards = self.scenario.has_safeguards;
+        node.disk.set_safeguards(has_safeguards);
         node.incarnation += 1;
         node.wake_at = None;
         node.parked.clear();
@@ -55,7 +57,7 @@ impl World {
                 .map_err(|error| error.to_string())?;
         }
         node.recorder = self.recording.then(|| {
-            let header = Header::new(program.clone(), &node.out);
+            let header = Header { has_safeguards, ..Header::new(program.clone(), &node.out) };
             Box::new(Recorder::new(Vec::new(), &header, node.disk.image()))
         });
         let mut ctx = Ctx { now, disk: &mut node.disk, out: &mut node.out };
@@ -63,6 +65,8 @@ impl World {
             None => program.start(&mut ctx),
             Some(recorder) => recorder.start(&mut ctx, |ctx| program.start(ctx)),
         };
+        // A process that fails to start may have opened files.
+        let started = started.inspect_err(|_| node.disk.process_crash());
         node.process = Some(started.map_err(|error| error.to_string())?);
         node.state = ProcessState::Alive;
         if node.incarnation == 1 {

@@ -1,0 +1,106 @@
+//! Every kind of damage to every file and directory of a small stopped cluster (`lab_sim::sim::survival`).
+
+use lab_sim::sim::{Scenario, World, read_action, survival};
+
+/// A group that commits offsets, logs of several segments with index entries, and a retention check in each start.
+const CLUSTER: &str = "groups,quiet,safeguards=on,partitions=1,min=1,offsets.topic.num.partitions=1,metadata.max.idle.interval.ms=5000,\
+    internal.segment.bytes=300,index.interval.bytes=100,log.retention.check.interval.ms=1000,file.delete.delay.ms=0";
+
+/// The simulator runs the two halves of a combined node as two nodes.
+const ONE_NODE: &str = "brokers=1,controllers=1,rf=1,offsets.topic.replication.factor=1";
+
+fn act_on(world: &mut World, line: &str, nodes: &[lab_common::id::NodeId]) {
+    for node in nodes {
+        world.act(&read_action(&line.replace("ID", &node.to_string())).unwrap()).unwrap();
+    }
+    world.run_for(10_000);
+}
+
+fn produce(world: &mut World) {
+    let load = |records_per_second| lab_runtime::view::Action::Load {
+        producer: None,
+        topic: "orders".into(),
+        records_per_second,
+        size_bytes: 10,
+        keys: 3,
+    };
+    world.run_for(15_000);
+    world.act(&load(1)).unwrap();
+    world.run_for(4500);
+    world.act(&load(0)).unwrap();
+    world.run_for(12_000);
+}
+
+/// Writes records before and after a backup of the stopped cluster, and then searches.
+fn search(options: &str, is_crash: bool, least_trials: usize) {
+    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{options}")).unwrap(), 1);
+    let Scenario { brokers, controllers, .. } = world.scenario().clone();
+    let all = [&controllers[..], &brokers].concat();
+    produce(&mut world);
+    act_on(&mut world, "stop ID", &brokers);
+    act_on(&mut world, "stop ID", &controllers);
+    act_on(&mut world, "change-path ID . backup", &all);
+    act_on(&mut world, "start ID", &all);
+    produce(&mut world);
+    let headline = world.view().headline();
+    assert!(headline.iter().filter(|it| it.high_watermark >= 6).count() >= 2, "{headline:?}");
+
+    let (trials, violations) = survival::search(world, is_crash);
+    assert!(violations.is_empty(), "{} of {trials} trials:\n{}", violations.len(), violations.join("\n"));
+    assert!(trials >= least_trials, "only {trials} trials");
+}
+
+#[test]
+fn one_node_after_a_clean_stop() {
+    search(ONE_NODE, false, 120);
+}
+
+#[test]
+fn one_node_after_a_crash() {
+    search(ONE_NODE, true, 100);
+}
+
+#[test]
+fn three_brokers_and_controllers_after_a_clean_stop() {
+    search("brokers=3", false, 400);
+}
+
+#[test]
+fn three_brokers_and_controllers_after_a_crash() {
+    search("brokers=3", true, 300);
+}
+
+#[test]
+fn two_log_directories_with_metadata_snapshots() {
+    let snapshots = "metadata.log.max.record.bytes.between.snapshots=1000";
+    search(
+        &format!("brokers=2,controllers=1,rf=2,min=2,offsets.topic.replication.factor=2,disks=2,{snapshots}"),
+        false,
+        300,
+    );
+}
+
+#[test]
+fn a_tiered_topic() {
+    search(&format!("{ONE_NODE},remote-storage=1,remote.storage.enable=true,local.retention.bytes=1"), false, 120);
+}
+
+/// `testdata/sim/safeguards.txt` follows the error's other remedies.
+#[test]
+fn the_only_voter_starts_without_committed_records_only_once_the_loss_is_accepted() {
+    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{ONE_NODE}")).unwrap(), 1);
+    world.run_for(15_000);
+    let mut act = |line| world.act(&read_action(line).unwrap());
+    act("kill 101").unwrap();
+    act("change-path 101 __cluster_metadata-0/00000000000000000000.log empty").unwrap();
+    assert!(act("start 101").unwrap_err().contains("remove its file committed-offset"));
+
+    act("change-path 101 __cluster_metadata-0/committed-offset remove").unwrap();
+    assert_eq!(act("start 101"), Ok(()));
+}
+
+/// A gap in such a log is not enough to show a loss.
+#[test]
+fn a_compacted_topic_after_a_crash() {
+    search(&format!("{ONE_NODE},cleanup.policy=compact,min.compaction.lag.ms=86400000"), true, 100);
+}
