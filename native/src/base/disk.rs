@@ -388,6 +388,10 @@ impl Disk for FileDisk {
         }
     }
 
+    fn has_safeguards(&self) -> bool {
+        true
+    }
+
     fn read(&self, path: &str) -> DiskResult<Bytes> {
         let full = self.path(path)?;
         match self.with_descriptor_retry(|| fs::read(&full)) {

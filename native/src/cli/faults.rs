@@ -12,6 +12,7 @@ use crate::{
     base::failure::{Failure, Outcome},
     cluster::supervisor::{
         control::{self, Request},
+        set_aside,
         status::{Status, wait_until_alive},
     },
 };
@@ -114,9 +115,19 @@ pub(super) fn status_of(dir: &Path) -> Outcome<Status> {
 }
 
 pub(super) fn status(dir: &Path, json: bool) -> Outcome {
-    let status = status_of(dir)?;
+    #[derive(serde::Serialize)]
+    struct Report<'a> {
+        #[serde(flatten)]
+        status: &'a Status,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        set_aside: Vec<set_aside::SetAside>,
+    }
+
+    let set_aside = set_aside::find(dir);
+    // A cluster that does not start may have set something aside too.
+    let status = status_of(dir).inspect_err(|_| set_aside.iter().for_each(|it| eprintln!("{it}")))?;
     if json {
-        print::json(&status);
+        print::json(&Report { status: &status, set_aside });
         return Ok(());
     }
     let rows: Vec<Vec<String>> = status
@@ -146,6 +157,9 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
     }
     for dir in &status.offline_dirs {
         println!("offline log directory: {dir}");
+    }
+    for dir in &set_aside {
+        println!("{dir}");
     }
     for note in &status.stale {
         println!("stale: {note}");

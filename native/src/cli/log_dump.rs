@@ -27,10 +27,21 @@ pub(super) enum LogCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Print the records of a partition's directory as JSON lines, which `produce --input json` reads
+    Export {
+        /// A directory of segments, such as one that a broker has set aside
+        dir: PathBuf,
+    },
 }
 
 pub(super) fn run(command: LogCommand) -> Outcome {
-    let LogCommand::Dump { file, batches: headers_only, metadata, json: as_json } = command;
+    match command {
+        LogCommand::Dump { file, batches, metadata, json } => dump(file, batches, metadata, json),
+        LogCommand::Export { dir } => super::log_export::run(&dir),
+    }
+}
+
+fn dump(file: PathBuf, headers_only: bool, metadata: bool, as_json: bool) -> Outcome {
     let bytes = Bytes::from(std::fs::read(&file).doing(|| format!("cannot read {}", file.display()))?);
     let metadata = metadata || file.to_string_lossy().contains("__cluster_metadata");
     let mut position = 0;
@@ -78,7 +89,7 @@ pub(super) fn run(command: LogCommand) -> Outcome {
 
 fn damaged(file: &std::path::Path, position: usize, what: &str) -> Failure {
     Failure::new(format!("{} is damaged at byte {position}: {what}", file.display()))
-        .next("After an unclean shutdown, a node truncates a damaged tail and fetches it again from the leader.")
+        .next("`kafka-lab log export` reads the intact records of its directory.")
 }
 
 fn records(batch: &Batch, metadata: bool) -> Value {

@@ -19,6 +19,7 @@ mod initial_voters;
 mod json_log;
 mod lesson;
 mod log_dump;
+mod log_export;
 mod manual;
 mod node;
 mod perf;

@@ -1,6 +1,8 @@
 //! Cluster directories that are copied, moved or edited, and data directories that other programs use too.
 
+mod damage;
 mod log_dirs;
+mod search;
 
 use std::{
     collections::BTreeMap,

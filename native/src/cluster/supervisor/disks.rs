@@ -15,7 +15,7 @@ use lab_runtime::{
     view::{DirectoryFault, PartitionView, ProcessState},
 };
 use lab_server::node::META_PROPERTIES;
-use tracing::{info, warn};
+use tracing::info;
 
 use super::{
     Supervisor,
@@ -61,21 +61,6 @@ fn event(number: usize, fault: DirectoryFault) -> EventKind {
 /// Whether `disk-fail` has failed the disk of the node `entry`, and it has not been replaced or restored since.
 pub(super) fn has_failed(entry: &NodeEntry) -> bool {
     entry.dir.join(DATA).is_file()
-}
-
-/// Warns of each directory of the node `entry` that is about to be formatted, although its cluster is not new. A disk
-/// that a user has added or emptied looks the same as one that is only moved or unmounted.
-pub(super) fn warn_of_unformatted(entry: &NodeEntry) -> Outcome {
-    let is_unformatted = |dir: &&PathBuf| dir.join(META_PROPERTIES).try_exists().is_ok_and(|exists| !exists);
-    for dir in read_config(&entry.dir.join(CONFIG_FILE))?.all_dirs().iter().filter(is_unformatted) {
-        warn!(
-            "{} has no {META_PROPERTIES}, so node {} starts with it empty. If its data was only moved or is not \
-             mounted, stop the cluster before clients write, and put the data back",
-            dir.display(),
-            entry.id
-        );
-    }
-    Ok(())
 }
 
 /// Returns the error for starting broker `id` while its disk is failed.

@@ -3,14 +3,12 @@
 //! Every path is derived from the directory's current location, so that it can be copied or moved.
 
 use std::{
-    collections::BTreeMap,
     fs::{self, File},
     net::IpAddr,
     path::{Path, PathBuf},
 };
 
 use lab_common::id::{Endpoint, NodeId, NodeKind};
-use lab_protocol::wire::metadata_records::UserScramCredentialRecord;
 use lab_runtime::view::Preset;
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
@@ -418,33 +416,6 @@ impl Layout {
             ));
         }
         Ok(server_properties(&self.file, entry, spec, credentials).into_bytes())
-    }
-
-    /// Formats the data directories that are not formatted yet: all of a new cluster's, or those that a user has
-    /// emptied. A failed disk stays failed.
-    pub fn format_nodes(&self) -> Outcome {
-        let users = self.initial_users()?;
-        let mut working = self.file.nodes.iter().filter(|entry| !disks::has_failed(entry));
-        if self.existed {
-            working.clone().try_for_each(disks::warn_of_unformatted)?;
-        }
-        working.try_for_each(|entry| self.format_with(entry, &users))
-    }
-
-    pub(super) fn format_node(&self, entry: &NodeEntry) -> Outcome {
-        self.format_with(entry, &self.initial_users()?)
-    }
-
-    fn initial_users(&self) -> Outcome<Vec<UserScramCredentialRecord>> {
-        if self.file.secure { Credentials::read(&self.dir)?.scram_records() } else { Ok(Vec::new()) }
-    }
-
-    fn format_with(&self, entry: &NodeEntry, users: &[UserScramCredentialRecord]) -> Outcome {
-        let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
-        if !config.data_dir.join(lab_server::node::META_PROPERTIES).exists() {
-            node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), users)?;
-        }
-        node::format_new_dirs(&config, &self.file.cluster_id).map(drop)
     }
 
     /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.

@@ -40,7 +40,7 @@ pub(crate) fn format_with_voters(
     credentials: &[UserScramCredentialRecord],
     voters: &[lab_server::raft::VoterNode],
 ) -> Outcome<node::MetaProperties> {
-    let mut disk = open_disk(config)?;
+    let mut disk = open_checked(config)?;
     // A formatted directory is rejected below, and must stay unchanged.
     if !credentials.is_empty() && !config.data_dir.join(node::META_PROPERTIES).exists() {
         restrict_to_owner(&config.data_dir);
@@ -59,10 +59,18 @@ pub(crate) fn format_with_voters(
 
 /// Formats the log directories that were added to a formatted node, or replaced. Returns their paths and IDs.
 pub(crate) fn format_new_dirs(config: &ServerConfig, cluster_id: &str) -> Outcome<Vec<(String, Uuid)>> {
-    let formatted = node::format_log_dirs(&mut open_disk(config)?, &for_cluster(config, cluster_id));
+    let formatted = node::format_log_dirs(&mut open_checked(config)?, &for_cluster(config, cluster_id));
     let formatted = formatted.doing(|| format!("cannot format node {}", config.node.node_id))?;
     formatted.iter().try_for_each(|(dir, _)| sync(dir.as_ref()))?;
     Ok(formatted)
+}
+
+/// Opens the node's disk for a format, unless that would start the cluster without its metadata.
+fn open_checked(config: &ServerConfig) -> Outcome<FileDisk> {
+    if config.all_dirs().iter().any(|dir| !dir.join(node::META_PROPERTIES).exists()) {
+        super::check_quorum(std::slice::from_ref(config))?;
+    }
+    open_disk(config)
 }
 
 pub(super) fn open_disk(config: &ServerConfig) -> Outcome<FileDisk> {

@@ -14,6 +14,7 @@ mod log_dir;
 mod machine;
 pub(crate) mod metrics;
 mod preflight;
+mod quorum_check;
 mod redact;
 mod requests;
 mod security;
@@ -54,6 +55,7 @@ pub(crate) use self::{
     listen::{Ports, check_ports},
     lock::DirLock,
     preflight::meta_properties,
+    quorum_check::check_quorum,
     security::restrict_to_owner,
 };
 use crate::base::{

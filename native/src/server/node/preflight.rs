@@ -8,7 +8,7 @@ use lab_server::{
     metadata::{configs, features},
     node::{self, BOOTSTRAP_CHECKPOINT, META_PROPERTIES, MetaProperties, StartError},
 };
-use lab_storage::disk::{Disk, MemDisk};
+use lab_storage::disk::MemDisk;
 
 use super::stored_metadata::StoredMetadata;
 use crate::base::{
@@ -53,9 +53,7 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     }
     target.check_records(&stored)?;
     target.check_dynamic_listeners(config, &stored)?;
-    if config.controller && !stored.has_log {
-        check_metadata_is_here(config)?;
-    }
+    super::check_quorum(std::slice::from_ref(config))?;
     // This is no error, because a new controller may have stopped before it fetched the upgrade.
     let is_static = stored.has_log && stored.features.get(configs::KRAFT_VERSION).is_none_or(|level| *level == 0);
     if config.controller && is_static && config.node.voters.is_empty() {
@@ -82,13 +80,14 @@ pub(crate) fn meta_properties(data_dir: &Path) -> Option<MetaProperties> {
 /// Returns an in-memory disk that holds a copy of the `meta.properties` in `data_dir`, if there is one. This lets
 /// startup checks read the file without opening a `FileDisk`, which would create a missing directory.
 fn identity(data_dir: &Path) -> Outcome<MemDisk> {
-    let (path, mut disk) = (data_dir.join(META_PROPERTIES), MemDisk::new());
-    let reading = || format!("cannot read {}", path.display());
+    let path = data_dir.join(META_PROPERTIES);
     match fs::read(&path) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-        bytes => disk.replace(META_PROPERTIES, &bytes.doing(reading)?, false).doing(reading)?,
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(MemDisk::new()),
+        bytes => {
+            let bytes = bytes.doing(|| format!("cannot read {}", path.display()))?;
+            Ok(MemDisk::with_files([(META_PROPERTIES.into(), bytes.into())]))
+        }
     }
-    Ok(disk)
 }
 
 impl Target<'_> {
@@ -175,26 +174,7 @@ impl Target<'_> {
     }
 }
 
-/// Prevents a controller whose data directory has no metadata log from starting an empty cluster by mistake. Brokers
-/// would find no topics in its metadata, and delete all their replicas.
-///
-/// Fails if this controller is the only voter and a log directory already holds topic partitions.
-fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
-    let is_replica = |entry: &fs::DirEntry| {
-        !entry.file_name().to_string_lossy().starts_with("__cluster_metadata")
-            && entry.path().join("partition.metadata").exists()
-    };
-    // With other voters, the log is replicated from them.
-    let has_replicas = |dir: &_| fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| is_replica(&entry));
-    if let Some(dir) = config.all_dirs().into_iter().find(has_replicas).filter(|_| config.node.voters.len() == 1) {
-        let (dir, log, home) = (dir.display(), controller::METADATA_DIR, config.data_dir.display());
-        return Err(Failure::new(format!("{dir} has partitions but no metadata log. Nothing was written to it."))
-            .next(format!("Move {log} back into {home}, correct metadata.log.dir, or use empty directories.")));
-    }
-    Ok(())
-}
-
-fn quoted_path(path: &Path) -> String {
+pub(super) fn quoted_path(path: &Path) -> String {
     quoted(&std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).to_string_lossy())
 }
 

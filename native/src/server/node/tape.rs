@@ -16,6 +16,7 @@ use lab_sim::{
     program::Program,
     recording::{Header, Recorder, Sink},
 };
+use lab_storage::disk::Disk;
 use tracing::{error, info};
 
 use super::machine::Viewed;
@@ -77,6 +78,7 @@ pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) ->
     let (file, path) = create(path).doing(|| format!("cannot write the recording {}", path.display()))?;
     info!("the {} is recorded in {}", program.name(), path.display());
     let header = Header::new(program.clone(), &Outbox::new(program.node(), salt, false));
+    let header = Header { has_safeguards: disk.has_safeguards(), ..header };
     Ok(Recording { recorder: Recorder::new(Tape { file, path: path.clone(), broken: false }, &header, files), path })
 }
 

@@ -88,14 +88,18 @@ fn a_move_survives_a_kill_and_loses_no_record() {
 #[test]
 fn a_start_checks_every_directory() {
     let node = two_dirs("");
+    node.set("log.dirs=c,b");
+    stdout(node.command("format").arg("--ignore-formatted").output().unwrap());
+    node.set("log.dirs=a,b");
     let process = node.start();
     produce(node.port, "first", "one");
     produce(node.port, "t", "two");
     assert!(node.dir("a/first-0").exists() && node.dir("b/t-0").exists());
-    node.set("log.dirs=c,b");
-    stdout(node.command("format").arg("--ignore-formatted").output().unwrap());
-    node.set("log.dirs=a,b");
     drop(process);
+
+    node.set("log.dirs=d,b");
+    let format = node.command("format").arg("--ignore-formatted").output().unwrap();
+    assert!(stderr(&format).contains("has partitions but no metadata log") && !node.dir("d").exists());
 
     node.set("log.dirs=b,a");
     node.rejects("holds the metadata log");
