@@ -1,5 +1,6 @@
 //! Source file checks that automate recurring review comments.
 
+mod disposal;
 mod layers;
 mod names;
 mod tuples;
@@ -77,7 +78,11 @@ fn check(file: &Path, text: &str) -> Vec<String> {
             complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
         }
         match without_tests(text).parse::<proc_macro2::TokenStream>() {
-            Ok(code) => complaints.extend([layers::check(&name, code.clone()), names::check(&name, code)].concat()),
+            Ok(code) => {
+                for rule in [layers::check, names::check, disposal::check] {
+                    complaints.extend(rule(&name, code.clone()));
+                }
+            }
             Err(error) => complaints.push(error.to_string()),
         }
         for (number, line) in text.lines().enumerate() {

@@ -187,6 +187,11 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "sim/log-dirs-invariants.txt",
         "a directory has to fail while the controller is unreachable",
     ),
+    (
+        "CommittedRecordsDeleted",
+        "sim/safeguards.txt",
+        "a damaged replica has to be elected although an intact one exists",
+    ),
     ("OneMarkerSuffices", "sim/log-dirs-invariants.txt", "one directory has to lose its clean-shutdown marker"),
     (
         "LeaderInFailedDirectory",

@@ -52,7 +52,7 @@ pub(super) fn check(file: &str, code: TokenStream) -> Vec<String> {
     complaints
 }
 
-fn flatten(code: TokenStream, tokens: &mut Vec<String>) {
+pub(super) fn flatten(code: TokenStream, tokens: &mut Vec<String>) {
     for token in code {
         match token {
             TokenTree::Group(group) => flatten(group.stream(), tokens),
