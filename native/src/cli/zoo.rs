@@ -50,8 +50,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
         _ if has(Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
         _ if has(Bug::UnknownRecoveryPointIsZero) => &[fuzz::ANY_STORAGE],
         _ if has(Bug::VerificationExpiresByTicks) => &[fuzz::ANY_TIERED],
-        // This family has a single controller.
-        _ if has(Bug::AbsentTopicDeleted) => &[fuzz::ANY_TIERED],
+        // This family has a single controller and few partitions, so random damage often hits a needed file.
+        _ if has(Bug::AbsentTopicDeleted) || has(Bug::ShortLogTrusted) => &[fuzz::ANY_TIERED],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
         Some("log directories") => &[fuzz::ANY_DISKS],
         Some("failed syncs") => &[fuzz::ANY_STORAGE],
