@@ -4,11 +4,15 @@
 //! elected uncleanly after a crash, which excuses it.
 
 use lab_common::{id::NodeId, sorted::SortedMap};
+use lab_protocol::wire::batch::batches;
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
 };
-use lab_storage::{disk::MemDisk, log::Log};
+use lab_storage::{
+    disk::{Disk, MemDisk},
+    log::Log,
+};
 
 use super::Findings;
 
@@ -51,10 +55,7 @@ impl Recovery {
 fn end_of_batches(log: &Log, disk: &MemDisk) -> i64 {
     let end = log.log_end_offset();
     let active = log.segment_base_offsets().last().unwrap_or(end);
-    if end == active || !log.read_batches(disk, end - 1, 1).is_ok_and(|batches| batches.is_empty()) {
-        return end;
-    }
-
-    let batches = log.read_batches(disk, active.max(log.log_start_offset()), usize::MAX).unwrap_or_default();
-    batches.last().map_or(active, |batch| batch.header.next_offset())
+    // A clean shutdown has closed the log's files.
+    let Ok(segment) = disk.read(&format!("{}/{active:020}.log", log.dir())) else { return end };
+    batches(&segment).map_while(Result::ok).last().map_or(active, |batch| batch.header.next_offset())
 }
