@@ -31,8 +31,10 @@ pub(super) struct Committed {
 }
 
 impl Committed {
-    pub(super) fn load(disk: &dyn Disk, dir: &str) -> Self {
+    pub(super) fn load(disk: &dyn Disk, dir: &str, end_offset: i64) -> Self {
         let offset = if is_kept(disk) { read(disk, dir) } else { None };
+        // A new log has no file yet, and its first leader can be deposed before anything is committed.
+        let offset = offset.or((end_offset == 0).then_some(0));
         Self { dir: dir.into(), offset, next_write: Time::ZERO }
     }
 
