@@ -48,7 +48,7 @@ pub struct Partition {
     pub(super) has_lost_committed: bool,
     /// The directory in which the last truncation set records aside, and the reason, until that is reported.
     pub(super) set_aside: Option<Box<(String, String)>>,
-    /// What the log had lost at startup, until the partition has a leader.
+    /// The record loss detected at startup. It is kept until the partition has a leader.
     pub(super) loss: Option<Box<super::incomplete::Loss>>,
     /// The latest leader epoch that may have begun with an unclean election.
     pub(super) unclean_epoch: Option<i32>,

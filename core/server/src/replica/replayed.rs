@@ -1,5 +1,5 @@
-//! What a broker knows from the metadata records that it has replayed, and could not tell from the resulting image. A
-//! topic that the image lacks may have been deleted, or the metadata may have lost it.
+//! Tracks the changes in replayed metadata records that the resulting image does not show. For example, a topic that
+//! is missing from the image may have been deleted, or the metadata may have lost it.
 
 use lab_common::{
     bug,

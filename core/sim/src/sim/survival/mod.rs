@@ -54,7 +54,7 @@ pub fn search(mut world: World, is_crash: bool) -> (usize, Vec<String>) {
     (trials, violations)
 }
 
-/// What a cluster had when it was stopped.
+/// The state of a cluster at shutdown.
 pub(super) struct Stopped {
     committed: Records,
     /// The partitions that must be served after any damage, unless a node or replica reports that it stays down. They
