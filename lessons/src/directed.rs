@@ -7,8 +7,6 @@
 //! Only the page uses this module, so its names may change between releases.
 
 mod draw;
-pub mod marks;
-pub mod picture;
 mod plan;
 pub(crate) mod raw;
 pub(crate) mod read;
@@ -16,6 +14,8 @@ mod take;
 mod text;
 
 use lab_sim::goal::{Expr, Value};
+
+pub use lab_picture::{marks, rows as picture};
 
 use self::picture::Tone;
 pub use self::{

@@ -1,5 +1,6 @@
 //! The comparison on a lesson's last card: the same cluster run in two ways, and the figures measured in each run.
 
+pub(crate) use lab_picture::rows::duration_text;
 use lab_runtime::trace::Event;
 use lab_sim::{
     goal::{Evidence, Expr},
@@ -80,11 +81,6 @@ impl Figure {
     fn number_text(&self, number: i64) -> String {
         if self.is_duration { duration_text(number) } else { number.to_string() }
     }
-}
-
-/// Formats a measured duration, such as `250 ms` or `1.5 s`.
-pub(crate) fn duration_text(ms: i64) -> String {
-    if ms < 1000 { format!("{ms} ms") } else { format!("{:.1} s", ms as f64 / 1000.0) }
 }
 
 impl WhatIf {

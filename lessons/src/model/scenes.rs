@@ -325,8 +325,8 @@ impl Reader<'_> {
 fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     let kind = Part::parse(text).kind;
     let problem = || format!("the {} scene has no part {kind:?}", scene.name());
-    let is_known = scene.parts().iter().chain(&SIDE_PARTS).any(|part| *part == kind);
-    (!is_known).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
+    let is_known = crate::scene::parts(scene).iter().chain(&SIDE_PARTS).any(|part| *part == kind);
+    (!is_known).then(|| (problem(), format!("write one of {}", crate::scene::parts(scene).join(", "))))
 }
 
 /// Returns the script commands that perform a lesson step, such as `kill 1`. If the step has a completion condition,

@@ -213,7 +213,7 @@ fn compile(sh: &Shell, target: &Path, profile: &str) -> Result<()> {
 /// would slow down the first build, which is the only one that most users make.
 fn incremental_settings() -> Vec<String> {
     let mut arguments = Vec::new();
-    for package in ["lab-web", "lab-lessons"] {
+    for package in ["lab-web", "lab-lessons", "lab-picture"] {
         for setting in ["incremental=true", "codegen-units=256"] {
             arguments.push(format!("--config=profile.wasm-quick.package.{package}.{setting}"));
         }

@@ -11,10 +11,19 @@ use crate::{cargo, tools};
 
 /// The library crates whose public paths must stay compatible between releases.
 const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
-/// The workspace crates that `lab_core` re-exports. Their items are part of its public API, so the compatibility check
+/// The workspace crates that those crates re-export. Their items are part of the public API, so the compatibility check
 /// follows re-exports into them.
-const REEXPORTED: [&str; 8] =
-    ["lab_common", "lab_history", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
+const REEXPORTED: [&str; 9] = [
+    "lab_common",
+    "lab_history",
+    "lab_picture",
+    "lab_protocol",
+    "lab_storage",
+    "lab_runtime",
+    "lab_server",
+    "lab_client",
+    "lab_sim",
+];
 
 /// The modules that are public only for the page, as (crate, module). Like the inner crates, they may change.
 const INTERNAL: [(&str, &str); 5] = [

@@ -9,7 +9,7 @@ use lab_runtime::{
     },
 };
 
-use super::picture::{Card, Chip, Line, Party, Shelf, Stamp, Tile, TileKind, Tone};
+use crate::rows::{Card, Chip, Line, Party, Shelf, Stamp, Tile, TileKind, Tone};
 
 /// The number of metadata records that fit on a phone.
 const METADATA_COLUMNS: usize = 5;

@@ -1,0 +1,8 @@
+//! The model of every picture that the page draws, computed from the cluster's view and events without a browser.
+#![forbid(unsafe_code)]
+
+pub mod marks;
+pub mod rows;
+mod scene;
+
+pub use scene::Scene;
