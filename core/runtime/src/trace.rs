@@ -506,6 +506,11 @@ pub enum EventKind {
     Directory(Box<DirectoryEvent>),
     /// An event of tiered storage (KIP-405).
     Tiered(Box<TieredEvent>),
+    /// The faults of the link between two nodes were removed.
+    LinkHealed {
+        a: NodeId,
+        b: NodeId,
+    },
 }
 
 impl From<PipelineEvent> for EventKind {

@@ -17,7 +17,7 @@ kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose
 disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
 disk-fail|disk-repair|disk-replace|disk-full|disk-free ID DIRECTORY · move-replica ID TOPIC-N DIRECTORY: in a scenario with disks
 remote-storage cut|fail|lose-responses|heal · remote-storage slow MS: in a scenario with remote-storage
-cut A B [--one-way] · slow A B MS · reset A B · heal
+cut A B [--one-way] · slow A B MS · reset A B · heal [A B]
 add-broker [RACK] · add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
 new-controller · add-controller ID · remove-controller ID · format-controller ID: in a scenario with kraft.version=1
 consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resume TOPIC-N · consumer ID processing MS
@@ -27,11 +27,12 @@ produce TOPIC [KEY] VALUE · load TOPIC RECORDS_PER_SECOND · topics create NAME
 admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topic TOPIC · admin delete-records TOPIC-N OFFSET
 admin reassign TOPIC-N BROKER,BROKER · admin elect TOPIC-N · admin group-config GROUP KEY VALUE
 configure ID KEY VALUE: change a client's setting for its next start, as in: configure T1 on-error skip
+restart-producer ID: close it and start it with its new settings · producer ID close TIMEOUT_MS
 produce also takes a table, a queue or an application that serves requests in place of TOPIC
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
-pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
+pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-repair disk-replace move-replica cut slow reset heal restart-producer add-broker add-consumer another-consumer remove-consumer consumer \
                          new-controller add-controller remove-controller format-controller \
                          remote-storage produce producer hold-markers release-markers configure load topics admin play wait until help";
 
@@ -115,7 +116,9 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
             take(3, Action::Slow { a: node(0)?, b: node(1)?, ms })
         }
         "reset" => take(2, Action::Reset { a: node(0)?, b: node(1)? }),
-        "heal" => take(0, Action::Heal),
+        "heal" if rest.is_empty() => Ok(Action::Heal),
+        "heal" => take(2, Action::HealLink { a: node(0)?, b: node(1)? }),
+        "restart-producer" => take(1, Action::RestartProducer { producer: node(0)? }),
         "add-broker" => take(1, Action::AddBroker { rack: rest.first().map(|rack| (*rack).into()) }),
         "new-controller" => take(0, Action::NewController),
         "add-controller" => take(1, Action::AddController { node: node(0)? }),

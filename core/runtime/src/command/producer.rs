@@ -25,6 +25,8 @@ pub enum ProducerCommand {
     Abort,
     /// Sets the producer's wall clock this many milliseconds ahead, or behind if negative.
     Clock { ms: i64 },
+    /// Closes the producer. A record that is not delivered within `timeout_ms` of its `send` fails.
+    Close { timeout_ms: u64 },
 }
 
 /// A number of identical records.
@@ -49,6 +51,7 @@ impl ProducerCommand {
             Self::Begin => vec!["begin".into()],
             Self::Commit => vec!["commit".into()],
             Self::Abort => vec!["abort".into()],
+            Self::Close { timeout_ms } => vec!["close".into(), timeout_ms.to_string()],
             Self::Clock { ms } => vec!["clock".into(), ms.to_string()],
         }
     }
@@ -58,6 +61,7 @@ impl ProducerCommand {
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let command = match words {
             ["send", topic, options @ ..] => Self::Send(Box::new(RecordsToSend::parse(topic, options)?)),
+            ["close", ms] => Self::Close { timeout_ms: number(ms)? },
             ["init"] => Self::Init,
             ["begin"] => Self::Begin,
             ["commit"] => Self::Commit,

@@ -21,6 +21,7 @@ impl EventKind {
                 | Self::Resumed
                 | Self::LinkCut { .. }
                 | Self::LinkSlowed { .. }
+                | Self::LinkHealed { .. }
                 | Self::LinksHealed
                 | Self::RemoteStorageFault { .. }
                 | Self::LinkReset { .. }

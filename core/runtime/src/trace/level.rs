@@ -57,6 +57,7 @@ impl EventKind {
             | Self::Resumed
             | Self::LinkCut { .. }
             | Self::LinkSlowed { .. }
+            | Self::LinkHealed { .. }
             | Self::LinksHealed
             | Self::LinkReset { .. }
             | Self::DiskFull { .. }

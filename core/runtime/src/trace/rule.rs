@@ -14,6 +14,7 @@ impl EventKind {
             | Self::Resumed
             | Self::LinkCut { .. }
             | Self::LinkSlowed { .. }
+            | Self::LinkHealed { .. }
             | Self::LinksHealed
             | Self::RemoteStorageFault { .. }
             | Self::LinkReset { .. }

@@ -40,6 +40,9 @@ impl EventKind {
                 format!("the link between {} and {} has {ms} ms of extra latency", names.name(*a), names.name(*b))
             }
             Self::RemoteStorageFault { fault } => fault.text(),
+            Self::LinkHealed { a, b } => {
+                format!("the link between {} and {} was restored", names.name(*a), names.name(*b))
+            }
             Self::LinksHealed => "all network links were restored".into(),
             Self::LinkReset { a, b } => {
                 format!("the connections between {} and {} were reset", names.name(*a), names.name(*b))

@@ -224,4 +224,14 @@ pub enum Action {
         path: String,
         change: super::PathChange,
     },
+    /// Removes the cut and the added latency between two nodes, in both directions.
+    HealLink {
+        a: NodeId,
+        b: NodeId,
+    },
+    /// Closes a producer and starts it again, so that it uses the settings of `Configure`. Its buffered records are
+    /// delivered or reported as failed first, and its traffic continues.
+    RestartProducer {
+        producer: NodeId,
+    },
 }

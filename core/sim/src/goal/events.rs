@@ -62,6 +62,7 @@ events! { event, known;
     "LinkCut": EventKind::LinkCut { a, b, one_way } => { a: *a, b: *b, one_way: *one_way }
     "LinkSlowed": EventKind::LinkSlowed { a, b, ms } => { a: *a, b: *b, ms: *ms }
     "LinksHealed": EventKind::LinksHealed => {}
+    "LinkHealed": EventKind::LinkHealed { a, b } => { a: *a, b: *b }
     "RemoteStorageFault": EventKind::RemoteStorageFault { fault } => { fault: fault.name(), ms: fault.delay_ms() }
     "Fenced": EventKind::BrokerFenced { broker, silent_ms, session_ms } => {
         broker: *broker,

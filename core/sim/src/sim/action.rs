@@ -33,6 +33,8 @@ pub fn print_action(action: &Action) -> String {
         Action::Cut { a, b, one_way: true } => format!("cut:{a}:{b}:one-way"),
         Action::Slow { a, b, ms } => format!("slow:{a}:{b}:{ms}"),
         Action::Heal => "heal".into(),
+        Action::HealLink { a, b } => format!("heal:{a}:{b}"),
+        Action::RestartProducer { producer } => format!("restart-producer:{producer}"),
         Action::RemoteStorage { fault: RemoteStorageFault::Slow { ms } } => format!("remote-storage:slow:{ms}"),
         Action::RemoteStorage { fault: RemoteStorageFault::FailObject { operation, object } } => {
             format!("remote-storage:fail-object:{}:{}", operation.name(), object.extension())
@@ -127,7 +129,9 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "format-controller" => (Action::FormatController { node: words.node(0)? }, 1),
         "cut" => (words.cut()?, 3),
         "slow" => (Action::Slow { a: words.node(0)?, b: words.node(1)?, ms: words.parse(2, "delay in ms")? }, 3),
-        "heal" => (Action::Heal, 0),
+        "heal" if words.0.len() < 2 => (Action::Heal, 0),
+        "heal" => (Action::HealLink { a: words.node(0)?, b: words.node(1)? }, 2),
+        "restart-producer" => (Action::RestartProducer { producer: words.node(0)? }, 1),
         "remote-storage" => (Action::RemoteStorage { fault: RemoteStorageFault::parse(&words.0)? }, 3),
         "reset" => (Action::Reset { a: words.node(0)?, b: words.node(1)? }, 2),
         "add-consumer" if words.0.is_empty() => (Action::AddConsumer { consumer: None }, 0),

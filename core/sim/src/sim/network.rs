@@ -123,6 +123,16 @@ impl Network {
         self.links.clear();
     }
 
+    pub(super) fn heal_link(&mut self, a: NodeIndex, b: NodeIndex) {
+        self.links.remove(&(a, b));
+        self.links.remove(&(b, a));
+    }
+
+    pub(super) fn conns_between(&self, a: NodeIndex, b: NodeIndex) -> Vec<ConnKey> {
+        let joins = |conn: &Conn| [a, b].iter().all(|node| conn.ends.iter().any(|end| end.node == *node));
+        self.conns.iter().filter(|(_, conn)| joins(conn)).map(|(key, _)| *key).collect()
+    }
+
     /// Creates a connection from node `from` to `listener` on node `to`, and returns its key. `id` is the id by which
     /// `from` knows the connection. The end at `to` is not open yet.
     pub(super) fn connect(

@@ -82,6 +82,8 @@ pub(super) struct Node {
     /// The inputs that arrived while the node's process was paused, oldest first. They are delivered when the process
     /// resumes.
     pub(super) parked: VecDeque<Input>,
+    /// While a producer restarts, the commands that wait for its next incarnation.
+    pub(super) after_restart: Option<Vec<lab_runtime::command::Command>>,
     pub(super) conns: SortedMap<ConnId, ConnKey>,
     /// The counter for the ids of the simulator's own events about this node, such as a kill or a pause.
     world_events: u64,
@@ -128,6 +130,7 @@ impl Node {
             sync_extra_us: 0,
             heard: SortedMap::new(),
             parked: VecDeque::new(),
+            after_restart: None,
             conns: SortedMap::new(),
             world_events: 2 << 36,
             ended_by: None,

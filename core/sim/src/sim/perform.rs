@@ -22,7 +22,7 @@ use lab_server::broker::Broker;
 use super::{
     Scenario, World,
     limits::{MAX_BROKERS, check_duration, check_load},
-    network::NodeIndex,
+    network::{ConnKey, NodeIndex},
     node::Node,
     process::{ADMIN, Role},
     scenario::{IDENTITY_KEYS, is_backup_broker},
@@ -62,6 +62,8 @@ impl World {
                 self.heal();
                 Ok(())
             }
+            Action::HealLink { a, b } => self.heal_link(*a, *b),
+            Action::RestartProducer { producer } => self.restart_producer(*producer),
             Action::RemoteStorage { fault } => self.set_remote_fault(*fault),
             Action::Reset { a, b } => self.reset(*a, *b),
             Action::DiskFull { node, full } => self.fill_disk(*node, *full),
@@ -404,9 +406,22 @@ impl World {
         self.net.heal();
         self.heal_remote();
         self.record_event(0, None, || EventKind::LinksHealed);
+        self.retransmit(self.net.conns.keys().copied().collect());
+    }
+
+    fn heal_link(&mut self, a: NodeId, b: NodeId) -> Result<(), String> {
+        let (from, to) = self.link_ends(a, b)?;
+        self.net.heal_link(from, to);
+        self.record_event(from, None, || EventKind::LinkHealed { a, b });
+        self.retransmit(self.net.conns_between(from, to));
+        Ok(())
+    }
+
+    /// Releases the frames that a cut has held back on `conns`.
+    fn retransmit(&mut self, conns: Vec<ConnKey>) {
         // Held frames are retransmitted in order, so they incur the link latency again.
         let again = Time(self.now.0 + self.scenario.latency_us);
-        for key in self.net.conns.keys().copied().collect::<Vec<_>>() {
+        for key in conns {
             for side in 0..2 {
                 let flow = &mut self.net.conns.get_mut(&key).expect("its own key").flows[side];
                 if flow.held_since.take().is_some() {
@@ -421,10 +436,7 @@ impl World {
     fn reset(&mut self, a: NodeId, b: NodeId) -> Result<(), String> {
         let (from, to) = self.link_ends(a, b)?;
         let event = self.record_event(from, None, || EventKind::LinkReset { a, b });
-        let between =
-            |ends: &[super::network::End; 2]| ends.iter().any(|e| e.node == from) && ends.iter().any(|e| e.node == to);
-        let keys: Vec<_> = self.net.conns.iter().filter(|(_, c)| between(&c.ends)).map(|(&k, _)| k).collect();
-        for key in keys {
+        for key in self.net.conns_between(from, to) {
             self.break_conn(key, Some(event));
         }
         Ok(())
@@ -474,7 +486,7 @@ impl World {
         Ok(())
     }
 
-    fn command_producer(&mut self, producer: Option<NodeId>, command: Command) -> Result<(), String> {
+    pub(super) fn command_producer(&mut self, producer: Option<NodeId>, command: Command) -> Result<(), String> {
         if let Command::Produce { topic, .. } = &command
             && let Some(receiver) = self.scenario.direct_receiver(topic)
         {

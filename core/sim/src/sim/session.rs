@@ -162,6 +162,8 @@ mod tests {
             Action::Cut { a, b, one_way: true },
             Action::Slow { a, b, ms: 250 },
             Action::Heal,
+            Action::HealLink { a, b },
+            Action::RestartProducer { producer: a },
             Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::Slow { ms: 20 } },
             Action::RemoteStorage { fault: lab_runtime::view::RemoteStorageFault::LoseResponses },
             crate::sim::read_action("remote-storage fail-object delete txnindex").unwrap(),

@@ -71,6 +71,7 @@ impl Supervisor {
                 self.record_event(NodeId(0), EventKind::LinksHealed);
                 Ok(())
             }
+            Action::HealLink { a, b } => self.heal_link(a, b),
             Action::RemoteStorage { fault } => self.set_remote_fault(fault),
             Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => {
                 // Run it as an ordinary Kafka client, on a blocking thread.
@@ -173,11 +174,7 @@ impl Supervisor {
     }
 
     fn link(&mut self, link: LinkView, event: EventKind) -> Result<(), String> {
-        self.known(link.a)?;
-        self.known(link.b)?;
-        if link.a == link.b {
-            return Err("a node has no link to itself".into());
-        }
+        self.check_link(link.a, link.b)?;
         let same = |known: &LinkView| {
             (known.a, known.b) == (link.a, link.b)
                 || (known.b, known.a) == (link.a, link.b) && !known.one_way && !link.one_way
@@ -189,6 +186,20 @@ impl Supervisor {
         self.send_links();
         self.record_event(NodeId(0), event);
         Ok(())
+    }
+
+    fn heal_link(&mut self, a: NodeId, b: NodeId) -> Result<(), String> {
+        self.check_link(a, b)?;
+        self.links.retain(|link| ![(a, b), (b, a)].contains(&(link.a, link.b)));
+        self.send_links();
+        self.record_event(NodeId(0), EventKind::LinkHealed { a, b });
+        Ok(())
+    }
+
+    fn check_link(&mut self, a: NodeId, b: NodeId) -> Result<(), String> {
+        self.known(a)?;
+        self.known(b)?;
+        if a == b { Err("a node has no link to itself".into()) } else { Ok(()) }
     }
 
     fn set_remote_fault(&mut self, fault: RemoteStorageFault) -> Result<(), String> {

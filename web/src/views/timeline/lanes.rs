@@ -150,6 +150,7 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
             EventKind::Resumed => ("resumed", node()),
             EventKind::LinkCut { a, b, .. } => ("cut", format!("{}–{}", named(*a), named(*b))),
             EventKind::LinkSlowed { a, b, .. } => ("slowed", format!("{}–{}", named(*a), named(*b))),
+            EventKind::LinkHealed { a, b } => ("healed", format!("{}–{}", named(*a), named(*b))),
             EventKind::LinksHealed => ("healed", String::new()),
             EventKind::Typed { line } => ("", line.split_whitespace().next().unwrap_or_default().into()),
             // For `config orders retention.ms 1000`, the config key is the most informative label.

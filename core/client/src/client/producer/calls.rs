@@ -32,7 +32,7 @@ impl Producer {
     pub fn check_command(&self, command: &ProducerCommand) -> Result<(), String> {
         let name = &self.config.name;
         match command {
-            ProducerCommand::Send(_) | ProducerCommand::Clock { .. } => {
+            ProducerCommand::Send(_) | ProducerCommand::Clock { .. } | ProducerCommand::Close { .. } => {
                 command.check().map_err(|why| format!("the command {why}"))
             }
             _ if self.config.transactional_id.is_none() => Err(format!("{name} has no transactional.id")),
@@ -51,6 +51,11 @@ impl Producer {
                 (0..count).for_each(|_| self.call_send(ctx, record.clone(), true));
             }
             ProducerCommand::Clock { ms } => self.clock_ms = ms,
+            ProducerCommand::Close { timeout_ms } => {
+                self.closing = true;
+                self.generators.clear();
+                self.config.delivery_timeout_ms = self.config.delivery_timeout_ms.min(timeout_ms);
+            }
             _ if !self.calls.is_manual => {}
             ProducerCommand::Init => self.inits = true,
             ProducerCommand::Begin => match self.refusal(ProducerCall::Begin) {

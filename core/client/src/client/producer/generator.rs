@@ -1,7 +1,7 @@
 //! The producer's built-in load generator, which scenarios use to produce records at a fixed rate.
 
 use bytes::Bytes;
-use lab_runtime::seam::Ctx;
+use lab_runtime::{command::Command, seam::Ctx};
 
 use super::{Producer, Record};
 
@@ -16,6 +16,17 @@ pub(super) struct Generator {
 }
 
 impl Producer {
+    /// Returns the commands that would start the running load generators in another producer.
+    pub fn loads(&self) -> Vec<Command> {
+        let command = |generator: &Generator| Command::Load {
+            topic: generator.topic.clone(),
+            records_per_second: generator.records_per_second as u32,
+            size_bytes: generator.value.len() as u32,
+            keys: generator.keys,
+        };
+        self.generators.iter().map(command).collect()
+    }
+
     /// Generates and sends the records that each load generator needs to keep up with its configured rate. Records that
     /// do not fit in the producer's buffer, or that fall due while `send()` blocks, are skipped.
     pub(super) fn generate(&mut self, ctx: &mut Ctx<'_>) {

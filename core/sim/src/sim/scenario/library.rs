@@ -3,6 +3,7 @@
 /// The built-in scenarios, as (name, scenario text).
 const SCENARIOS: &[(&str, &str)] = &[
     ("sandbox", include_str!("library/sandbox.txt")),
+    ("shop", include_str!("library/shop.txt")),
     ("three-brokers", include_str!("library/three-brokers.txt")),
     ("one-broker", include_str!("library/one-broker.txt")),
     ("groups", include_str!("library/groups.txt")),

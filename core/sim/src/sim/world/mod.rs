@@ -19,6 +19,7 @@ mod remote;
 mod security;
 mod wire;
 
+mod restart;
 mod traffic;
 
 mod guard;

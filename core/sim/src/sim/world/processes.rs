@@ -112,7 +112,9 @@ impl World {
     /// Like [`Self::dispatch`], but queues the input if the process is paused.
     pub(in crate::sim) fn dispatch_or_queue(&mut self, ix: NodeIndex, input: Input) {
         let node = &mut self.nodes[ix];
-        if node.state == ProcessState::Paused {
+        if let (Some(held), Input::Command(command)) = (&mut node.after_restart, &input) {
+            held.push(command.clone());
+        } else if node.state == ProcessState::Paused {
             node.parked.push_back(input);
         } else if node.process.is_some() {
             let cause = if let Input::Frame { cause, .. } = &input { *cause } else { None };
@@ -186,7 +188,13 @@ impl World {
             (Some(typed), Role::Tool(_)) => typed,
             _ => self.record_event(ix, cause, || EventKind::Stopped),
         };
+        let held = self.nodes[ix].after_restart.take();
         self.end_process(ix, stopped);
+
+        if held.is_some() {
+            self.nodes[ix].after_restart = held;
+            self.enqueue(self.now, ScheduledTask::FinishRestart(ix));
+        }
     }
 
     /// Terminates the process on node `ix`: saves its state for display, and closes its files and connections. `cause`
@@ -202,6 +210,7 @@ impl World {
             }
             checks.ended(node.id, now);
         }
+        node.after_restart = None;
         node.process = None;
         node.listening = false;
         if let Some(recorder) = node.recorder.take() {

@@ -73,6 +73,8 @@ pub(super) enum ScheduledTask {
     },
     Traffic(usize),
     Load(usize),
+    /// Starts a producer that has closed for a restart.
+    FinishRestart(NodeIndex),
     Accident(usize),
     StartMirror,
     /// The operation on the object store with this ID arrives there, or times out.
@@ -144,6 +146,7 @@ impl World {
             }
             ScheduledTask::StartAfterExit { node, starts } => self.start_after_exit(node, starts),
             ScheduledTask::Remote(id) => self.continue_remote(id),
+            ScheduledTask::FinishRestart(node) => self.finish_restart(node),
             ScheduledTask::Traffic(i) => self.traffic(i),
             ScheduledTask::Accident(i) => self.inject_fault(i),
             // The user may have started it already.
