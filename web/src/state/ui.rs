@@ -39,6 +39,8 @@ pub enum Dialog {
     Move(NodeId),
     /// The dialog that sets how long a consumer takes to process each record. Holds the consumer's id.
     Slow(NodeId),
+    /// The dialog that creates a topic.
+    Topic,
 }
 
 /// The item that the user has selected, whose details the inspector panel shows.

@@ -24,7 +24,7 @@ use crate::{
     },
     views::{
         build::Builder,
-        cluster::{MoveForm, ProcessingForm},
+        cluster::{MoveForm, ProcessingForm, TopicForm},
     },
 };
 
@@ -74,6 +74,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
             let (view, partition) = (props.snapshot.view.clone(), props.ui.partition.clone());
             ("Move a replica", html! { <MoveForm {view} {partition} {from} /> })
         }
+        Dialog::Topic => ("Add a topic", html! { <TopicForm /> }),
         Dialog::Slow(consumer) => ("Slow a consumer", html! { <ProcessingForm {consumer} /> }),
     };
     html! {

@@ -1,5 +1,7 @@
 //! The buttons of a node or client: the actions that are allowed, and possible in its process state.
 
+mod links;
+
 use std::cell::Cell;
 
 use lab_common::id::NodeId;
@@ -13,11 +15,11 @@ use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use crate::{
-    base::icon::Glyph,
     state::{
         context::use_lab,
         lab::{Lab, Snapshot},
     },
+    views::widgets::menu::{Menu, MenuItem},
 };
 
 /// The actions that the picture offers. By default, there are none.
@@ -65,7 +67,7 @@ pub(super) struct ProcessButtonsProps {
     pub process: ProcessState,
     #[prop_or_default]
     pub is_consumer: bool,
-    /// Further buttons, which come first.
+    /// Further items of the menu.
     #[prop_or_default]
     pub children: Html,
 }
@@ -75,22 +77,34 @@ thread_local! {
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 
-/// A button's verb in [`SCENE_VERBS`], its word, its icon, its explanation and its action.
-type Button = (&'static str, &'static str, &'static str, &'static str, Action);
+/// The most actions that a lesson or an incident shows without a menu.
+const MAX_DIRECT: usize = 2;
 
-fn possible(node: NodeId, process: ProcessState, is_consumer: bool) -> Vec<Button> {
-    let pause = ("pause", "Pause", "pause", "Pause the process without warning (SIGSTOP)", Action::Pause { node });
-    let resume = ("resume", "Resume", "play", "Resume the process (SIGCONT)", Action::Resume { node });
-    let kill = ("kill", "Kill", "bolt", "Kill it without warning (SIGKILL)", Action::Kill { node });
-    let stop = ("stop", "Stop", "power", "Shut it down cleanly (SIGTERM)", Action::Stop { node });
+/// An action on a process, as a button or a menu item offers it.
+struct Offer {
+    /// One of [`SCENE_VERBS`].
+    verb: &'static str,
+    word: &'static str,
+    hint: &'static str,
+    action: Action,
+}
+
+/// Returns the actions that are possible in the state `process`, the commonest first.
+fn possible(node: NodeId, process: ProcessState, is_consumer: bool) -> Vec<Offer> {
+    let offer = |verb, word, hint, action| Offer { verb, word, hint, action };
+    let pause = offer("pause", "Pause", "Freeze the process (SIGSTOP)", Action::Pause { node });
+    let resume = offer("resume", "Resume", "Resume the process (SIGCONT)", Action::Resume { node });
+    let kill = offer("kill", "Kill", "Kill it without warning (SIGKILL)", Action::Kill { node });
+    let stop = offer("stop", "Stop", "Shut it down cleanly (SIGTERM)", Action::Stop { node });
     let remove =
-        ("remove-consumer", "Remove", "power", "Close the consumer cleanly", Action::RemoveConsumer { consumer: node });
+        offer("remove-consumer", "Remove", "Close the consumer cleanly", Action::RemoveConsumer { consumer: node });
+
     match process {
-        ProcessState::Down => vec![("start", "Start", "play", "Start it again", Action::Start { node })],
+        ProcessState::Down => vec![offer("start", "Start", "Start it again", Action::Start { node })],
         ProcessState::Paused => vec![resume, stop, kill],
-        ProcessState::Stopping => vec![pause, kill],
-        ProcessState::Alive if is_consumer => vec![pause, remove, stop, kill],
-        ProcessState::Alive => vec![pause, stop, kill],
+        ProcessState::Stopping => vec![kill, pause],
+        ProcessState::Alive if is_consumer => vec![kill, pause, remove, stop],
+        ProcessState::Alive => vec![kill, pause, stop],
     }
 }
 
@@ -107,25 +121,51 @@ pub(super) fn ProcessButtons(props: &ProcessButtonsProps) -> Html {
             let _ = button.unchecked_into::<HtmlElement>().focus();
         }
     });
+
     let is_target = controls.targets.is_empty() || {
         let view = lab.view();
         controls.targets.iter().any(|target| view.kind(*target) == view.kind(node))
     };
-    let mut buttons = possible(node, props.process, props.is_consumer);
-    buttons.retain(|(verb, ..)| is_target && lab.no_faults().is_none() && controls.verbs.contains(verb));
-    if buttons.iter().any(|(verb, ..)| *verb == "remove-consumer") {
-        buttons.retain(|(verb, ..)| *verb != "stop");
+    let mut offers = possible(node, props.process, props.is_consumer);
+    offers.retain(|offer| is_target && lab.no_faults().is_none() && controls.verbs.contains(&offer.verb));
+    if offers.iter().any(|offer| offer.verb == "remove-consumer") {
+        offers.retain(|offer| offer.verb != "stop");
     }
-    let is_single = buttons.len() == 1;
-    let button = |(verb, word, glyph, title, action): Button| {
+    // A real cluster can cut only the links between its own nodes.
+    let has_links = controls.can_edit && !(props.is_consumer && lab.is_live());
+    let has_menu = offers.len() > if has_links { 0 } else { MAX_DIRECT };
+    let (direct, in_menu) = offers.split_at(if has_menu { 1 } else { offers.len() });
+
+    let label = |offer: &Offer| format!("{} {}", offer.word, props.name);
+    let press = |offer: &Offer| {
         let lab = lab.clone();
         let controls = controls.clone();
-        let onclick = move |_| {
+        let action = offer.action.clone();
+        Callback::from(move |_: MouseEvent| {
             PRESSED.set(Some(node));
             controls.act(&lab, &action);
-        };
-        let class = classes!("cl-button", (verb == "kill").then_some("is-fault"));
-        html! { <button key={verb} {class} aria-label={format!("{word} {}", props.name)} {title} {onclick}><Glyph name={glyph} />if is_single { { word } }</button> }
+        })
     };
-    html! { <span class="cl-buttons" ref={place}>{ props.children.clone() }<>{ for buttons.into_iter().map(button) }</></span> }
+    let button = |offer: &Offer| {
+        let class = classes!(
+            "cl-button",
+            (direct.len() == 1).then_some("ct-main"),
+            (offer.verb == "kill").then_some("is-fault")
+        );
+        html! { <button {class} aria-label={label(offer)} title={offer.hint} onclick={press(offer)}>{ offer.word }</button> }
+    };
+    let item = |offer: &Offer| html! { <MenuItem key={offer.verb} label={label(offer)} hint={offer.hint} onclick={press(offer)} /> };
+    let when_open = html! { if has_links { <links::LinkItems {node} name={&props.name} /> } };
+
+    html! {
+        <span class="cl-buttons ct-pair" ref={place}>
+            <>{ for direct.iter().map(button) }</>
+            if has_menu {
+                <Menu label={format!("More actions for {}", props.name)} class="cl-button" {when_open}>
+                    <>{ for in_menu.iter().map(item) }</>
+                    { props.children.clone() }
+                </Menu>
+            }
+        </span>
+    }
 }

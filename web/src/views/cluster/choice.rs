@@ -30,7 +30,7 @@ fn choices(view: &ClusterView) -> impl Iterator<Item = Scene> {
     })
 }
 
-/// Returns the scene after `scene` in the selector. The whole cluster follows the last one.
+/// Returns the scene after `scene`, including the selections on the map. The whole cluster follows the last one.
 pub(crate) fn next_scene(view: &ClusterView, scene: Option<Scene>) -> Option<Scene> {
     let mut later = choices(view).skip_while(|it| scene.is_some_and(|scene| scene != *it));
     later.nth(usize::from(scene.is_some()))
@@ -55,7 +55,9 @@ pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
     };
     let option = |scene: Scene| {
         let (initial, rest) = scene.name().split_at(1);
-        html! { <option value={scene.name()}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
+        // These open from their part of the map. A hidden option is not listed, but can be the current value.
+        let hidden = matches!(scene, Scene::Flow | Scene::Replication | Scene::Group | Scene::Quorum);
+        html! { <option value={scene.name()} {hidden}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
     };
     html! {
         <select class="field" aria-label="Scene" title="What the picture shows (V)" ref={select} {onchange}>

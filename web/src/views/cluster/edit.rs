@@ -1,10 +1,17 @@
-//! Controls that change a running cluster from its picture: adding a broker and slowing a consumer.
+//! Controls that change a running cluster from its picture: its brokers, topics, producers and consumers.
+
+mod acks;
+mod topic;
 
 use lab_common::id::NodeId;
 use lab_runtime::{command::ConsumerCommand, view::Action};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
+pub(crate) use self::{
+    acks::AcksChoice,
+    topic::{AddPartition, AddTopic, TopicForm},
+};
 use super::buttons::use_controls;
 use crate::{
     base::icon::Glyph,
@@ -12,6 +19,7 @@ use crate::{
         context::{use_choose, use_lab},
         ui::{Dialog, UiAction},
     },
+    views::widgets::menu::MenuItem,
 };
 
 #[derive(Properties, PartialEq)]
@@ -42,7 +50,7 @@ pub(crate) struct SlowConsumerProps {
     pub processing_ms: u64,
 }
 
-/// The clock button that opens the dialog for setting a consumer's processing time per record.
+/// The menu item that opens the dialog for setting a consumer's processing time per record.
 #[component]
 pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
     let (choose, consumer) = (use_choose(), props.consumer);
@@ -51,11 +59,8 @@ pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
         return Html::default();
     }
     let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dialog(Some(Dialog::Slow(consumer)))));
-    let title = format!("Processing time: {} ms per record", props.processing_ms);
-    html! {
-        <button class={classes!("cl-button", (props.processing_ms > 0).then_some("is-slow"))} aria-haspopup="dialog"
-            aria-label={format!("Slow consumer {}", props.name)} {title} {onclick}><Glyph name="clock" /></button>
-    }
+    let hint = format!("Processing time: {} ms per record", props.processing_ms);
+    html! { <MenuItem label={format!("Slow consumer {}", props.name)} {hint} {onclick} /> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -32,7 +32,7 @@ pub(crate) use self::{
     buttons::Controls,
     caption::Caption,
     choice::{PartitionChoice, SceneChoice, next_scene},
-    edit::ProcessingForm,
+    edit::{ProcessingForm, TopicForm},
     produce::ProduceForm,
     reassign::MoveForm,
 };

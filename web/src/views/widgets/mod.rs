@@ -8,5 +8,6 @@ pub(crate) mod group;
 pub(crate) mod health;
 pub(crate) mod log;
 pub(crate) mod meaning;
+pub(crate) mod menu;
 pub(crate) mod mirror;
 pub(crate) mod text;
