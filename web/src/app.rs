@@ -92,7 +92,7 @@ fn Opening(props: &ClusterProps) -> Html {
 }
 
 /// Returns the partition to show in detail when the page opens, which by default is the first one. Outside lessons, a
-/// partition led by broker 1 is preferred, because the page suggests killing that broker.
+/// partition led by broker 1 is preferred, because that broker is usually the first to be killed.
 pub(crate) fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
     let headlines = model::headlines(&snapshot.view);
     // Lessons refer to the first partition.

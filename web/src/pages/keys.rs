@@ -51,8 +51,6 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
             (Some(_), ..) => ui.dispatch(UiAction::Dialog(None)),
             (None, true, _) => ui.dispatch(UiAction::Wide(false)),
             (None, false, Some(_)) => ui.dispatch(UiAction::Dock(None)),
-            // The Sandbox's tools are a page of their own, which a stray key must not close.
-            (None, false, None) if snapshot.course.is_none() => {}
             (None, false, None) => ui.dispatch(UiAction::Inspect(false)),
         };
     }

@@ -1,24 +1,25 @@
 //! The Sandbox and the live cluster: the picture with the commonest actions. Inspect adds a drawer with all the tools.
 
+mod bar;
+mod drawer;
+
 use std::rc::Rc;
 
 use yew::prelude::*;
 
+use self::{
+    bar::{Bar, MainActions},
+    drawer::Drawer,
+};
 use crate::{
-    base::{icon::Glyph, pace, route::Section},
-    pages::{frame::playback::Playback, shell::TopBar, site::SiteHeader},
+    base::{hooks::use_is_phone, route::Section},
+    pages::{frame::playback::Playback, site::SiteHeader},
     state::{
-        context::{use_choose, use_click, use_lab},
+        context::{use_choose, use_lab},
         lab::Snapshot,
-        ui::{Dialog, Ui, UiAction},
+        ui::{Ui, UiAction},
     },
-    views::{
-        cluster::{Caption, ClusterPicture, Controls, PartitionChoice, ProduceForm, SceneChoice},
-        console::DockBar,
-        inspector::{Inspector, WireRoom},
-        lesson::{Lesson, use_guide},
-        timeline::Timeline,
-    },
+    views::cluster::{ClusterPicture, Controls},
 };
 
 #[derive(Properties, PartialEq)]
@@ -30,24 +31,36 @@ pub(crate) struct SandboxProps {
 #[component]
 pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
     use_saved_dock(ui);
-    let guide = use_guide(snapshot, &ui.settings);
-    let has_tools = ui.inspecting || snapshot.live.is_some();
-    let has_guide = has_tools && guide.as_ref().is_none_or(|(is_open, _)| *is_open);
-    let controls = Controls::of_sandbox(snapshot, has_tools);
+    let is_phone = use_is_phone();
+
+    let controls = Controls::of_sandbox(snapshot, ui.inspecting);
+    let (section, heading) = match &snapshot.live {
+        Some(_) if snapshot.no_faults.is_some() => (Section::Live, "Attached cluster"),
+        Some(_) => (Section::Live, "Live cluster"),
+        None => (Section::Sandbox, "Sandbox"),
+    };
+    // A phone's bar has space only for the cluster's health.
+    let actions = html! { <MainActions snapshot={snapshot.clone()} ui={ui.clone()} /> };
+    let title = is_phone.then(|| actions.clone());
+    let class = classes!(
+        "sb-page",
+        ui.inspecting.then_some("has-drawer"),
+        ui.dock.map(|_| "has-dock"),
+        ui.wide.then_some("has-wire")
+    );
+
     html! {
-        <div class={classes!("sb-page", if has_tools { "sb-app" } else { "ui-site" }, has_guide.then_some("has-guide"), ui.wide.then_some("has-wire"))}>
-            if has_tools { <TopBar snapshot={snapshot.clone()} {guide} /> } else { <SiteHeader section={Section::Sandbox} /> }
-            if has_guide { <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /> }
-            <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
-                <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()} {has_tools} />
-                <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={ui.scene} partition={ui.partition.clone()} {controls} />
-                if has_tools { <Caption snapshot={snapshot.clone()} /> } else { <Playback snapshot={snapshot.clone()} is_covered=false /> }
+        <div {class}>
+            <SiteHeader {section} {title} />
+            <main class="ls-stage ui-site" id="cluster" tabindex="-1" aria-label="Cluster">
+                <h1 class="hide">{ heading }</h1>
+                <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()}>if !is_phone { { actions } }</Bar>
+                <div class="sb-picture">
+                    <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={ui.scene} partition={ui.partition.clone()} {controls} has_status=false />
+                </div>
+                <Playback snapshot={snapshot.clone()} is_covered=false />
             </main>
-            if has_tools {
-                if ui.wide { <WireRoom snapshot={snapshot.clone()} ui={ui.clone()} /> } else { <Inspector snapshot={snapshot.clone()} ui={ui.clone()} /> }
-                <Timeline snapshot={snapshot.clone()} partition={ui.partition.clone()} />
-                <DockBar snapshot={snapshot.clone()} dock={ui.dock} partition={ui.partition.clone()} theme={ui.settings.theme} />
-            }
+            if ui.inspecting { <Drawer snapshot={snapshot.clone()} ui={ui.clone()} /> }
         </div>
     }
 }
@@ -60,43 +73,4 @@ fn use_saved_dock(ui: &Ui) {
     let kept = use_memo((), |()| lab.workspace().dock.filter(|_| ui.inspecting));
     use_effect_with(*kept, move |kept| kept.iter().for_each(|dock| choose.dispatch(UiAction::Dock(Some(*dock)))));
     use_effect_with(ui.dock, move |dock| lab.workspace().dock = *dock);
-}
-
-#[derive(Properties, PartialEq)]
-struct BarProps {
-    snapshot: Rc<Snapshot>,
-    ui: Rc<Ui>,
-    controls: Controls,
-    has_tools: bool,
-}
-
-#[component]
-fn Bar(BarProps { snapshot, ui, controls, has_tools }: &BarProps) -> Html {
-    let lab = use_lab();
-    let build = use_click(|| UiAction::Dialog(Some(Dialog::Build)));
-    let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
-    let is_shown = snapshot.background;
-    let background = Callback::from({
-        let lab = lab.clone();
-        move |_: MouseEvent| lab.set_background(!is_shown)
-    });
-    let shared_at = lab.workspace().shared_at;
-    html! {
-        <div class="sb-bar">
-            if !has_tools { <h1>{ "Sandbox" }</h1> }
-            <SceneChoice view={snapshot.view.clone()} scene={ui.scene} />
-            // The whole cluster has a button for each partition.
-            if ui.scene.is_some() { <PartitionChoice view={snapshot.view.clone()} partition={ui.partition.clone()} /> }
-            if let Some(at) = shared_at { <span class="badge lead" role="note" aria-label="Shared moment">{ format!("Shared moment at {}", pace::seconds(at)) }</span> }
-            if let Some(live) = &snapshot.live { <span class="badge lead">{ if live.connected { "live" } else { "live, not connected" } }</span> }
-            if *has_tools {
-                <button class="btn low quiet" aria-pressed={is_shown.to_string()} onclick={background} title="Heartbeats, empty fetches, metadata polls (B)">{ "Background traffic" }</button>
-            }
-            <ProduceForm partition={ui.partition.clone()} controls={controls.clone()} />
-            if !has_tools {
-                <button class="ui-button" onclick={build}><Glyph name="plus" />{ "Build" }</button>
-                <button class="ui-button" onclick={share}><Glyph name="copy" />{ "Share" }</button>
-            }
-        </div>
-    }
 }

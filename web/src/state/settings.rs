@@ -49,15 +49,11 @@ pub struct Settings {
     /// Whether to turn off the animation of messages in the diagrams, even if the operating system does not request
     /// reduced motion.
     pub less_motion: bool,
-    pub tour_step: usize,
-    /// Whether the user has closed the guided tour, a side column on the Sandbox page (where users experiment outside a
-    /// lesson).
-    pub tour_closed: bool,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        Self { theme: Theme::System, shortcuts: true, less_motion: false, tour_step: 0, tour_closed: false }
+        Self { theme: Theme::System, shortcuts: true, less_motion: false }
     }
 }
 

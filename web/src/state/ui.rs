@@ -177,11 +177,7 @@ impl Reducible for Ui {
             }
             UiAction::Dock(dock) => ui.dock = dock,
             UiAction::Dialog(dialog) => ui.dialog = dialog,
-            UiAction::Settings(settings) => {
-                // Close Compare, which would cover the subject of the tour's next step.
-                ui.dock.take_if(|dock| *dock == Dock::Compare && settings.tour_step > ui.settings.tour_step);
-                ui.settings = settings;
-            }
+            UiAction::Settings(settings) => ui.settings = settings,
         }
         if ui == *self { self } else { Rc::new(ui) }
     }

@@ -32,17 +32,9 @@ pub(super) struct InspectProps {
 #[component]
 pub(super) fn Inspect(props: &InspectProps) -> Html {
     let (InspectProps { snapshot, ui }, lab, choose) = (props, use_lab(), use_choose());
-    let (close, button) = (use_click(|| UiAction::Inspect(false)), use_node_ref());
     let (settings, help) =
         (use_click(|| UiAction::Dialog(Some(Dialog::Settings))), use_click(|| UiAction::Dialog(Some(Dialog::Help))));
     let share = use_click(|| UiAction::Dialog(Some(Dialog::Share)));
-    use_effect_with(button.clone(), |button| {
-        // If the user opened the console, its input field already has the focus.
-        if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "INPUT") {
-            button.cast::<HtmlElement>().iter().for_each(|button| drop(button.focus()));
-        }
-        || drop(gloo::timers::callback::Timeout::new(0, return_focus).forget())
-    });
     let message = |(index, event): (usize, &Event)| {
         let EventKind::Sent(frame) = &event.kind else { return None };
         let (choose, id, view) = (choose.clone(), event.id, &snapshot.view);
@@ -64,7 +56,7 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
                     <button class="btn low quiet" onclick={share}>{ "Share" }</button>
                     <button class="btn low quiet" onclick={settings}>{ "Settings" }</button>
                     <button class="btn low quiet" onclick={help}>{ "Help" }</button>
-                    <button class="ui-icon" aria-label="Close the inspector" ref={button} onclick={close}><Glyph name="x" /></button>
+                    <CloseButton />
                 </header>
                 <ol data-roving="vertical" aria-label="Newest first">{ for messages }</ol>
             </section>
@@ -75,7 +67,23 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
     }
 }
 
-/// Moves the keyboard focus back to a lesson's Inspect button. Called when the user closes the drawer that this button
+/// The button that closes a drawer. It takes the keyboard focus when the drawer opens, and returns it afterwards.
+#[component]
+pub(crate) fn CloseButton() -> Html {
+    let close = use_click(|| UiAction::Inspect(false));
+    let button = use_node_ref();
+    use_effect_with(button.clone(), |button| {
+        // If the user opened the console, its input field already has the focus.
+        if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "INPUT") {
+            button.cast::<HtmlElement>().iter().for_each(|button| drop(button.focus()));
+        }
+        || drop(gloo::timers::callback::Timeout::new(0, return_focus).forget())
+    });
+
+    html! { <button class="ui-icon" aria-label="Close the inspector" ref={button} onclick={close}><Glyph name="x" /></button> }
+}
+
+/// Moves the keyboard focus back to the Inspect button. Called when the user closes the drawer that this button
 /// opens, which shows protocol messages and cluster details.
 fn return_focus() {
     let button = gloo::utils::document().get_element_by_id("inspect").and_then(|it| it.dyn_into::<HtmlElement>().ok());

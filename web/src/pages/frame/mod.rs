@@ -6,7 +6,7 @@ mod alert;
 pub(crate) mod directed;
 mod evidence;
 pub(crate) mod exercise;
-mod inspect;
+pub(crate) mod inspect;
 mod pane;
 mod picker;
 pub(crate) mod playback;

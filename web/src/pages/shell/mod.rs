@@ -1,4 +1,4 @@
-//! The UI around the cluster: the top bar, the dialogs and screen reader announcements.
+//! The UI around the cluster: the dialogs and screen reader announcements.
 
 mod announcer;
 mod dialogs;
@@ -7,12 +7,10 @@ mod other_tab;
 mod progress;
 mod reset;
 mod share;
-mod topbar;
 mod word;
 
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
 pub use message::Message;
 pub use other_tab::OneTab;
-pub use topbar::TopBar;
 pub use word::WordCard;

@@ -74,7 +74,7 @@ struct Original {
 }
 
 impl Sim {
-    /// Creates a simulation of the default cluster of the Sandbox, the page for free experimentation.
+    /// Creates a simulation of the scenario `sandbox`, for a page that has no cluster of its own.
     pub fn sandbox(seed: u64) -> Result<Self, String> {
         Self::scenario("sandbox", seed)
     }

@@ -125,8 +125,6 @@ pub struct Snapshot {
     pub typed: Option<Rc<TerminalCommand>>,
     /// Whether playback paused itself because the cluster was idle.
     pub idle: bool,
-    /// Whether the user has asked the cluster to produce a record. The last step of the guided tour checks this.
-    pub produced: bool,
     /// The state of the current lesson, or `None` outside a lesson.
     pub course: Option<Rc<CourseView>>,
     /// The records that a group has skipped or processed twice, in a lesson or a question.
@@ -235,7 +233,6 @@ impl State {
             waits: if playing { Vec::new() } else { self.requests.pending(now) },
             typed,
             idle: self.playback.is_idle(now),
-            produced: self.requests.has_produced(),
             course,
             anomalies: self.course.as_ref().map(Course::anomalies).unwrap_or_default(),
             interview,

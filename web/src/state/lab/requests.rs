@@ -11,7 +11,6 @@ use crate::state::{backend::Backend, model};
 
 #[derive(Default)]
 pub(super) struct Requests {
-    has_produced: bool,
     /// Descriptions of the user's requests, such as producing a record, that take effect once simulated time advances.
     /// Valid only while the time is still `pending_at`.
     pending: Vec<String>,
@@ -25,7 +24,6 @@ impl Requests {
     /// Records a user action that the simulated or live cluster has accepted. If the action takes effect only when
     /// simulated time advances, as producing a record does, it is listed as pending.
     pub fn note(&mut self, backend: &Backend, action: &Action) {
-        self.has_produced |= matches!(action, Action::Produce { .. });
         // A live cluster runs in real time, so no request waits for playback.
         if backend.seed().is_none() {
             return;
@@ -35,11 +33,6 @@ impl Requests {
             (self.pending_at, self.pending) = (now, Vec::new());
         }
         self.pending.extend(model::needs_time(action));
-    }
-
-    /// Whether the user has asked the cluster to produce a record.
-    pub fn has_produced(&self) -> bool {
-        self.has_produced
     }
 
     /// Describes the user's requests that are waiting for simulated time to advance before they take effect. The list

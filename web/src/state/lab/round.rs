@@ -47,7 +47,7 @@ impl Lab {
                 state.backend.seek(next);
             }
         }
-        *lab.workspace() = Workspace { round, is_guide_open: Some(true), ..Workspace::default() };
+        *lab.workspace() = Workspace { round, ..Workspace::default() };
         (lab, None)
     }
 }

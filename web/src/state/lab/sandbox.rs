@@ -11,9 +11,13 @@ use crate::{
         backend::{Backend, Session, Sim},
         memory::run,
         model::screen::Screen,
+        settings::{Settings, less_motion},
         ui::Dock,
     },
 };
+
+/// The scenario that `#sandbox` opens. The scenario called `sandbox` stays as it is, because released links name it.
+const DEFAULT_SCENARIO: &str = "shop";
 
 thread_local! {
     /// The cluster that the Sandbox page showed last. It is kept so that the user can visit another page and return to
@@ -34,7 +38,6 @@ pub(crate) struct Workspace {
     /// The round of a challenge that this cluster replays, if any.
     pub round: Option<ReplayedRound>,
     pub dock: Option<Dock>,
-    pub is_guide_open: Option<bool>,
     pub console: Screen,
     /// The user's unapplied edits to the scenario text in the Build dialog, where the user defines a cluster.
     pub draft: Option<String>,
@@ -43,11 +46,6 @@ pub(crate) struct Workspace {
 impl Lab {
     pub(crate) fn workspace(&self) -> RefMut<'_, Workspace> {
         self.0.workspace.borrow_mut()
-    }
-
-    /// Whether the cluster is a simulation of the default scenario, the one that the Sandbox page opens with.
-    pub(crate) fn is_default_scenario(&self) -> bool {
-        self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
     }
 
     /// Opens the Sandbox page at the URL fragment `address`, and starts the simulation that this fragment describes
@@ -111,7 +109,7 @@ impl Lab {
                 let warning = sim.world().scenario().warnings().first().map(|text| format!("Warning: {text}"));
                 (sim, warning)
             }
-            None => (Sim::sandbox(SEED)?, None),
+            None => (Sim::scenario(DEFAULT_SCENARIO, SEED)?, None),
         };
         Ok((Self::of_run(sim, address), warning))
     }
@@ -120,15 +118,28 @@ impl Lab {
     /// under the URL fragment `address`.
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
+        // A run in which the user has acted stays at the moment where it was left.
+        let plays = address == SANDBOX && Session::from_link(&session).is_ok_and(|it| it.actions.is_empty());
+
         let lab = Self::new(Backend::Sim(Box::new(sim)));
         lab.0.state.borrow_mut().autosave = Some(Autosave::new(address, session));
         if let Some(cursor) = unreached {
             lab.0.state.borrow_mut().playback.run_to(RunTarget::at(cursor));
+        } else if plays && allows_motion() {
+            let state = &mut *lab.0.state.borrow_mut();
+            state.playback.press(true, state.backend.now());
         }
+
         *lab.workspace() =
             Workspace { address: Some(address.into()), shared_at: shared_at(address), ..Workspace::default() };
         lab
     }
+}
+
+fn allows_motion() -> bool {
+    // A cluster opens before the first render, which would apply the settings.
+    Settings::load().apply();
+    !less_motion()
 }
 
 fn shared_at(address: &str) -> Option<Time> {

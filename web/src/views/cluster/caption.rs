@@ -1,4 +1,4 @@
-//! The line under the picture: a description of the latest event, and the legend.
+//! The line at the top of the Sandbox's drawer, which describes the latest event.
 
 use std::rc::Rc;
 
@@ -8,7 +8,6 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::legend::Legend;
 use crate::{
     state::{
         context::{use_choose, use_lab},
@@ -46,7 +45,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
             <>
                 { chip }
                 { sentence(&with_member_names(view, without_uuids(&event.text(view.as_ref()), &event.kind))) }
-                <button class="btn low quiet why" onclick={why}>{ "Why?" }</button>
+                <button class="btn low quiet push" aria-label="Why? Latest event" onclick={why}>{ "Why?" }</button>
             </>
         }
     });
@@ -68,7 +67,6 @@ pub fn Caption(props: &CaptionProps) -> Html {
     html! {
         <div class="caption">
             { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "Events from this time are no longer retained." } else { "Nothing has happened yet." } }</span> }) }
-            <Legend />
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::{
 const UNCOMMITTED: &str = "not committed\nA dashed record is in this replica's log, but is not yet below the high watermark, or its transaction is open. A record's colour stands for its key.";
 
 #[component]
-pub(super) fn Legend() -> Html {
+pub(crate) fn Legend() -> Html {
     let open_glossary = use_click(|| UiAction::Dialog(Some(Dialog::Words)));
     html! {
         <section class="legend" aria-label="Legend">

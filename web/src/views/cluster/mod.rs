@@ -33,6 +33,7 @@ pub(crate) use self::{
     caption::Caption,
     choice::{PartitionChoice, SceneChoice, next_scene},
     edit::{ProcessingForm, TopicForm},
+    legend::Legend,
     produce::ProduceForm,
     reassign::MoveForm,
 };

@@ -2,6 +2,7 @@
 
 mod bar;
 mod branches;
+mod jumps;
 mod lanes;
 mod scale;
 
@@ -31,6 +32,9 @@ const RIGHT: f64 = 16.0;
 pub struct TimelineProps {
     pub snapshot: Rc<Snapshot>,
     pub partition: TopicPartition,
+    /// Whether the timeline has the Play button and the slider. False beside a playback bar, which has them.
+    #[prop_or(true)]
+    pub has_playback: bool,
 }
 
 #[component]
@@ -53,12 +57,12 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let group = model::group::first(&snapshot.view);
     let clients = model::client_names(&snapshot.view);
     html! {
-        <section class="timeline" role="region" aria-label="Timeline" ref={area}>
+        <section class="timeline" role="region" aria-label={if props.has_playback { "Timeline" } else { "Event lanes" }} ref={area}>
             // Placed on top, so that the other controls stay under the pointer when a branch is added.
             <Branches branches={snapshot.branches.clone()} scale={scale.clone()} {width} />
-            <Bar snapshot={snapshot.clone()} />
+            if props.has_playback { <Bar snapshot={snapshot.clone()} /> } else { <jumps::Jumps snapshot={snapshot.clone()} /> }
             <div class="lanes">
-                <Slider snapshot={snapshot.clone()} />
+                if props.has_playback { <Slider snapshot={snapshot.clone()} /> }
                 <svg width={width.to_string()} height="100" aria-hidden="true">
                     <Marks history_version={snapshot.history_version} scale={scale.clone()} partition={props.partition.clone()} {isr} {leader} {group} {clients} {width} acts_from={snapshot.acts_from} baseline={snapshot.baseline.clone()} />
                     <Playhead now={snapshot.now} head={snapshot.head} scale={scale.clone()} />

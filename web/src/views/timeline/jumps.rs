@@ -1,0 +1,33 @@
+//! The timeline's controls that a playback bar lacks: jumping between interesting events, and forking.
+
+use yew::prelude::*;
+
+use super::bar::BarProps;
+use crate::{
+    base::{icon::Icon, pace},
+    state::{backend::Step, context::use_lab},
+};
+
+#[component]
+pub(super) fn Jumps(BarProps { snapshot }: &BarProps) -> Html {
+    let lab = use_lab();
+    let fork = use_callback(lab.clone(), |_: MouseEvent, lab| lab.fork());
+    let jump = |label: &'static str, icon: &'static str, step: Step| {
+        let lab = lab.clone();
+        html! { <button class="btn quiet icon" aria-label={label} title={label} onclick={move |_| lab.step(step)}><Icon name={icon} /></button> }
+    };
+
+    let position = format!("event {} of {}", snapshot.position.0, snapshot.position.1);
+    let behind_ms = snapshot.head.ms_since(snapshot.now);
+
+    html! {
+        <div class="bar">
+            if let Some(why) = &snapshot.no_rewind { <span class="dim">{ format!("{position}; {why}") }</span> } else {
+                { jump("Previous interesting event", "previous-big", Step::PreviousInteresting) }
+                { jump("Next interesting event", "next-big", Step::NextInteresting) }
+                <span class="dim">{ position }if behind_ms > 0 { <br />{ format!("{} behind the head", pace::tenths(behind_ms)) } }</span>
+                <button class="btn push" onclick={fork}><Icon name="fork" />{ "Fork here" }</button>
+            }
+        </div>
+    }
+}
