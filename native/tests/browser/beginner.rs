@@ -1,59 +1,15 @@
-//! Browser tests of a beginner's first steps: the tour, the glossary and the Sandbox.
+//! Browser tests of a beginner's first steps: the glossary and the Sandbox.
 
 use crate::{page::Page, server::Server};
-
-const DONE: &str = ".lesson .foot [role=status]";
-/// JavaScript that counts the `.btn.main` buttons whose colour matches the first one's, including that one. A result of
-/// 1 means that only one button looks like the primary action.
-const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
-    ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
 
 async fn is_playing(page: &Page) -> bool {
     page.try_find("button", "Pause").await.is_some()
 }
 
-/// Performs one step of the guided tour by awaiting `work`, then moves to the next step. Asserts that the step has no
-/// layout problems and exactly one primary button, and that it is marked as done only after `work`.
-async fn step(page: &Page, work: impl Future<Output = ()>) {
-    let title = page.text(".lesson h1").await;
-    assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{title}");
-    assert_eq!(page.eval(PRIMARY).await, 1, "{title}");
-    assert_eq!(page.text(DONE).await, "", "{title}");
-    work.await;
-    assert_eq!(page.text(DONE).await, "done", "{title}");
-    if page.try_find("button", "Next step").await.is_some() {
-        page.press_button("Next step").await;
-    }
-}
-
-#[tokio::test]
-async fn the_tour_ticks_what_was_done() {
-    let Some(server) = Server::serve() else { return };
-    // Neither a missing cluster nor an unrelated event completes the "start a cluster" step.
-    let page = Page::open(&server.url("/#live"), 1440, 900).await;
-    assert_eq!(page.text(DONE).await, "");
-    page.goto(&server.url("/#sandbox")).await;
-    page.act("slow 1 2 1; heal").await;
-    step(&page, page.act("wait 1s")).await;
-    step(&page, page.act("kill 1")).await;
-    step(&page, page.act("wait 12s")).await;
-    step(&page, page.press_button("Why does it lead?")).await;
-    step(&page, async {
-        page.press_button("Back to before the kill").await;
-        page.act("stop 1").await;
-    })
-    .await;
-    // The step accepts a record with any key.
-    page.act("produce orders me hello").await;
-    step(&page, page.act("wait 100ms")).await;
-    page.find("link", "Start the course").await;
-    page.close().await;
-}
-
 #[tokio::test]
 async fn the_stage_explains_its_words() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.act("produce orders coffee").await;
     assert!(page.text(".caption").await.starts_with("Requested: "), "an action is confirmed while time is paused");
     // A term is explained on hover, on focus and on touch, and in the glossary's list of terms on the stage.
@@ -75,7 +31,7 @@ async fn the_stage_explains_its_words() {
 #[tokio::test]
 async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     // A killed consumer stays visible so that it can be restarted.
     page.act("kill A; wait 1s").await;
     page.try_find_by_prefix("button", "Start consumer").await.expect("its button").focus().await;
@@ -125,7 +81,7 @@ async fn a_log_shows_its_segments_and_where_it_starts() {
 #[tokio::test]
 async fn the_first_fork_moves_no_control_and_folds_nothing_away() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.find("button", "Fork here").await;
     page.wait_until_idle().await;
     let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .dr-row')]\

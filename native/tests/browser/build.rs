@@ -24,7 +24,7 @@ async fn wait_for_scenario_line(page: &Page, line: &str) {
 #[tokio::test]
 async fn a_cluster_is_built_and_has_an_address() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.find("dialog", "Build a cluster").await;
     wait_for_scenario_line(&page, "topic orders partitions=3 rf=3 min.insync.replicas=2").await;
@@ -68,7 +68,7 @@ async fn a_cluster_is_built_and_has_an_address() {
 #[tokio::test]
 async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.press_button("Compare with current cluster").await;
     let why = page.until("a refusal", REJECTED, |why| why != "").await;
@@ -90,7 +90,7 @@ async fn two_built_clusters_are_compared() {
 #[tokio::test]
 async fn a_broken_text_names_line_and_cure() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 390, 844).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 390, 844).await;
     page.press_button("Build").await;
     page.screenshot("build-phone").await;
     choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partition=3").await;
@@ -120,7 +120,7 @@ async fn a_broken_text_names_line_and_cure() {
 #[tokio::test]
 async fn an_application_is_built_with_a_table_and_its_database_is_killed() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.press_button("Add application").await;
     choose(&page, "textbox", "steps of application T1", "insert invoices").await;

@@ -19,7 +19,7 @@ async fn type_line(page: &Page, line: &str, expected: &str) -> String {
 #[tokio::test]
 async fn kafkas_own_tools_in_the_console() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "kafka-topics --list", "--list\norders").await;
@@ -95,7 +95,7 @@ async fn kafkas_own_tools_on_real_processes() {
 #[tokio::test]
 async fn time_runs_until_something_is_the_case() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "until len(t(\"orders\").p(0).isr", "the expression").await;

@@ -21,7 +21,7 @@ const LEADER: &str = "(() => { const v = window.lab && JSON.parse(JSON.stringify
 #[tokio::test]
 async fn kill_by_keyboard_elects_and_rewind_restores() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     let before = page
         .until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0))
         .await
@@ -64,13 +64,21 @@ async fn kill_by_keyboard_elects_and_rewind_restores() {
 async fn landmarks_and_names_of_the_contract() {
     let Some(server) = Server::serve() else { return };
     for (width, height, name) in [(1440, 900, "wide"), (390, 844, "narrow")] {
-        let page = Page::open(&server.url("/#sandbox"), width, height).await;
+        let page = Page::open(&server.url("/#scenario=sandbox"), width, height).await;
         page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
         for (role, name) in [
             ("navigation", "Lessons"),
             ("main", "Cluster"),
             ("complementary", "Inspector"),
             ("region", "Timeline"),
+            ("complementary", "Lesson"),
+            ("region", "Console"),
+            ("button", "Fork here"),
+            ("button", "Share"),
+            ("button", "Why?"),
+            ("button", "Stop broker 1"),
+            ("button", "Pause broker 1"),
+            ("button", "Remove consumer A"),
             ("region", "Legend"),
             ("status", "Cluster health"),
             ("slider", "Time"),
@@ -88,20 +96,6 @@ async fn landmarks_and_names_of_the_contract() {
         let broker = page.try_find_by_prefix("group", "Broker 1").await.expect("a group for broker 1");
         assert!(broker.description.contains("alive"), "its description says its state: {:?}", broker.description);
         page.screenshot(name).await;
-        // The tour's text names the partition that is shown with a crown on broker 1.
-        for button in ["Start the cluster", "Next step"] {
-            page.find("button", button).await.focus().await;
-            page.press("Enter").await;
-        }
-        let message = page
-            .until("the second step", "document.querySelector('.lesson .text').innerText", |text| {
-                text.as_str().is_some_and(|text| text.contains("It leads "))
-            })
-            .await;
-        let led =
-            message.as_str().and_then(|text| text.strip_prefix("It leads ")?.split(':').next()).unwrap_or_default();
-        let drawn = format!("document.querySelector('[aria-label=\"Partition {led}\"]')?.dataset.leader");
-        assert_eq!(page.eval(&drawn).await, "1", "{message}");
         assert_eq!(page.console_errors().await, Vec::<String>::new());
         page.close().await;
     }
@@ -117,7 +111,7 @@ async fn axe_finds_nothing_serious() {
     let Some(server) = Server::serve() else { return };
     let mut found = Vec::new();
     for (width, height, sampled) in [(1440, 900, "dark"), (390, 844, "light")] {
-        let page = Page::open(&server.url("/#sandbox"), width, height).await;
+        let page = Page::open(&server.url("/#scenario=sandbox"), width, height).await;
         for scheme in ["light", "dark"].into_iter().filter(|scheme| *scheme == sampled || crate::is_full_run()) {
             page.prefer(scheme).await;
             page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
@@ -139,7 +133,7 @@ async fn axe_finds_nothing_serious() {
 #[tokio::test]
 async fn another_past_is_another_branch_and_both_are_compared() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
     page.act("kill 1").await;
     page.press("ArrowRight").await;
@@ -165,7 +159,7 @@ async fn another_past_is_another_branch_and_both_are_compared() {
 #[tokio::test]
 async fn wire_has_room_and_its_fields_are_reached_by_keyboard() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
     page.press("x").await;
     page.find("tab", "Wire").await;
@@ -210,8 +204,10 @@ async fn live_page_shows_and_makes_a_real_kill() {
     };
     page.until("broker 2 alive", &process(2), |v| v == "alive").await;
     let create = "kafka-lab topics create orders --partitions 3 --replication-factor 3 --bootstrap 127.0.0.1:";
-    let tour = "document.querySelector('[aria-label=Lesson]').innerText";
-    page.until("the tour to ask for a topic", tour, |v| v.as_str().is_some_and(|text| text.contains(create))).await;
+    assert!(page.try_find("complementary", "Inspector").await.is_none());
+    page.press_button("Inspect").await;
+    let guide = "document.querySelector('[aria-label=Lesson]').innerText";
+    page.until("the guide to ask for a topic", guide, |v| v.as_str().is_some_and(|text| text.contains(create))).await;
     page.screenshot("live-without-topic").await;
     // A rejected action returns the reason to the caller.
     let rejected = "window.lab.act({ action: 'kill', node: 9 })";

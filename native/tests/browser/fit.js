@@ -60,7 +60,7 @@
   }
 
   const { scrollWidth, scrollHeight } = document.documentElement;
-  // On a phone, the tools follow the picture, and the page scrolls.
+  // On a phone, a lesson's tools follow the picture, and the page scrolls.
   if (scrollWidth > innerWidth + 1 || (innerWidth >= 900 && scrollHeight > innerHeight + 1)) found.push(`the page is ${scrollWidth} x ${scrollHeight} pixels large`);
   const stage = document.querySelector("#cluster .cl-stage");
   if (stage && stage.scrollWidth > stage.clientWidth + 1) found.push(`the stage is ${stage.scrollWidth} pixels wide and has ${stage.clientWidth}`);

@@ -16,7 +16,7 @@ const LOOKS: [(&str, &[(&str, &str)]); 4] = [
 #[tokio::test]
 async fn everything_fits_at_every_size() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     for (index, (width, height)) in SIZES.into_iter().enumerate() {
         // Unless this is a full run, test one display preference per size.
         let looks = if crate::is_full_run() { &LOOKS[..] } else { &LOOKS[index..=index] };
@@ -61,9 +61,8 @@ async fn check(page: &Page, place: &str) {
     // In a short window, the picture scrolls from its first node to the one with the latest callout.
     let node = if place.contains("-broken") { "[aria-label='Broker 3'] .cl-name" } else { "#cluster .cl-name" };
     assert!(page.is_fully_visible(node).await, "{place}: the cluster is out of sight");
-    // On a phone, the timeline follows the picture.
-    let is_wide = page.eval("innerWidth >= 900").await == true;
-    assert!(!is_wide || page.is_fully_visible(".now-label").await, "{place}: the playhead is out of sight");
+    assert!(page.is_fully_visible(".ls-slider").await, "{place}: the playhead is out of sight");
+    assert!(page.is_fully_visible(".sb-drawer").await, "{place}: the drawer is out of sight");
     assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{place}");
     assert_eq!(page.axe_violations().await, Vec::<String>::new(), "{place}");
 }
@@ -77,7 +76,7 @@ const OVERLAPPING_ACTION_LABELS: &str = "[...document.querySelectorAll('.timelin
 #[tokio::test]
 async fn what_is_crowded_fits() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     let fits = async |place: &str| {
         let misfits = page.layout_problems().await;
         page.screenshot(&format!("crowded-{place}")).await;

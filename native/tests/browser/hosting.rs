@@ -85,7 +85,7 @@ async fn works_below_a_path_on_plain_http_with_storage_blocked() {
     let (port, outside) = below_a_path(&server);
     let home = format!("http://lab.test:{port}{PREFIX}/");
     let page = Page::open_with(
-        &format!("{home}#sandbox"),
+        &format!("{home}#scenario=sandbox"),
         1440,
         900,
         json!({ "profile.default_content_setting_values.cookies": 2 }),
@@ -212,7 +212,7 @@ async fn resumes_lesson_and_interview(page: &Page, server: &Server, stored: &Val
 #[tokio::test]
 async fn unreadable_progress_erases_nothing() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     let answer = |at_ms: f64| {
         json!({ "at_ms": at_ms, "lesson": "keys", "quiz": "q", "concept": "keys", "level": "B",
                 "follow": false, "right": true, "sure": true })
@@ -263,7 +263,7 @@ async fn unreadable_progress_erases_nothing() {
 #[tokio::test]
 async fn input_beyond_the_limits_is_rejected_with_a_reason() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     let act = |line: String| format!("lab.act({}) ?? 'done'", json!(line));
     until_shown(&page, &act(format!("until 1{}", "+1".repeat(4000))), "more than 256 operations").await;
     until_shown(&page, &act(format!("until 1{} == 256", "+1".repeat(255))), "done").await;

@@ -13,6 +13,7 @@ mod build;
 mod challenges;
 mod console;
 mod contract;
+mod controls;
 mod course;
 mod dead_letters;
 mod design;

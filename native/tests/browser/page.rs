@@ -376,6 +376,19 @@ impl Page {
         self.press("Enter").await;
     }
 
+    /// Clicks the middle of the button of that name with the mouse, so that anything that covers it gets the click.
+    pub async fn click_button(&self, name: &str) {
+        let middle = "function() { this.scrollIntoView({ block: 'nearest' }); const box = this.getBoundingClientRect(); \
+            return [box.x + box.width / 2, box.y + box.height / 2]; }";
+        let at = self.find("button", name).await.call(middle).await;
+
+        for kind in ["mousePressed", "mouseReleased"] {
+            let event = json!({ "type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": 1 });
+            self.cdp("Input.dispatchMouseEvent", event).await;
+        }
+        self.wait_for_render().await;
+    }
+
     /// Chooses a radio button or ticks a box by keyboard.
     pub async fn choose(&self, role: &str, name: &str) {
         self.find(role, name).await.focus().await;

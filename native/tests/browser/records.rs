@@ -38,7 +38,7 @@ const REPLICAS: &str = "document.querySelectorAll('[aria-label=\"Broker 1\"] .cl
 #[tokio::test]
 async fn a_growing_cluster_folds_and_selecting_a_part_opens_it() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1024, 640).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1024, 640).await;
     assert_eq!(page.eval(REPLICAS).await, 3);
 
     // A newly created topic is opened.

@@ -42,12 +42,11 @@ async fn assert_clean(page: &Page, place: &str) {
 #[tokio::test]
 async fn a_running_cluster_is_edited_on_the_stage() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.find("complementary", "Lesson").await;
     page.press_button("Add broker").await;
     page.act("wait 5s").await;
     assert!(text_of(&page, "group", "Broker 4").await.contains("No replicas"));
-    assert!(page.try_find("complementary", "Lesson").await.is_none(), "the tour describes three brokers");
 
     page.press_button("Move orders-1 from broker 1").await;
     page.press_button("Move to broker 4").await;
@@ -106,7 +105,7 @@ async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     let session = Session { actions: vec![killed], cursor: Time::from_ms(18_000), ..Session::new("sandbox", 7) };
     let page = Page::open(&server.url(&format!("/#s={}", session.to_link())), 1440, 900).await;
     assert_eq!(text_of(&page, "note", "Shared moment").await, "Shared moment at 18.000 s");
-    assert!(page.try_find("complementary", "Lesson").await.is_none(), "a shared link skips the tour");
+    page.find("heading", "A shared moment").await;
     page.press_button("Build").await;
     type_into(&page, "textbox", "every of traffic orders", "0").await;
     let every = "document.querySelector('[aria-label=\"every of traffic orders\"]').value";
@@ -137,7 +136,8 @@ async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     page.press_button("Reset").await;
     page.press_button("Reset to the default cluster").await;
     page.until("the default cluster", BROKERS, |brokers| brokers == 3).await;
-    page.find("button", "Start the cluster").await;
+    page.find("button", "Pause").await;
+    page.find("group", "Group billing").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -171,7 +171,7 @@ async fn the_sandbox_opens_calmly_with_its_tools_one_click_away() {
     assert!(page.text(".chain").await.contains("Broker 2 was killed"));
     page.find("button", "Start broker 2").await;
     page.reload().await;
-    page.press_button("Simple view").await;
+    page.press_button("Close the inspector").await;
     page.find("button", "Inspect").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

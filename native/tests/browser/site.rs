@@ -49,7 +49,7 @@ async fn share_gives_a_view_that_plays_a_run_or_a_step_and_touches_no_progress()
     let head = response_head(&server, "/embed.html");
     assert!(head.contains("200 ok") && !head.contains("x-frame-options"), "{head}");
 
-    let page = Page::open(&server.url("/#sandbox"), 900, 720).await;
+    let page = Page::open(&server.url("/#scenario=sandbox"), 900, 720).await;
     page.act("kill 1; wait 12s").await;
     page.press_button("Share").await;
     let markup = "<img src=x onerror=alert(1)> & **fenced**";

@@ -18,7 +18,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
         return Ok(());
     };
     let (server, address) = lab::serve(binary)?;
-    let page = Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?;
+    let page = Chromium::open(&chromedriver, &format!("http://{address}/#scenario=sandbox"))?;
     for linger in [5, 100] {
         let run = format!(
             "for (let i = 0; i < 400 && !window.lab; i++) await new Promise(r => setTimeout(r, 50)); \
@@ -46,7 +46,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
         out["work"][0], out["work"][1], out["between"][0], out["between"][1]
     );
     drop(page);
-    let page = Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?;
+    let page = Chromium::open(&chromedriver, &format!("http://{address}/#scenario=sandbox"))?;
     let out = page.eval(MANY_SEEDS)?;
     println!(
         "page, a minute of the sandbox with another setting on 50 seeds: {} s, while the page plays with {} ms from frame to frame \
@@ -56,7 +56,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
     drop(page);
     // A tab's memory varies by a few MiB between measurements.
     for _ in 0..3 {
-        measure_long_run(&Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?)?;
+        measure_long_run(&Chromium::open(&chromedriver, &format!("http://{address}/#scenario=sandbox"))?)?;
     }
     drop(server);
     Ok(())
