@@ -142,7 +142,7 @@ fn Cluster(props: &ClusterProps) -> Html {
     {
         let lab = lab.clone();
         let tick = use_callback(lab, |elapsed, lab: &Lab| lab.tick(elapsed));
-        use_animation_frame(snapshot.playing, tick);
+        use_animation_frame(snapshot.is_animated, tick);
     }
     {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());

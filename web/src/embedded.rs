@@ -91,7 +91,7 @@ fn Player(PlayerProps { lab, span, embedding }: &PlayerProps) -> Html {
         Ui { scene, ..Ui::new(partition.unwrap_or_default()) }
     });
     let tick = use_callback(lab.clone(), |elapsed, lab: &Lab| lab.tick(elapsed));
-    use_animation_frame(snapshot.playing, tick);
+    use_animation_frame(snapshot.is_animated, tick);
     html! {
         <ContextProvider<Handles> context={Handles { lab: lab.clone(), choose: ui.dispatcher() }}>
         <ContextProvider<Marked> context={Marked { picked: None, anomalies: snapshot.anomalies.clone() }}>

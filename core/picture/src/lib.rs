@@ -2,6 +2,7 @@
 #![forbid(unsafe_code)]
 
 pub mod marks;
+pub mod motion;
 pub mod rows;
 mod scene;
 

@@ -242,6 +242,26 @@ pub fn tile(now: &ReplicaView, before: Option<&ReplicaView>, offset: i64) -> Opt
     Some(Tile { offset, key, value: shortened(value), kind })
 }
 
+/// Whether `record`, of another replica, is not in the log of the `leader`. Two records are the same if they have the
+/// same offset and leader epoch (KIP-101).
+pub fn has_diverged(record: &RecordView, leader: &ReplicaView) -> bool {
+    let epoch = leader.epochs.iter().rfind(|(_, start)| *start <= record.offset).filter(|(_, start)| *start >= 0);
+    let differs = record.offset >= leader.log_end_offset || epoch.is_some_and(|(epoch, _)| *epoch != record.epoch);
+    leader.is_leader && (0..leader.leader_epoch).contains(&record.epoch) && differs
+}
+
+/// Returns the tile at `offset` of a replica, as it stands to the `leader`'s log and to the `high_watermark`.
+pub fn replicated_tile(replica: &ReplicaView, leader: Option<&ReplicaView>, high_watermark: i64, offset: i64) -> Option<Tile> {
+    let tile = tile(replica, None, offset)?;
+    let record = replica.tail.iter().rfind(|record| record.offset == offset);
+    let kind = match tile.kind {
+        _ if record.zip(leader).is_some_and(|(record, leader)| has_diverged(record, leader)) => TileKind::Diverged,
+        TileKind::Record if offset >= high_watermark => TileKind::Uncommitted,
+        kind => kind,
+    };
+    Some(Tile { kind, ..tile })
+}
+
 /// Returns `value` without the padding that gives a generated record its size, and cut to fit a tile. A value
 /// in Confluent's wire format, which is binary, is shown as its schema ID.
 pub fn shortened(value: &str) -> String {

@@ -100,6 +100,8 @@ pub enum TileKind {
     Open,
     /// A record that the high watermark has not passed.
     Uncommitted,
+    /// A record that the current leader's log does not have, and that this replica will truncate.
+    Diverged,
     Aborted,
     /// A record that the log no longer has.
     Removed,
@@ -117,6 +119,8 @@ pub struct Pin {
     pub text: String,
     /// Whether this is where the pin was at the step's premise.
     pub is_past: bool,
+    /// The number of columns by which a sliding pin has left `offset`.
+    pub slide: f64,
 }
 
 /// A text under the records from `first` to `last`.
@@ -312,6 +316,7 @@ impl fmt::Display for Tile {
         let remark = match self.kind {
             TileKind::Open => ", in an open transaction",
             TileKind::Uncommitted => ", not committed",
+            TileKind::Diverged => ", diverged from the leader",
             TileKind::Aborted => ", aborted",
             TileKind::Tombstone => ", a tombstone",
             TileKind::Marker => " marker",

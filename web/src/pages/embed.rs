@@ -21,6 +21,7 @@ use crate::{
     },
     views::{
         cluster::ClusterPicture,
+        motion::pace_label,
         widgets::{mirror::WholeMirror, text::filled},
     },
 };
@@ -156,8 +157,13 @@ struct ControlsProps {
 fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html {
     let lab = use_lab();
     let (start, end) = *span;
-    let length = (end.0 - start.0).max(1) as f64;
-    let percent = 100.0 * (snapshot.now.clamp(start, end).0 - start.0) as f64 / length;
+    // A directed step has a pace of its own.
+    let has_film = snapshot.course.as_ref().is_none_or(|course| course.directed.is_none());
+    let [first, last, now] = match has_film {
+        true => [snapshot.motion.screen(start), snapshot.motion.screen(end), snapshot.motion.playhead.screen],
+        false => [start, end, snapshot.now].map(|time| time.0 as f64),
+    };
+    let percent = (100.0 * (now - first) / (last - first).max(1.0)).clamp(0.0, 100.0);
     let rewind = use_callback((lab.clone(), start), |_: MouseEvent, (lab, start)| lab.seek_in_clip(*start));
     let toggle = use_callback((lab.clone(), start, snapshot.now >= end), |_: MouseEvent, (lab, start, is_over)| {
         if *is_over {
@@ -165,9 +171,9 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
         }
         lab.toggle();
     });
-    let oninput = use_callback((lab.clone(), start), move |event: InputEvent, (lab, start)| {
-        let share = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0;
-        lab.seek_in_clip(Time(start.0 + (length * share) as u64));
+    let oninput = use_callback((lab.clone(), first, last), move |event: InputEvent, (lab, first, last)| {
+        let to = first + (last - first) * event.target_unchecked_into::<HtmlInputElement>().value_as_number() / 100.0;
+        if has_film { lab.scrub_in_clip(to) } else { lab.seek_in_clip(Time(to as u64)) }
     });
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let clock = format!("{:.1} s", *clock_ms as f64 / 1000.0);
@@ -179,6 +185,7 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
             <div class="ls-slider" style={format!("--at:{percent:.1}%")}>
                 <input type="range" aria-label="Time" aria-valuetext={clock.clone()} min="0" max="100" value={format!("{percent:.0}")} disabled={is_still} {oninput} />
             </div>
+            if has_film { { pace_label(snapshot) } }
             <span class="ls-clock" title="Simulated time">{ clock }</span>
             { speed_menu(&lab, snapshot) }
             if gloo::utils::document().fullscreen_enabled() {

@@ -56,7 +56,7 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
                 <h1 class="hide">{ heading }</h1>
                 <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()}>if !is_phone { { actions } }</Bar>
                 <div class="sb-picture">
-                    <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={ui.scene} partition={ui.partition.clone()} {controls} has_status=false />
+                    <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} scene={ui.scene} partition={ui.partition.clone()} {controls} has_status=false can_produce=true />
                 </div>
                 <Playback snapshot={snapshot.clone()} is_covered=false />
             </main>

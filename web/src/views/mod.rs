@@ -7,6 +7,7 @@ pub(crate) mod console;
 pub(crate) mod directed;
 pub(crate) mod inspector;
 pub(crate) mod lesson;
+pub(crate) mod motion;
 pub(crate) mod quiz;
 pub(crate) mod scene;
 pub(crate) mod timeline;

@@ -107,7 +107,7 @@ impl Context<'_> {
         let offset = if is_past { offset_in(&self.plan.opening.view).filter(|was| Some(*was) != now)? } else { now? };
         let own = self.captions.named("pin", &text, &self.plan.opening.variables).map(|fields| fields.concat());
         let name = own.unwrap_or_else(|| if is_past { format!("{default} was") } else { default.into() });
-        Some(Pin { part, offset, text: format!("{name} {offset}"), is_past })
+        Some(Pin { part, offset, text: format!("{name} {offset}"), is_past, slide: 0.0 })
     }
 
     fn stamps(&self, log: &ReplicaView, broker: Option<NodeId>, axis: Axis) -> Vec<Stamp> {

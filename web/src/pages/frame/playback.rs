@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_common::id::TopicPartition;
 use lab_runtime::seam::Time;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -14,6 +15,7 @@ use crate::{
         lab::{Lab, Snapshot},
         ui::UiAction,
     },
+ views::{directed::tone_class, motion::pace_label},
 };
 
 /// The maximum number of recent user actions that get a tick mark on the time slider.
@@ -40,13 +42,15 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
     html! {
         <section class="ls-playback" aria-label="Timeline">
             if snapshot.no_rewind.is_some() {
-                <span class="ls-live">{ "Live cluster: these are real processes, in real time." }</span>
+                <span class="ls-live">{ "Live cluster: these are real processes." }</span>
+                { pace_label(snapshot) }
             } else {
                 { button("Previous event", "prev", "ls-step", |lab| lab.step(Step::Previous)) }
                 { if snapshot.playing { button("Pause", "pause", "ls-play", Lab::toggle) } else { button("Play", "play", "ls-play", Lab::toggle) } }
                 { button("Next event", "next", "ls-step", |lab| lab.step(Step::Next)) }
                 { slider(&lab, snapshot) }
-                <span class="ls-clock" title="Simulated time. It slows down while a message is on a wire.">{ pace::tenths(snapshot.now.as_ms()) }</span>
+                { pace_label(snapshot) }
+                <span class="ls-clock" title="Simulated time">{ pace::tenths(snapshot.now.as_ms()) }</span>
                 { speed_menu(&lab, snapshot) }
             }
             if !snapshot.shows_only_metrics() {
@@ -72,30 +76,36 @@ pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
     html! { <select aria-label="Speed" onchange={speed}>{ for pace::SPEEDS.into_iter().map(option) }</select> }
 }
 
+/// Draws the slider. It measures screen time, so that an election has as much of it as a long wait.
 fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
+    let motion = &snapshot.motion;
     let start = lab.lesson().map_or(snapshot.from, |lesson| lesson.begins_at).min(snapshot.now);
-    let length = snapshot.head.ms_since(start).max(1);
-    let percent = |at: Time| format!("{:.1}%", 100.0 * at.ms_since(start) as f64 / length as f64);
+    let first = motion.screen(start);
+    let last = motion.screen(snapshot.head).max(motion.playhead.screen).max(first + 1.0);
+    let percent = |screen: f64| format!("{:.1}%", 100.0 * (screen - first) / (last - first));
+    let place = |at: Time| percent(motion.screen(at));
+
     let marks: Html = lab.history(|history| {
-        let actions = history
-            .all()
-            .iter()
-            .rev()
-            .take_while(|event| event.at >= start.max(snapshot.acts_from))
-            .filter(|event| event.kind.is_action());
-        actions.take(MAX_MARKS).map(|event| html! { <i style={format!("left:{}", percent(event.at))}></i> }).collect()
+        let recent = history.all().iter().rev().take_while(|event| event.at >= start.max(snapshot.acts_from));
+        let actions = recent.filter(|event| event.kind.is_action()).take(MAX_MARKS);
+        actions.map(|event| html! { <i style={format!("left:{}", place(event.at))}></i> }).collect()
     });
-    let oninput = Callback::from({
-        let lab = lab.clone();
-        move |event: InputEvent| {
-            lab.seek(Time::from_ms(event.target_unchecked_into::<HtmlInputElement>().value_as_number() as u64))
-        }
+    let narration = lab.narration(snapshot, &TopicPartition::default());
+    let is_told = snapshot.course.as_ref().is_none_or(|course| course.active.is_none());
+    let numbers = narration.callouts().zip(1..).filter(|_| is_told).filter_map(|(callout, number)| {
+        let at = callout.at.filter(|at| *at >= start)?;
+        let later = narration.callouts().skip(number).filter(|it| it.at == callout.at).count();
+        let style = format!("left:calc({} - {}px)", place(at), 20 * later);
+        Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={number.to_string()} aria-hidden="true" /> })
     });
+
+    let lab = lab.clone();
+    let oninput = move |event: InputEvent| lab.scrub(event.target_unchecked_into::<HtmlInputElement>().value_as_number());
     html! {
-        <div class="ls-slider" style={format!("--at:{}", percent(snapshot.now))}>
-            { marks }
+        <div class="ls-slider" style={format!("--at:{}", percent(motion.playhead.screen))}>
+            { marks }<>{ for numbers }</>
             <input type="range" aria-label="Time" aria-valuetext={pace::seconds(snapshot.now)} step="any" {oninput}
-                min={start.as_ms().to_string()} max={(start.as_ms() + length).to_string()} value={snapshot.now.as_ms().to_string()} />
+                min={first.to_string()} max={last.to_string()} value={motion.playhead.screen.to_string()} />
         </div>
     }
 }

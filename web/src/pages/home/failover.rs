@@ -9,8 +9,8 @@ use lab_runtime::{
 
 use crate::state::{history::EventHistory, model::health::runs};
 
-/// The least simulated time between the election and the result, so that they appear as two steps.
-const MIN_RESULT_MS: u64 = 600;
+/// The least simulated time between the election and the result, in which the waiting records are seen to arrive.
+const MIN_RESULT_MS: u64 = 2400;
 /// The most simulated time between them. With too few in-sync replicas, the producer's records never arrive.
 const MAX_RESULT_MS: u64 = 5000;
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_lessons::Scene;
+use lab_picture::motion::Gauge;
 use lab_runtime::view::{Action, ClusterView, PartitionView, ProcessState};
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -22,14 +22,10 @@ use crate::{
         model::{
             self,
             health::{count, runs},
-            subject::Subject,
         },
     },
-    views::widgets::{health::HealthLine, mirror},
+    views::{motion::pace_label, widgets::{health::HealthLine, mirror}},
 };
-
-/// The playback speed until the election, at which the broker session of 9 s expires in about three seconds.
-const OUTAGE_SPEED: f64 = 3.0;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Phase {
@@ -66,7 +62,10 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let name = TopicPartition::new("orders", 0);
     let headlines = model::headlines(view);
     let described = headlines.iter().find(|it| it.partition.name == name).map(|it| it.partition.clone());
-    let partition = described.unwrap_or_else(|| PartitionView { leader: -1, ..PartitionView::default() });
+    let mut partition = described.unwrap_or_else(|| PartitionView { leader: -1, ..PartitionView::default() });
+    let film = snapshot.motion.film.borrow();
+    let frame = film.frame(snapshot.motion.playhead);
+    partition.leader = frame.shown(&name, &Gauge::Leader, partition.leader.into()).from as i32;
     lab.history(|history| {
         let mut failover = followed.borrow_mut();
         match failover.as_mut() {
@@ -75,7 +74,9 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
         }
     });
     let phase = Phase::of(followed.borrow().as_ref());
-    use_pacing(&lab, &name, phase);
+    use_effect_with((lab.clone(), phase), |(lab, phase)| {
+ if *phase == Phase::Ended { lab.rest(); }
+ });
 
     let onact = Callback::from({
         let lab = lab.clone();
@@ -103,7 +104,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let toggle = Callback::from(move |_: MouseEvent| lab.toggle());
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let failover = followed.borrow();
-    let stage = Stage { view, partition: &partition, failover: failover.as_ref() };
+    let stage = Stage { view, frame, partition: &partition, failover: failover.as_ref() };
     html! {
         <div class="ui-page hm-narration">
             <div class="hide">
@@ -111,35 +112,18 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                 { mirror::brokers(view, &headlines, &[]) }
                 { mirror::partitions(&headlines, false) }
             </div>
-            { stage.draw(&onact) }
+            { stage.draw(snapshot, &onact) }
             <div class="hm-steps" aria-live="polite">{ steps(&stage) }</div>
             <div class="hm-action">
                 { main_button(&stage, &memory, &onact, &main_ref) }
                 if phase == Phase::Ended { <button class="ui-quiet" onclick={again}><Glyph name="replay" />{ "Break it again" }</button> }
                 if phase != Phase::Ended || snapshot.playing {
                     <button class="ui-icon" aria-label={label} title={label} onclick={toggle}><Glyph name={glyph} /></button>
+                    { pace_label(snapshot) }
                 }
             </div>
         </div>
     }
-}
-
-/// A hook that plays the cluster in real time, speeds it up during the outage, and pauses it at the result.
-#[hook]
-fn use_pacing(lab: &Lab, partition: &TopicPartition, phase: Phase) {
-    // This scene animates no messages, so playback never slows down for one.
-    let subject = Subject::new(Scene::Services, partition.clone());
-    use_effect_with((lab.clone(), subject), |(lab, subject)| {
-        lab.pace_for(Some(subject.clone()));
-        let lab = lab.clone();
-        move || lab.pace_for(None)
-    });
-    use_effect_with((lab.clone(), phase), |(lab, phase)| {
-        lab.set_speed(if *phase == Phase::Outage { OUTAGE_SPEED } else { 1.0 });
-        if *phase == Phase::Ended {
-            lab.play(false);
-        }
-    });
 }
 
 fn restart_brokers(lab: &Lab) {

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use lab_common::id::NodeId;
 use lab_lessons::directed::picture::{Axis, Body, Log, Party, Picture, Row, Tile, TileKind, Tone};
+use lab_picture::motion::{Frame, Reading, Way};
 use lab_runtime::view::{Action, ClusterView, PartitionView, ProcessState, RecordView};
 use yew::prelude::*;
 
@@ -14,7 +15,8 @@ use crate::{
         self,
         health::{count, runs},
     },
-    views::directed::PictureView,
+    state::lab::Snapshot,
+views::{directed::{Handle, PictureView}, motion::{Motion, Wire, places, ring}},
 };
 
 const COLUMNS: i64 = 5;
@@ -23,13 +25,14 @@ const EARLIER_COLUMNS: i64 = 3;
 
 pub(super) struct Stage<'a> {
     pub view: &'a ClusterView,
+    pub frame: Frame<'a>,
     pub partition: &'a PartitionView,
     pub failover: Option<&'a Failover>,
 }
 
 impl Stage<'_> {
     /// Renders the picture. `onact` is called with the action of a broker's own button.
-    pub(super) fn draw(&self, onact: &Callback<Action>) -> Html {
+    pub(super) fn draw(&self, snapshot: &Rc<Snapshot>, onact: &Callback<Action>) -> Html {
         let brokers = self.brokers();
         let first = self.first_offset();
         let axis = Axis { first, subject: first, end: first + COLUMNS };
@@ -42,21 +45,48 @@ impl Stage<'_> {
             waiting if waiting > 0 && !is_available => format!("{} waiting", count(waiting as usize, "order")),
             _ => "Sends orders".to_owned(),
         };
-        let target = self.failover.filter(|_| leader.0 < 0).map_or(leader, |failover| failover.victim);
+        let scroll = self.newest().filter(|_| self.failover.is_none() && first > 0).map_or(0.0, |it| (it.to as f64 - it.position()).min(1.0));
+        let place = |id: &NodeId| format!("{} {}", places::replica(&self.partition.name, *id), places::node(*id));
+        let handles = Vec::from_iter(brokers.iter().map(|id| Handle { place: Some(place(id)), scroll, ..Handle::default() }));
+        let producer = self.view.producers().next().map(|it| it.id);
+        let controller = self.view.active_controller().map(|it| it.id);
         let class = classes!("hm-stage", (leader.0 < 0).then_some("is-leaderless"));
         html! {
-            <div {class} style={format!("--to:{}", self.position(target))}>
-                <div class="hm-party hm-producer"><Glyph name="producer" /><b>{ "Producer" }</b><small>{ sending }</small></div>
-                <i class={classes!("hm-feed", (!is_available).then_some("is-broken"))} />
-                <PictureView {picture} {extremes}>
+            <div {class}>
+                <div class="hm-party hm-producer" data-place={producer.map(places::node)}><Glyph name="producer" /><b>{ "Producer" }</b><small>{ sending }</small></div>
+                <PictureView {picture} {extremes} {handles}>
+                    <i class="hm-board" data-place={places::BOARD} />
                     <div>{ for brokers.iter().map(|broker| self.switch(*broker, onact)) }</div>
                     { self.crash(first) }
                     <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, first)) }</div>
                 </PictureView>
                 <div class="hm-beats" aria-hidden="true">{ for brokers.iter().map(|broker| self.heartbeats(*broker)) }</div>
-                <div class="hm-party hm-controller"><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
+                <div class="hm-party hm-controller" data-place={controller.map(places::controller)}><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
+                <Motion snapshot={snapshot.clone()} wires={self.wires(producer, controller)} />
             </div>
         }
+    }
+
+    fn wires(&self, producer: Option<NodeId>, controller: Option<NodeId>) -> Rc<[Wire]> {
+        let name = &self.partition.name;
+        let leader = NodeId(self.partition.leader);
+        let mut wires = Vec::from_iter(producer.and_then(|id| Wire::of_producer(self.view, &self.frame, id, name)));
+        for broker in self.brokers() {
+            wires.extend(controller.map(|id| Wire::new(self.view, Way::ToController, broker, id)));
+            if broker != leader && !self.is_down(broker) {
+                wires.push(Wire::new(self.view, Way::Replicate(name.clone()), leader, broker));
+            }
+        }
+        wires.into()
+    }
+
+    /// Returns the end of a broker's log, without the records that are still on their way to it.
+    fn log_end(&self, broker: NodeId) -> Option<Reading> {
+        Some(self.frame.log_end(broker, self.view.replica(broker, &self.partition.name)?))
+    }
+
+    fn newest(&self) -> Option<Reading> {
+        self.partition.replicas.iter().filter_map(|id| self.log_end(*id)).max_by_key(|end| (end.to, end.from))
     }
 
     /// Returns the brokers that have a replica, in the order of their rows.
@@ -82,8 +112,7 @@ impl Stage<'_> {
 
     /// Returns the offset of the first column. The columns follow the newest records, and stand still after the crash.
     fn first_offset(&self) -> i64 {
-        let logs = self.partition.replicas.iter().filter_map(|id| self.view.replica(*id, &self.partition.name));
-        let newest = logs.map(|log| log.log_end_offset).max().unwrap_or_default();
+        let newest = self.newest().map_or(0, |end| end.to) + 1;
         self.failover.map_or(newest - COLUMNS, |failover| failover.end_offset - EARLIER_COLUMNS).max(0)
     }
 
@@ -102,10 +131,11 @@ impl Stage<'_> {
             value: record.value.clone(),
             kind: TileKind::Record,
         };
+        let end_offset = self.log_end(broker).map_or(0, |end| end.to);
         let log = self.view.replica(broker, &self.partition.name).map(|log| Log {
             start_offset: log.log_start_offset,
-            end_offset: log.log_end_offset,
-            tiles: log.tail.iter().filter(|it| (axis.first..axis.end).contains(&it.offset)).map(tile).collect(),
+            end_offset,
+            tiles: log.tail.iter().filter(|it| (axis.first..axis.end.min(end_offset)).contains(&it.offset)).map(tile).collect(),
             ..Log::default()
         });
         let id = format!("broker:{broker}");
@@ -149,15 +179,20 @@ impl Stage<'_> {
         Some(silent_ms.map_or("Silent".to_owned(), |ms| format!("Silent for {}", pace::tenths(ms))))
     }
 
-    /// Renders the line between a broker and the controller.
+    /// Renders the label of the wire between a broker and the controller, with the broker's session.
     fn heartbeats(&self, broker: NodeId) -> Html {
         let (kind, label) = match self.silence(broker) {
-            Some(text) => (Some("is-silent"), html! { <span class="hm-label"><Glyph name="timer" />{ text }</span> }),
-            None if self.is_elected(broker) => (Some("is-elected"), callout(2, "Elected".into(), None)),
-            None => (None, html! { <span class="hm-label">{ "Heartbeats" }</span> }),
+            Some(text) => (Some("is-silent"), html! { <span class="hm-label">{ self.session(broker) }{ text }</span> }),
+            None if self.is_elected(broker) => (None, callout(2, "Elected".into(), None)),
+            None => (None, html! { <span class="hm-label">{ self.session(broker) }{ "Heartbeats" }</span> }),
         };
-        let class = classes!("hm-beat", kind, (self.partition.leader == broker.0).then_some("is-of-leader"));
+        let class = classes!("hm-beat", kind);
         html! { <div {class} style={format!("--at:{}", self.position(broker))}>{ label }</div> }
+    }
+
+    fn session(&self, broker: NodeId) -> Html {
+        let timer = self.frame.broker_session(self.view, broker);
+        timer.map_or_else(|| html! { <Glyph name="timer" /> }, |timer| ring(timer, "Broker session"))
     }
 
     /// Renders the controller's job. A phone has no space for labels on the lines, so it shows the latest one here.
@@ -166,7 +201,7 @@ impl Stage<'_> {
             Some(election) => Some(callout(2, format!("Elected broker {}", election.leader), None)),
             None => {
                 let text = self.silence(failover.victim)?;
-                Some(html! { <span class="hm-label"><Glyph name="timer" />{ text }</span> })
+                Some(html! { <span class="hm-label">{ self.session(failover.victim) }{ text }</span> })
             }
         });
         html! {

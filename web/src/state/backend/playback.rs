@@ -1,9 +1,9 @@
-//! Plays a backend at a pace that shows the messages in flight. See [`crate::base::pace`].
+//! Plays a scene with a layout of its own, at a pace that shows the messages in flight. See [`crate::base::pace`].
 
 use lab_runtime::{seam::Time, trace::FrameFacts};
 
 use super::Backend;
-use crate::base::pace::{HOP_MS, ROUTINE_HOP_MS, WAITING};
+use crate::base::pace::{HOP_MS, ROUTINE_HOP_MS};
 
 /// The largest playback step while no message is in flight, in microseconds of simulated time. With larger steps, a
 /// message could be sent and delivered within one step, and never be shown.
@@ -11,14 +11,11 @@ const STRIDE_US: f64 = 1000.0;
 
 /// The maximum wall-clock time spent simulating in one animation frame. Simulated time that does not fit is not made up
 /// later, so a slow page simply plays more slowly.
-const FRAME_MS: f64 = 12.0;
+pub(crate) const FRAME_MS: f64 = 12.0;
 
-/// The pace of playback: how much wall-clock time a message takes to cross the screen, and how fast time passes between
-/// messages.
+/// The pace of playback: how much wall-clock time a message takes to cross the screen.
 pub(crate) struct Pace {
     speed: f64,
-    /// The ratio of simulated time to real time while no message is in flight, at a playback speed of 1.
-    waiting: f64,
     hop_ms: f64,
     /// The simulated time at which slow motion ends. Playback slows down after a notable event, so that the user can
     /// follow the messages. Afterwards, a message takes only `ROUTINE_HOP_MS` to cross the screen.
@@ -26,19 +23,15 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    pub(crate) fn of_stage(speed: f64, attention_until: Time) -> Self {
-        Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
-    }
-
     /// Returns the playback pace for a lesson's diagram, scaled by `speed`. At speed 1, a message crosses the screen in
     /// `hop_ms`. Time between messages passes in real time, so that the learner can read the timers.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
-        Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
+        Self { speed, hop_ms, attention_until: Time::MAX }
     }
 
     /// Returns the pace of an embedded clip. Time between messages passes in real time, so that its captions can be read.
     pub(crate) fn of_clip(speed: f64, attention_until: Time) -> Self {
-        Self { waiting: 1.0, ..Self::of_stage(speed, attention_until) }
+        Self { speed, hop_ms: HOP_MS, attention_until }
     }
 
     /// Advances the simulation by the equivalent of `elapsed_ms` of wall-clock time. Time passes slowly while a message
@@ -53,14 +46,14 @@ impl Pace {
             }
             let now = backend.now();
             let Some((sent, arrives)) = backend.flight(is_shown) else {
-                let stride = STRIDE_US.min(left_ms * 1000.0 * self.waiting).max(1.0);
+                let stride = STRIDE_US.min(left_ms * 1000.0).max(1.0);
                 backend.run_until(Time(now.0 + stride as u64));
-                left_ms -= stride / 1000.0 / self.waiting;
+                left_ms -= stride / 1000.0;
                 continue;
             };
             let hop_ms = if now <= self.attention_until { self.hop_ms } else { ROUTINE_HOP_MS };
             // Cap the rate, so that a frame on a slow link does not play faster than a wait.
-            let us_per_ms = (arrives.0.saturating_sub(sent.0).max(1) as f64 / hop_ms).min(1000.0 * self.waiting);
+            let us_per_ms = (arrives.0.saturating_sub(sent.0).max(1) as f64 / hop_ms).min(1000.0);
             let needed_ms = arrives.0.saturating_sub(now.0) as f64 / us_per_ms;
             if needed_ms > left_ms {
                 backend.run_until(Time(now.0 + (left_ms * us_per_ms).max(1.0) as u64));

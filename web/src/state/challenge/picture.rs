@@ -173,7 +173,7 @@ impl<'a> Window<'a> {
         let committed = explanation.committed(crash.unwrap_or(self.events().len())).filter(|it| OFFSETS.contains(it));
         let pin = |offset| {
             let text = format!("Committed {offset}{}", if crash.is_some() { " at the crash" } else { "" });
-            Pin { part: "committed", offset, text, is_past: crash.is_some() }
+            Pin { part: "committed", offset, text, is_past: crash.is_some(), slide: 0.0 }
         };
         let last = records.iter().filter_map(|record| self.offset(record.at.as_ref())).max();
         let log = Log {

@@ -70,6 +70,8 @@ impl Lab {
         }
         let lab = Self::new(Backend::Sim(Box::new(sim)));
         let is_reached = lab.read(|state| start <= state.backend.head());
+        // The slider needs the length of the film.
+        lab.change(|state| state.backend.run_until(end));
         lab.seek_in_clip(start);
         // Otherwise the clip waits at its start, once it has been simulated that far.
         Ok((lab.ending_at(end, is_reached), (start, end)))
@@ -83,6 +85,12 @@ impl Lab {
             }
         });
         self
+    }
+
+    /// Pauses the clip at the screen time `screen` of its film.
+    pub(crate) fn scrub_in_clip(&self, screen: f64) {
+        let to = self.projection().film.borrow().clock().time(screen);
+        if self.read(|state| to < state.backend.head()) { self.scrub(screen) } else { self.seek_in_clip(to) }
     }
 
     /// Pauses the clip at the time `to`.

@@ -15,7 +15,7 @@ use super::{
     draft::Draft,
     interview::Interview,
     mystery::{Fault, Mystery},
-    run_until::{self, RunTarget},
+    run_until::RunTarget,
     what_if::WhatIf,
 };
 use crate::state::{
@@ -27,20 +27,8 @@ use crate::state::{
 impl Lab {
     // Playback.
 
-    /// Advances playback by one animation frame. `elapsed_ms` is the wall-clock time since the previous frame.
-    pub fn tick(&self, elapsed_ms: f64) {
-        // An animation frame that was requested before a pause can fire after it.
-        if !self.read(|state| state.playback.is_playing()) {
-            return;
-        }
-        let is_replaying = self.read(|state| state.playback.is_replaying(&state.backend));
-        if !self.fast_forward(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
-            self.try_change(|state| state.play_frame(elapsed_ms));
-        }
-    }
-
     /// Sets the lesson diagram that is on screen, so that playback slows down while it shows a message in flight. With
-    /// `None`, playback uses the speeds of the Sandbox, the page's free-play mode.
+    /// `None`, the film sets the pace.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -61,7 +49,10 @@ impl Lab {
             // Play cannot resume a halted simulation, so the reason is shown again.
             self.0.listeners.reset_halt();
         }
-        self.change(|state| state.playback.press(playing, state.backend.now()));
+        self.change(|state| {
+state.playback.press(playing, state.backend.now());
+state.timeline.projector.freeze();
+});
     }
 
     pub fn toggle(&self) {
@@ -137,7 +128,7 @@ impl Lab {
 
     /// Continues a fast-forward, which runs the simulation at full speed until a target time or condition. Spends at
     /// most `most_ms` of wall-clock time. Returns whether a fast-forward was in progress.
-    fn fast_forward(&self, most_ms: f64) -> bool {
+    pub(super) fn fast_forward(&self, most_ms: f64) -> bool {
         let has_target = self.read(|state| state.playback.is_fast_forwarding());
         if has_target {
             self.try_change(|state| state.playback.fast_forward(&mut state.backend, most_ms));

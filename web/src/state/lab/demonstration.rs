@@ -5,10 +5,11 @@ use lab_lessons::{Change, Changes, Inline, Part, directed::picture::Tone, inline
 use lab_runtime::{seam::Time, view::ClusterView};
 
 use super::{
+ Callout,
     course::{Course, current},
     question::{ActiveQuestion, perform},
 };
-use crate::state::{backend::Backend, model::aftermath::Callout};
+use crate::state::backend::Backend;
 
 /// The wall-clock time for which the first messages travel undisturbed, and the most that the rest may take.
 const OPENING_MS: f64 = 2500.0;
@@ -62,7 +63,7 @@ impl ActiveQuestion {
                 Inline::Plain(text) | Inline::Strong(text) | Inline::Tie { text, .. } => text,
                 Inline::Code(code) => format!("`{code}`"),
             });
-            Callout { part, text: unlinked.collect(), tone: Tone::Plain, event: None }
+            Callout { part, text: unlinked.collect(), tone: Tone::Plain, event: None, at: None }
         };
         let callouts: Vec<Callout> = self.evidence().into_iter().map(callout).collect();
         // Until the question is answered, a callout on its premise could give the answer away.

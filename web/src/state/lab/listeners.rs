@@ -19,6 +19,8 @@ const COALESCE_MS: u32 = 50;
 pub(super) struct Listeners {
     publish: RefCell<Callback<Rc<Snapshot>>>,
     notify: RefCell<Callback<Notification>>,
+    /// Redraws only what moves.
+    pub motion: RefCell<Callback<()>>,
     is_connected: Cell<bool>,
     is_render_scheduled: Rc<Cell<bool>>,
     /// Whether the user has already been told that the simulation exceeded a limit and halted.

@@ -11,13 +11,16 @@ mod course;
 mod demonstration;
 mod directed;
 mod draft;
+mod frames;
 mod interview;
 mod link;
 mod listeners;
 mod monitor;
 mod moves;
 mod mystery;
+mod narration;
 mod open;
+mod projector;
 mod question;
 mod replay;
 mod requests;
@@ -34,6 +37,7 @@ use std::{cell::RefCell, rc::Rc};
 use bytes::Bytes;
 use lab_common::id::EventId;
 use lab_lessons::{Entry, Scene};
+use lab_picture::motion::PaceLabel;
 use lab_runtime::{
     seam::Time,
     trace::Event,
@@ -68,6 +72,8 @@ pub(crate) use self::{
     directed::{DirectedView, Try},
     monitor::DASHBOARD_SECONDS,
     moves::{MoveReply, Verdict},
+    narration::{Aside, Callout, Narration},
+    projector::Projection,
     steps::StepPhase,
 };
 use crate::state::{
@@ -92,6 +98,11 @@ pub struct Snapshot {
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
+    pub(crate) motion: Projection,
+    /// The film's pace, or `None` while a scene with a layout of its own sets the pace.
+    pub pace: Option<PaceLabel>,
+    /// Whether the page needs animation frames: while a simulation plays, or while anything moves on a real cluster.
+    pub is_animated: bool,
     /// The playback speed between messages, as simulated time divided by real time. Playback is slower while a message
     /// is in flight in the lesson's diagram.
     pub waiting_speed: f64,
@@ -158,6 +169,7 @@ struct State {
     interview: Option<Interview>,
     mystery: Option<Mystery>,
     autosave: Option<Autosave>,
+    redraws: frames::Redraws,
 }
 
 impl State {
@@ -174,6 +186,7 @@ impl State {
             interview: None,
             mystery: None,
             autosave: None,
+            redraws: frames::Redraws::default(),
         }
     }
 
@@ -181,6 +194,7 @@ impl State {
     /// cluster state to render. In the "Find the fault" exercise, that state omits the hidden fault.
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
+        self.choose_film();
         self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
         let mut view = self.backend.view();
         if let Some(mystery) = &self.mystery {
@@ -209,6 +223,7 @@ impl State {
         let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
         let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
         let branches = self.branches(&view);
+        let pace = self.follow_film(&view);
         let history = self.timeline.history();
         Snapshot {
             view,
@@ -218,6 +233,9 @@ impl State {
             acts_from,
             playing,
             speed: self.playback.speed(),
+ motion: self.timeline.projector.projection(),
+ pace,
+ is_animated: self.is_animated(),
             waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
             watching: self.what_if.as_ref().map(WhatIf::run),
             background: self.timeline.shows_background(),
@@ -271,37 +289,9 @@ impl State {
         }
         self.playback.draw_attention(self.backend.now());
         self.timeline.note_jump();
+        self.timeline.projector.note_real(&self.backend, action);
         self.requests.note(&self.backend, action);
         Ok(())
-    }
-
-    /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
-    /// time. If an action fails, still advances and then returns the error.
-    fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
-        let take = self.course.as_mut().filter(|_| self.what_if.is_none());
-        if let Some(continues) = take.and_then(|it| it.play_take(&mut self.backend, elapsed_ms * self.playback.speed()))
-        {
-            self.playback.set_playing(continues);
-            return Ok(());
-        }
-        let (before, was_at) = (self.backend.event_count(), self.backend.now());
-        let result = self.run_due_actions();
-        let step_speed = self.step_speed();
-        self.playback.advance(&mut self.backend, elapsed_ms, step_speed, self.timeline.shows_background());
-        self.playback.follow_end(&mut self.backend);
-        if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
-            self.playback.pause();
-        }
-        if let Some(course) = self.course.as_mut().filter(|course| course.demonstration.is_some()) {
-            // An idle cluster is part of some outcomes.
-            self.playback.note_activity(self.backend.now());
-            if course.pace_demonstration(&mut self.backend, elapsed_ms * self.playback.speed()) {
-                self.playback.pause();
-            }
-            return result;
-        }
-        self.playback.observe(&self.backend, &self.backend.events_since(before));
-        result
     }
 
     fn demonstrate(&mut self) -> Result<(), String> {

@@ -181,14 +181,17 @@ impl Playback {
         backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
     }
 
-    /// Advances the simulation by one animation frame, which took `elapsed_ms` of wall-clock time. Time slows down
-    /// while a visible message is in flight. `step_speed` is the lesson step's speed multiplier. `background` is
-    /// whether routine messages, such as heartbeats, are visible.
-    pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
-        let is_clip = self.end.is_some();
-        let Some(scene) = self.scene.as_ref().filter(|_| !is_clip) else {
-            let pace = if is_clip { Pace::of_clip } else { Pace::of_stage }(self.speed, self.attention_until);
-            return pace.advance(backend, elapsed_ms, &|frame| background || !frame.background);
+    /// Whether a scene with a layout of its own sets the pace. Otherwise the film does.
+    pub fn has_scene(&self) -> bool {
+        self.scene.is_some()
+    }
+
+    /// Advances such a scene by one animation frame, which took `elapsed_ms` of wall-clock time. Time slows down while a
+    /// visible message is in flight. `step_speed` is the lesson step's speed multiplier.
+    pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64) {
+        let Some(scene) = self.scene.as_ref().filter(|_| self.end.is_none()) else {
+            let pace = Pace::of_clip(self.speed, self.attention_until);
+            return pace.advance(backend, elapsed_ms, &|frame| !frame.background);
         };
         let pace = Pace::of_scene(self.waiting_speed(backend, step_speed), scene.hop_ms());
         let brokers = backend.brokers();

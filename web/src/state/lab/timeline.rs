@@ -2,9 +2,10 @@
 
 use std::cell::RefCell;
 
+use lab_picture::motion::Source;
 use lab_runtime::{seam::Time, trace::Event};
 
-use super::monitor::Monitor;
+use super::{monitor::Monitor, projector::Projector};
 use crate::state::{
     backend::{Backend, Step},
     history::EventHistory,
@@ -26,6 +27,7 @@ const MAX_EVENTS_PER_INSTANT: usize = 200;
 pub(super) struct Timeline {
     start: Time,
     history: EventHistory,
+    pub projector: Projector,
     /// The samples of the displayed branch. The dashboard adds to them while it renders.
     pub monitor: RefCell<Monitor>,
     /// Whether background traffic, such as heartbeats, is visible.
@@ -38,6 +40,7 @@ impl Timeline {
         Self {
             start: opening(backend),
             history: EventHistory::default(),
+            projector: Projector::new(if backend.seed().is_some() { Source::Simulated { rate: 1 } } else { Source::Real }),
             monitor: RefCell::default(),
             background: false,
             jumps: 0,
@@ -66,7 +69,7 @@ impl Timeline {
 
     pub fn set_background(&mut self, background: bool) {
         self.background = background;
-        self.invalidate();
+        self.history.clear();
     }
 
     /// Adds the backend's new events to the cached history, skipping those for which `is_hidden` returns `true`.
@@ -77,6 +80,7 @@ impl Timeline {
             new.retain(|event| !is_hidden(event));
             self.history.extend(new, count, self.background);
         }
+        self.projector.feed(backend, &is_hidden);
         self.start = self.start.min(backend.now());
     }
 
@@ -84,6 +88,7 @@ impl Timeline {
     pub fn invalidate(&mut self) {
         self.history.clear();
         self.monitor.take();
+        self.projector = Projector::new(self.projector.source());
     }
 
     pub fn note_jump(&mut self) {

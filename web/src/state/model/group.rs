@@ -64,6 +64,9 @@ impl Group {
 pub struct Member {
     /// The group member's display name: the consumer's name, such as `A`, or else its client id.
     pub name: String,
+    /// The ID at which its wires end.
+    pub node: NodeId,
+    pub session_ends: Option<Time>,
     /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
     /// client, which the page cannot control.
     pub consumer: Option<NodeId>,
@@ -185,7 +188,9 @@ impl Reader<'_> {
         }
         let state = self.group.map(|group| group.state).unwrap_or_default();
         // Right after a rebalance, no member has reported its partitions yet.
-        let is_shared = members.iter().any(|member| !member.shares.is_empty());
+        // Between the rounds of a cooperative rebalance, the revoked partitions are still to be assigned (KIP-429).
+        let unread = self.unread(&members);
+        let is_shared = unread.is_empty() && members.iter().any(|member| !member.shares.is_empty());
         for member in members.iter_mut().filter(|m| m.words.is_empty() && m.shares.is_empty()) {
             member.words = match state {
                 GroupState::Stable if is_shared => "idle: no partition left to assign",
@@ -194,7 +199,6 @@ impl Reader<'_> {
             }
             .into();
         }
-        let unread = self.unread(&members);
         let shares = members.iter().flat_map(|member| &member.shares).chain(&unread);
         Group {
             step: self.rebalance_status(id, state),
@@ -268,6 +272,8 @@ impl Reader<'_> {
         };
         Member {
             name: self.name_of(member),
+ node: lab_picture::motion::member_node(self.view, member),
+ session_ends: member.session_ends,
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
             is_application: consumer.is_some_and(|c| self.is_application(c)),
             process,
@@ -314,6 +320,8 @@ impl Reader<'_> {
         };
         Member {
             name: consumer.name.clone(),
+ node: consumer.id,
+ session_ends: None,
             consumer: Some(consumer.id),
             is_application: self.is_application(consumer),
             process: consumer.process,

@@ -1,7 +1,6 @@
 //! View models derived from a cluster view. They are small values that compare equal when nothing visible has changed,
 //! which avoids re-rendering.
 
-pub(crate) mod aftermath;
 mod api;
 pub(crate) mod application;
 mod client_health;

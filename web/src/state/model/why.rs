@@ -71,6 +71,9 @@ pub(crate) const NOT_CONNECTED: &str = "\
     The page shows only what the nodes report, so it needs a connection to a running cluster.";
 pub(crate) const HEALTHY: &str = "\
     No partition lacks a leader or an in-sync replica, and no node or client reports a problem.";
+pub(crate) const LOST_RECORDS: &str = "\
+    A replica became leader without records that the previous leader had acknowledged, and every other replica \
+    follows the new leader's log.";
 pub(crate) const PRIMARY_DOWN: &str = "\
     Mirroring is asynchronous, so the backup has only the records that were copied before the primary cluster \
     failed.";

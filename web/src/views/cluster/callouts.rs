@@ -1,80 +1,110 @@
-//! The callouts of a section, each in a line below it, with its tip under the part that it is about.
+//! The callouts: each has its number on a part of the picture, and its sentence in a strip of fixed height below it.
+
+use std::rc::Rc;
 
 use lab_lessons::Part;
-use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
+use super::asides;
 use crate::{
     base::hooks::use_size,
-    state::{context::use_choose, model::aftermath::Callout, ui::UiAction},
-    views::directed::{callout, placed},
+    state::{
+        context::use_choose,
+        lab::{Callout, Narration, Snapshot},
+        ui::UiAction,
+    },
+    views::{directed::tone_class, motion::places::select, widgets::text::filled},
 };
 
+const BADGE_PX: i32 = 22;
+
 #[derive(Properties, PartialEq)]
-pub(super) struct LinesProps {
-    /// The callouts with their numbers.
-    pub callouts: Vec<(Callout, usize)>,
+pub(super) struct StripProps {
+    pub snapshot: Rc<Snapshot>,
+    pub narration: Rc<Narration>,
+    /// Whether the strip keeps its height. Otherwise it takes what its sentences need.
+    pub is_reserved: bool,
+    pub can_edit: bool,
 }
 
 #[component]
-pub(super) fn Lines(props: &LinesProps) -> Html {
+pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, can_edit }: &StripProps) -> Html {
     let choose = use_choose();
-    let area = use_node_ref();
-    let (width, _) = use_size(&area);
-    let anchors = use_state_eq(Vec::<Option<Anchor>>::new);
-    let parts: Vec<Option<Part>> = props.callouts.iter().map(|(callout, _)| callout.part.clone()).collect();
-    use_effect_with((parts, area.clone(), width), {
-        let anchors = anchors.setter();
-        move |(parts, area, _)| {
-            let area = area.cast::<Element>();
-            area.iter().for_each(reveal);
-            anchors.set(parts.iter().map(|part| anchor(area.as_ref()?, part.as_ref()?)).collect());
-        }
+    let strip = use_node_ref();
+    // In a narrow window, the sentences wrap, and the newest must be in view.
+    use_effect_with((narration.callouts().count(), narration.aside, strip.clone()), |(.., strip)| {
+        let panes = strip.cast::<Element>().map(|strip| [select(&strip, ".mp-story"), vec![strip]].concat()).unwrap_or_default();
+        panes.iter().for_each(|pane| pane.set_scroll_top(pane.scroll_height()));
     });
-    let line = |(index, (it, number)): (usize, &(Callout, usize))| {
-        let Anchor { x, is_adjacent } = anchors.get(index).copied().flatten().unwrap_or_default();
-        let onclick = it.event.map(|event| {
-            let choose = choose.clone();
-            ("Show its causes", Callback::from(move |_| choose.dispatch(UiAction::Why(event))))
-        });
-        let content = callout(&it.text, it.tone, Some(*number), onclick);
+
+    let note = |(it, number): (&Callout, usize)| {
+        let content = html! { <><b class={classes!("mp-number", tone_class(it.tone))}>{ number }</b><span>{ filled(&it.text) }</span></> };
+        let choose = choose.clone();
         html! {
-            <div key={*number} class={classes!("dr-line", (!is_adjacent).then_some("is-loose"))}>
-                { placed(content, it.tone, x, (0.0, width, width), true) }
+            <div class={classes!("mp-note", tone_class(it.tone))} role="note" aria-label={it.text.replace('`', "")}>
+                if let Some(event) = it.event {
+                    <button title="Show its causes" onclick={move |_| choose.dispatch(UiAction::Why(event))}>{ content }</button>
+                } else { <p>{ content }</p> }
             </div>
         }
     };
-    html! { <div class="cl-callouts" ref={area}>{ for props.callouts.iter().enumerate().map(line) }</div> }
-}
+    let mut numbers = 1..;
+    let stories = narration.stories.iter().map(|story| html! { <div class="mp-story">{ for story.iter().zip(&mut numbers).map(note) }</div> });
+    let stories: Vec<Html> = stories.collect();
 
-/// Scrolls the picture until the callouts in `area` are in view.
-fn reveal(area: &Element) {
-    if let Some(stage) = area.closest(".cl-stage").ok().flatten() {
-        let hidden = area.get_bounding_client_rect().bottom() - stage.get_bounding_client_rect().bottom();
-        stage.set_scroll_top(stage.scroll_top() + hidden.max(0.0).ceil() as i32);
+    let has_space = stories.len() < 2 && narration.aside.is_none();
+    html! {
+        <div class={classes!("mp-strip", is_reserved.then_some("is-reserved"))} ref={strip}>
+            if stories.is_empty() && *is_reserved { { asides::key(*can_edit) } }
+            <>{ for stories }</>
+            { narration.aside.map(|aside| asides::draw(aside, snapshot)) }
+            { asides::links(&snapshot.view, has_space) }
+        </div>
     }
 }
 
-/// The place that a callout stands under.
-#[derive(Clone, Copy, Default, PartialEq)]
-struct Anchor {
-    /// Its distance from the left edge.
-    x: f64,
-    /// Whether no other part lies in between. Otherwise a tip would seem to point to that one.
-    is_adjacent: bool,
+#[derive(Properties, PartialEq)]
+pub(super) struct BadgesProps {
+    pub narration: Rc<Narration>,
+    /// A number that changes whenever the parts may have moved.
+    pub revision: u64,
 }
 
-/// Returns the place of `part`, if the section or scene above `area` draws it. That of a whole row is its name.
-fn anchor(area: &Element, part: &Part) -> Option<Anchor> {
-    const NAME_PX: f64 = 70.0;
-    const ADJACENT_PX: f64 = 30.0;
-    let above = area.closest(".cl-section, #cluster").ok()??;
-    let all = above.query_selector_all("[data-part]").ok()?;
-    let mut all = (0..all.length()).filter_map(|index| all.item(index)?.dyn_into::<Element>().ok());
-    let found = all.find(|it| it.get_attribute("data-part").is_some_and(|name| part.matches(&Part::parse(&name))))?;
-    let rect = found.get_bounding_client_rect();
-    let line = area.get_bounding_client_rect();
-    let inset = if rect.width() > 0.9 * line.width() { NAME_PX } else { rect.width() / 2.0 };
-    Some(Anchor { x: rect.left() - line.left() + inset, is_adjacent: line.top() - rect.bottom() < ADJACENT_PX })
+/// Draws each callout's number on the corner of its part, which must be in the same parent.
+#[component]
+pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html {
+    let origin = use_node_ref();
+    let size = use_size(&origin);
+    let corners = use_state_eq(Vec::<Option<(i32, i32)>>::new);
+    let parts: Vec<Option<Part>> = narration.callouts().map(|callout| callout.part.clone()).collect();
+    use_effect_with((parts, *revision, size), {
+        let origin = origin.clone();
+        let corners = corners.setter();
+        move |(parts, ..)| corners.set(parts.iter().map(|part| corner(&origin.cast()?, part.as_ref()?)).collect())
+    });
+
+    let badge = |(index, callout): (usize, &Callout)| {
+        let (x, y) = (*corners.get(index)?)?;
+        let earlier = corners[..index].iter().filter(|it| **it == Some((x, y))).count() as i32;
+        let style = format!("left:{x}px;top:{}px", y + earlier * BADGE_PX);
+        Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> })
+    };
+    html! { <div class="mp-badges" ref={origin} aria-hidden="true">{ for narration.callouts().enumerate().filter_map(badge) }</div> }
+}
+
+/// Returns the upper left corner of `part`. Where a replica is not drawn, its broker or its partition stands for it.
+fn corner(origin: &Element, part: &Part) -> Option<(i32, i32)> {
+    let mut names = vec![part.clone()];
+    if let Some((partition, broker)) = part.name.as_deref().and_then(|id| id.split_once('@')) {
+        names.extend([format!("broker:{broker}"), format!("partition:{partition}")].map(|name| Part::parse(&name)));
+    }
+
+    let parent = origin.parent_element()?;
+    let found = names.iter().find_map(|name| {
+        let is_it = |it: &Element| it.get_attribute("data-part").is_some_and(|it| name.matches(&Part::parse(&it)));
+        select(&parent, &format!("[data-part^='{}']", name.kind)).into_iter().find(is_it)
+    })?;
+    let [rect, origin] = [&found, origin].map(Element::get_bounding_client_rect);
+    Some(((rect.left() - origin.left()) as i32, (rect.top() - origin.top()) as i32))
 }

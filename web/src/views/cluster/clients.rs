@@ -1,8 +1,7 @@
-//! The cards of producers, consumers without a group, applications, and the systems outside Kafka.
+//! The cards of consumers without a group, applications, and the systems outside Kafka.
 
 use lab_common::id::NodeId;
 use lab_lessons::{
-    Scene,
     directed::{
         marks,
         picture::{Body, Party, Row, Shelf, Tile, TileKind, Tone},
@@ -11,7 +10,7 @@ use lab_lessons::{
 use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{
-        Action, ApplicationView, ConsumerView, ExternalView, ProcessState, ProducerView, RemoteStorageFault,
+        Action, ApplicationView, ConsumerView, ExternalView, ProcessState, RemoteStorageFault,
         RemoteStorageView,
     },
 };
@@ -21,11 +20,11 @@ use super::{Cx, buttons::ProcessButtons, groups::consumer_buttons};
 use crate::{
     base::icon::Glyph,
     state::model::{self, application, health::count, tiered},
-    views::directed::{Handle, tone_class, who},
+    views::{directed::{Handle, tone_class, who}, motion::places},
 };
 
 /// More cards of one kind are folded into a count.
-const MAX_CARDS: usize = 12;
+pub(super) const MAX_CARDS: usize = 12;
 /// The most consumers whose latest records a scene draws.
 const MAX_SHELVES: usize = 2;
 
@@ -40,14 +39,9 @@ struct Card {
 }
 
 /// Returns a process's party. If it is not running, its process state replaces `state`.
-fn party(part: String, name: String, process: ProcessState, state: (String, Tone)) -> Party {
+pub(super) fn party(part: String, name: String, process: ProcessState, state: (String, Tone)) -> Party {
     let (state, tone) = marks::process_state(process).map_or(state, |(state, tone)| (state.into(), tone));
     Party { part, name, state, tone }
-}
-
-/// Returns the glossary's term for a kind of part.
-fn word(part: &str) -> Option<&'static str> {
-    ["producer", "consumer"].into_iter().find(|kind| part.starts_with(kind))
 }
 
 fn capitalized(text: &str) -> String {
@@ -62,8 +56,8 @@ impl Cx<'_> {
             // External clients on different hosts can have the same name.
             let key = node.map_or_else(|| label.clone(), |id| id.to_string());
             html! {
-                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={party.part.clone()}>
-                    <div class="dr-head"><div data-word={word(&party.part)}>{ who(&party) }</div>{ buttons }</div>
+                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={party.part.clone()} data-place={node.map(places::node)}>
+                    <div class="dr-head"><div data-word={party.part.starts_with("consumer").then_some("consumer")}>{ who(&party) }</div>{ buttons }</div>
                     { for lines.into_iter().map(|line| html! { <small>{ line }</small> }) }
                 </div>
             }
@@ -73,41 +67,8 @@ impl Cx<'_> {
     }
 
     /// Returns the name that the lesson gives to a client, or else `default`.
-    fn title(&self, name: &str, default: &str) -> String {
+    pub(super) fn title(&self, name: &str, default: &str) -> String {
         self.lesson.as_ref().and_then(|lesson| lesson.labels.get(name)).map_or(default, String::as_str).to_owned()
-    }
-
-    pub(super) fn producers(&self) -> Html {
-        let card = |producer: &ProducerView| {
-            let label = format!("Producer {}", producer.name);
-            let mut counts = vec![format!("{} acknowledged", producer.acked), format!("{} waiting", producer.waiting)];
-            counts.extend((producer.retries > 0).then(|| format!("{} retried", producer.retries)));
-            counts.extend((producer.failed > 0).then(|| format!("{} failed", producer.failed)));
-            // An external client's counters are unknown.
-            let state = if producer.acks.is_empty() { "External".to_owned() } else { counts.join(", ") };
-            let tone = if producer.failed > 0 { Tone::Bad } else { Tone::Plain };
-            let mut name = self.title(&producer.name, &label);
-            name.extend((!producer.acks.is_empty()).then(|| format!(" `acks={}`", producer.acks)));
-            let is_retrying = producer.batches.iter().any(|batch| batch.attempts > u32::from(batch.in_flight));
-            let when = if is_retrying { Some("Retrying") } else { (producer.failed > 0).then_some("Last error") };
-            let exception = producer.failure.as_ref().map(|it| &it.exception).or(producer.last_error.as_ref());
-            let error = when.zip(exception).map(|(when, exception)| format!("{when}: {exception}"));
-            Card {
-                node: Some(producer.id),
-                party: party(format!("producer:{}", producer.name), name, producer.process, (state, tone)),
-                lines: model::transactional_label(producer).into_iter().chain(error).collect(),
-                buttons: html! { if !producer.foreign { <ProcessButtons node={producer.id} name={format!("producer {}", producer.name)} process={producer.process} /> } },
-                label,
-            }
-        };
-        let cards: Vec<Card> = self.view.producers().map(card).collect();
-        let bootstrap = self.props.snapshot.live.as_ref().map(|live| &live.bootstrap);
-        html! {
-            <>
-                { self.deck("Producers", cards, Html::default()) }
-                if let Some(bootstrap) = bootstrap { <p class="cl-heading">{ "Any Kafka client may connect to" }<code>{ bootstrap }</code></p> }
-            </>
-        }
     }
 
     pub(super) fn consumers(&self) -> Html {
@@ -137,13 +98,23 @@ impl Cx<'_> {
             let action = Action::AnotherConsumer { like: first.id };
             self.button("Add a consumer", "plus", action)
         });
-        let has_shelves = matches!(self.props.scene, Some(Scene::Flow | Scene::Log | Scene::Pipeline));
+        let has_others = self.lab.is_live() && self.props.snapshot.no_faults.is_none();
+        html! {
+            <>
+                { self.deck("Consumers", alone.iter().map(card).collect(), another.unwrap_or_default()) }
+                if has_others { <p class="mp-others" data-place={places::OTHER_CONSUMERS}>{ "Your consumers appear here." }</p> }
+            </>
+        }
+    }
+
+    /// Draws the records that consumers have received last.
+    pub(super) fn received_shelves(&self) -> Html {
         let is_plain = |consumer: &&ConsumerView| self.view.applications().all(|it| it.consumer.id != consumer.id);
-        let readers = self.view.consumers().filter(|it| has_shelves && it.read > 0 && !it.foreign).filter(is_plain);
+        let readers = self.view.consumers().filter(|it| it.read > 0 && !it.foreign).filter(is_plain);
         let shelves = readers.take(MAX_SHELVES).map(|it| {
             shelf(format!("key:{}", it.name), format!("Read by {}", it.name), "Newest last".into(), self.received(it))
         });
-        html! { <>{ self.deck("Consumers", alone.iter().map(card).collect(), another.unwrap_or_default()) }{ self.rows(shelves.collect()) }</> }
+        self.rows(shelves.collect())
     }
 
     pub(super) fn applications(&self) -> Html {

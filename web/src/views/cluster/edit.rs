@@ -40,7 +40,7 @@ pub(crate) fn AddBroker(props: &AddBrokerProps) -> Html {
     let onclick = move |_| lab.act_on_scene(&action);
     let label =
         props.rack.as_ref().map_or_else(|| "Add broker".to_owned(), |rack| format!("Add broker to rack {rack}"));
-    html! { <button class="cl-button cl-add" aria-label={label.clone()} title={label} {onclick}><Glyph name="plus" /></button> }
+    html! { <button class="cl-button cl-add" aria-label={label.clone()} title={label} {onclick}>if props.rack.is_some() { <Glyph name="plus" /> } else { { "+ Broker" } }</button> }
 }
 
 #[derive(Properties, PartialEq)]

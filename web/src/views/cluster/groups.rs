@@ -1,5 +1,7 @@
 //! Consumer groups: each member, with the partitions that it reads and their lag.
 
+use lab_common::id::{NodeId, TopicPartition};
+use lab_picture::motion::{Gauge, Reading, Timer};
 use lab_lessons::{
     Scene,
     directed::{
@@ -10,22 +12,24 @@ use lab_lessons::{
 use lab_runtime::view::{Action, ConsumerView, GroupType, ProcessState};
 use yew::prelude::*;
 
-use super::{Cx, buttons::ProcessButtons, edit::SlowConsumer};
+use super::{Cx, Section, buttons::ProcessButtons, edit::SlowConsumer};
 use crate::{
     base::icon::Glyph,
     state::model::{
         self,
         group::{Group, Member, PartitionProgress},
-        key::KeyStyle,
     },
     views::{
         directed::{FULL_PILE, tone_class, who},
+        motion::{places, ring},
         widgets::group::{count, epoch, labelled, list, member_description, status},
     },
 };
 
-/// Of a member with more partitions, only those with the most lag are drawn.
-const MAX_QUEUES: usize = 6;
+/// The lines below a member's name. Of more partitions than fit, those with the most lag are listed.
+const MEMBER_LINES: usize = 3;
+/// The most partitions that are listed when a group is selected, unless the picture is unfolded.
+const MAX_QUEUES: usize = 12;
 /// More groups, or members of one group, are folded into a count.
 const MAX_GROUPS: usize = 6;
 const MAX_MEMBERS: usize = 12;
@@ -49,92 +53,133 @@ impl Cx<'_> {
         };
         let tone = if group.step.is_empty() { Tone::Plain } else { Tone::Bad };
         let party = Party { part: format!("group:{}", group.id), name: format!("{noun} {}", group.id), state, tone };
-        let progress = group.members.iter().flat_map(|member| &member.shares).chain(&group.unread);
-        let full = progress.filter_map(PartitionProgress::lag).fold(FULL_PILE, i64::max);
-        let is_open = self.props.scene == Some(Scene::Group);
-        let class = classes!("dr-row", "dr-part", "cl-group", is_open.then_some("is-open"), self.emphasis(&party.part));
-        let unassigned = Party { name: "No consumer".into(), tone: Tone::Bad, ..Party::default() };
+        let class = classes!("dr-part", "cl-group", self.emphasis(&party.part));
+        let lag = model::group::lag(progress(group)).or(group.lag);
+
         let mut members: Vec<&Member> = group.members.iter().collect();
         let more = self.fold(&mut members, MAX_MEMBERS, "member");
+        let partition = group.partitions().find(|it| **it == self.props.partition).or(group.partitions().next());
         let section = html! {
             <section key={group.id.clone()} {class} data-part={party.part.clone()}>
                 <div class="dr-head">
-                    { who(&party) }
-                    <b class="cl-lag" data-part="lag" data-word="lag">{ format!("lag {}", count(group.lag)) }</b>
-                    { group.status.map(|it| status(it, "dr-chip", "is-bad")) }
-                    { self.add_button(group, is_first) }
+                    <div class="cl-name" title={party.state.clone()}>
+                        { who(&party) }
+                        if self.can_select() { <button aria-label={format!("Open group {}", group.id)} onclick={self.on_select(Some(Scene::Group), partition)} /> }
+                    </div>
+                    <b class="cl-lag" data-part="lag" data-word="lag">{ format!("lag {}", count(lag)) }</b>
                 </div>
-                <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(member, full)) }</ul>
-                { more }
-                if !group.unread.is_empty() {
-                    <div class="cl-member">{ self.queues(&group.unread, full) }<div class="dr-member dr-part is-bad">{ who(&unassigned) }</div></div>
-                }
-                <div class="cl-stopped">{ for self.stopped(group).map(|consumer| self.former(consumer)) }</div>
+                <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(member)) }</ul>
+                <>{ for self.stopped(group).map(|consumer| self.former(consumer)) }</>
+                <div class="cl-rest">
+                    { self.add_button(group, is_first) }{ more }{ group.status.map(|it| status(it, "dr-chip", "is-bad")) }
+                    if !group.unread.is_empty() && !self.shown.contains(&Section::Queues) {
+                        <div class="cl-unread"><b>{ "No consumer" }</b>{ self.lines(&group.unread, MEMBER_LINES) }</div>
+                    }
+                </div>
             </section>
         };
-        labelled(group, section)
+        // Scripts and screen readers get the group as it is, not as far as the picture has come.
+        labelled(self.actual_groups.iter().find(|it| it.id == group.id).unwrap_or(group), section)
     }
 
-    fn member(&self, member: &Member, full: i64) -> Html {
+    fn member(&self, member: &Member) -> Html {
         let consumer = self.view.consumers().find(|it| Some(it.id) == member.consumer);
         let working = consumer.and_then(|it| it.working_on.as_ref()).filter(|_| member.processing_ms >= 1000);
         let state = match working {
             _ if !member.words.is_empty() => member.words.clone(),
             Some((partition, offset)) => format!("processing offset {offset} of {partition}"),
             None if member.is_classic => "classic protocol".to_owned(),
+            None if member.shares.len() == MEMBER_LINES => String::new(),
             None if member.leads => "group leader".to_owned(),
             None => member.epoch.map(|epoch| format!("member epoch {epoch}")).unwrap_or_default(),
         };
         let tone = marks::process_state(member.process).map_or(Tone::Plain, |(_, tone)| tone);
-        let party =
-            Party { part: format!("consumer:{}", member.name), name: format!("Consumer {}", member.name), state, tone };
-        let class = classes!(
-            "dr-member",
-            "dr-part",
-            KeyStyle::of(Some(&member.name)).class,
-            tone_class(tone),
-            self.emphasis(&party.part)
-        );
+        let party = Party { part: format!("consumer:{}", member.name), name: format!("Consumer {}", member.name), state: String::new(), tone };
+
+        let session = member.session_ends.and_then(|ends| self.frame.member_session(member.node, ends));
+        let session = session.map(|it| ring(Timer { is_overdue: it.is_overdue || tone != Tone::Plain, ..it }, "Session, which each heartbeat renews"));
         // The lab does not control an external client, and an application's buttons are on its own card.
         let own = consumer.filter(|_| !member.is_application);
+        let mut actual = self.actual_groups.iter().flat_map(|group| &group.members);
+        let actual = actual.find(|it| it.node == member.node && it.name == member.name).unwrap_or(member);
+
+        let class = classes!("cl-member", "dr-part", tone_class(tone), self.emphasis(&party.part));
         html! {
-            <li key={member.name.clone()} class="cl-member" aria-label={party.name.clone()} aria-description={member_description(member)}
-                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)}>
-                { self.queues(&member.shares, full) }
-                <div {class} data-part={party.part.clone()}>{ who(&party) }{ own.map(consumer_buttons) }</div>
+            <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(actual)}
+                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&actual.shares)} data-part={party.part.clone()} data-place={places::node(member.node)}>
+                <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(consumer_buttons) }</div>
+                { self.lines(&member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
+                if !state.is_empty() { <small>{ state }</small> }
             </li>
         }
     }
 
-    fn queues(&self, all: &[PartitionProgress], full: i64) -> Html {
+    /// Lists partitions with their committed offset and lag, in at `most` so many lines.
+    fn lines(&self, all: &[PartitionProgress], most: usize) -> Html {
         let mut shown: Vec<&PartitionProgress> = all.iter().collect();
-        if all.len() > MAX_QUEUES && !self.props.ui.unfolded {
+        if all.len() > most && !self.props.ui.unfolded {
             shown.sort_by_key(|it| std::cmp::Reverse(it.lag().filter(|lag| *lag >= FULL_PILE)));
-            shown.truncate(MAX_QUEUES / 2);
+            shown.truncate(most - 1);
         }
         let more = all.len() - shown.len();
-        let known = |word: &str, offset: i64| (offset >= 0).then(|| format!("{word} {offset}"));
-        let queue = |it: &PartitionProgress| {
-            let words = Some(it.words.clone()).filter(|words| !words.is_empty());
-            let offsets = [known("committed", it.committed), words.or_else(|| known("position", it.position))];
+
+        let line = |it: &PartitionProgress| html! {
+            <p class={classes!("cl-line", (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
+                <b>{ it.partition.to_string() }</b>
+                if it.committed >= 0 { <span>{ format!("committed {},", it.committed) }</span> }
+                <span>{ format!("lag {}", count(it.lag())) }</span>
+            </p>
+        };
+        html! {
+            <>
+                <>{ for shown.into_iter().map(line) }</>
+                if more > 0 { <p class="cl-line"><b>{ format!("+{more}") }</b><span>{ format!("lag {} in all", count(model::group::lag(all))) }</span></p> }
+            </>
+        }
+    }
+
+    /// Draws each group's progress in each partition. The rows keep their order, and a rebalance moves their wires.
+    pub(super) fn queues(&self) -> Html {
+        let mut all: Vec<(&Group, &PartitionProgress)> = Vec::new();
+        for group in &self.groups {
+            let first = all.len();
+            all.extend(progress(group).map(|it| (group, it)));
+            all[first..].sort_by_key(|(_, it)| &it.partition);
+        }
+        let full = all.iter().filter_map(|(_, it)| it.lag()).fold(FULL_PILE, i64::max);
+        let more = self.fold(&mut all, MAX_QUEUES, "partition");
+
+        let queue = |(group, it): (&Group, &PartitionProgress)| {
+            let owner = group.members.iter().find(|member| member.shares.contains(it));
+            let owner = owner.map_or_else(|| "No consumer".to_owned(), |member| format!("Read by {}", member.name));
+            let owner = if self.groups.len() > 1 { format!("{owner} in {}", group.id) } else { owner };
             html! {
-                <div key={it.partition.to_string()} class="dr-queue" data-part={format!("partition:{}", it.partition)} onclick={self.on_open(&it.partition)}>
+                <div class="dr-queue" data-part={format!("partition:{}", it.partition)} data-place={places::partition(&it.partition)} onclick={self.on_open(&it.partition)}>
                     <b>{ it.partition.to_string() }</b>
-                    <small>{ offsets.into_iter().flatten().collect::<Vec<_>>().join(", ") }</small>
+                    <small>{ format!("{owner}: {}", offsets(it)) }</small>
                     <span class="dr-pile"><i style={format!("width:{}%", 100 * it.lag().unwrap_or_default() / full)} /></span>
                     <span class="cl-lag">{ format!("lag {}", count(it.lag())) }</span>
                 </div>
             }
         };
-        html! {
-            <>
-                <div class="cl-queues">
-                    <>{ for shown.into_iter().map(queue) }</>
-                    if more > 0 { <div class="dr-queue">{ format!("+{more}, lag {} in all", count(model::group::lag(all))) }</div> }
-                </div>
-                <i class={classes!("dr-link", all.is_empty().then_some("is-reserved"))} />
-            </>
-        }
+        html! { <><>{ for all.into_iter().map(queue) }</>{ more }</> }
+    }
+
+    /// Returns the position and the committed offset in `partition` of the first group that reads it, or else of a consumer
+    /// without a group. An unknown offset is -1.
+    pub(super) fn group_offsets(&self, partition: &TopicPartition) -> Option<[Reading; 2]> {
+        let readings = |reader: NodeId, position: i64, group: &str, committed: i64| {
+            [(Gauge::Position(reader), position), (Gauge::Committed(group.into()), committed)].map(|(gauge, offset)| self.frame.shown(partition, &gauge, offset))
+        };
+        let of_group = self.groups.iter().find_map(|group| {
+            let it = progress(group).find(|it| it.partition == *partition)?;
+            let owner = group.members.iter().find(|member| member.shares.contains(it));
+            Some(readings(owner.map_or(NodeId(-1), |member| member.node), it.position, &group.id, it.committed))
+        });
+        of_group.or_else(|| {
+            let mut alone = self.view.consumers().filter(|it| it.group_id.is_none());
+            alone.find_map(|it| Some(readings(it.id, it.positions.iter().find(|it| it.name == *partition)?.position, "", -1)))
+        })
     }
 
     /// Returns the consumers that have read for `group`, and are no longer its members.
@@ -152,12 +197,13 @@ impl Cx<'_> {
         let party = Party {
             part: part.clone(),
             name: format!("Consumer {}", consumer.name),
-            state: "not running".into(),
+            state: String::new(),
             tone: Tone::Absent,
         };
         html! {
-            <div key={consumer.id.0} class={classes!("dr-member", "dr-part", "is-absent", self.emphasis(&part))} data-node={consumer.id.to_string()} data-part={part.clone()}>
-                { who(&party) }{ consumer_buttons(consumer) }
+            <div key={consumer.id.0} class={classes!("cl-member", "dr-part", "is-absent", self.emphasis(&part))} style={order(Some(consumer.id))}
+                data-place={places::node(consumer.id)} data-node={consumer.id.to_string()} data-part={part.clone()}>
+                <div class="dr-head">{ who(&party) }{ consumer_buttons(consumer) }</div><small>{ "not running" }</small>
             </div>
         }
     }
@@ -189,6 +235,23 @@ impl Cx<'_> {
         let label = if is_first { "Add consumer".to_owned() } else { format!("Add consumer to {}", group.id) };
         html! { <button class="cl-button" aria-label={label} data-press={is_first.then_some("Add consumer")} {onclick}><Glyph name="plus" />{ "Add consumer" }</button> }
     }
+}
+
+fn progress(group: &Group) -> impl Iterator<Item = &PartitionProgress> {
+    group.members.iter().flat_map(|member| &member.shares).chain(&group.unread)
+}
+
+/// Returns a text such as `committed 4, position 7`.
+fn offsets(it: &PartitionProgress) -> String {
+    let known = |word: &str, offset: i64| (offset >= 0).then(|| format!("{word} {offset}"));
+    let words = Some(it.words.clone()).filter(|words| !words.is_empty());
+    let offsets = [known("committed", it.committed), words.or_else(|| known("position", it.position))];
+    Vec::from_iter(offsets.into_iter().flatten()).join(", ")
+}
+
+/// Returns the style by which a consumer keeps its place when it leaves its group. Other members follow the lab's own.
+fn order(consumer: Option<NodeId>) -> Option<String> {
+    consumer.map(|id| format!("order:{id}"))
 }
 
 pub(super) fn consumer_buttons(consumer: &ConsumerView) -> Html {

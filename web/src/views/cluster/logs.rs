@@ -12,19 +12,20 @@ use lab_lessons::{
         },
     },
 };
+use lab_picture::motion::{Gauge, Reading};
 use lab_runtime::{
     trace::EventKind,
     view::{ConsumerView, DeliveryState, Headline, RecordView, ReplicaView},
 };
 use yew::prelude::*;
 
-use super::{Cx, nodes::buttons, reassign::MoveButton};
+use super::{Cx, Section, cell::Standing, nodes::buttons, reassign::MoveButton};
 use crate::{
     state::{
         model::{self, RecordId, group::Group, share::Delivery},
         ui::{Selection, UiAction},
     },
-    views::directed::{Handle, PictureView},
+    views::{directed::{Handle, PictureView}, motion::places},
 };
 
 /// The most logs that a scene draws.
@@ -54,16 +55,28 @@ impl Cx<'_> {
     }
 
     pub(super) fn columns(&self) -> usize {
-        if self.width < WIDE_PX { 5 } else { 8 }
+        if self.layout.board_px < WIDE_PX { 5 } else { 8 }
     }
 
-    /// Returns the columns of the newest records in any replica of `partition`.
+    /// Returns the end of the longest replica of `partition`, as far as its records have arrived.
+    fn longest(&self, partition: &TopicPartition) -> Option<Reading> {
+        let ends = model::brokers(self.view).filter_map(|(node, broker)| Some(self.frame.log_end(node.id, broker.replica(partition)?)));
+        ends.max_by_key(|end| (end.to, end.from))
+    }
+
+    /// Returns the number of columns that the rows of `partition` have yet to scroll after a record's arrival.
+    fn scroll(&self, partition: &TopicPartition, axis: Axis) -> f64 {
+        let end = self.longest(partition).filter(|end| axis.first > 0 && axis.end == end.to + 1);
+        end.map_or(0.0, |end| (end.to as f64 - end.position()).clamp(0.0, 1.0))
+    }
+
+    /// Returns the columns of the newest records in any replica of `partition`. On the map, the last is the next one's slot.
     fn axis(&self, partition: &TopicPartition) -> Axis {
-        let logs = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(partition));
-        let end = logs.map(|log| log.log_end_offset).max().unwrap_or_default().max(self.columns() as i64);
+        let has_slot = self.lesson.is_none() && super::is_map(self.props.scene);
+        let end = (self.longest(partition).map_or(0, |end| end.to) + i64::from(has_slot)).max(self.columns() as i64);
         let mut first = end - self.columns() as i64;
         // The evidence for an answer is about the records that went wrong, which later ones must not displace.
-        if self.callouts.iter().any(|callout| callout.event.is_none()) {
+        if self.callouts.iter().any(|callout| callout.at.is_none()) {
             let wrong = self.marked.anomalies.iter().filter(|it| it.partition == *partition);
             first = wrong.map(|it| it.offset).fold(first, i64::min);
         }
@@ -75,14 +88,16 @@ impl Cx<'_> {
         let Some(open) = self.open() else { return Html::default() };
         let partition = &open.partition;
         let axis = self.axis(&partition.name);
-        let has_cards = self.sections().contains(&super::Section::Brokers);
+        let has_cards = self.shown.contains(&Section::Brokers);
         let can_move = !model::reassign::targets(self.view, partition).is_empty();
         let mut brokers = partition.replicas.clone();
         brokers.sort_unstable();
         let row = |(index, id): (usize, &NodeId)| {
             let node = self.view.node(*id);
             let replica = self.view.replica(*id, &partition.name);
-            let (state, tone) = node.and_then(|node| self.condition(node)).unwrap_or_else(|| role(open, *id, replica));
+            let standing = self.standing(open, *id);
+let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
+let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
             let mut log = self.log(open, Some(*id), replica, axis);
             log.has_flags = index == 0;
@@ -91,6 +106,8 @@ impl Cx<'_> {
             let own = node.filter(|_| !has_cards);
             let handle = Handle {
                 node: own.map(|node| node.id),
+ place: Some(format!("{} {}", places::replica(&partition.name, *id), places::node(*id))),
+ scroll: self.scroll(&partition.name, axis),
                 name: own.map(|node| (party.name.clone(), model::broker_description(self.view, node, &self.headlines))),
                 buttons: html! {
                     <>
@@ -119,8 +136,8 @@ impl Cx<'_> {
         }
     }
 
-    /// Draws the leaders' logs of the partitions that the scene is about, the open one first if not all fit.
-    pub(super) fn logs(&self) -> Html {
+    /// Returns the partitions whose logs the scene draws, the open one first if not all fit, and the number of the others.
+    pub(super) fn logged(&self) -> (Vec<&Headline>, usize) {
         let open = &self.props.partition;
         let in_topic = self.headlines.iter().filter(|it| it.partition.name.topic == open.topic).count();
         let is_subject = |it: &&Headline| match self.props.scene {
@@ -128,7 +145,7 @@ impl Cx<'_> {
             Some(Scene::Pipeline | Scene::Services) => !model::is_internal(&it.partition) && it.log_end_offset > 0,
             Some(Scene::Flow) => it.partition.name.topic == open.topic,
             // A group's row lists every partition.
-            Some(Scene::Group) => it.partition.name.topic == open.topic && in_topic <= 2,
+            Some(Scene::Group) => it.partition.name.topic == open.topic && in_topic <= if self.layout.has_sides { 3 } else { 2 },
             _ => false,
         };
         let mut chosen: Vec<&Headline> = self.headlines.iter().filter(is_subject).collect();
@@ -137,6 +154,12 @@ impl Cx<'_> {
             chosen.sort_by_key(|it| (it.partition.name != *open, it.partition.name.topic.ends_with("-changelog")));
             chosen.truncate(MAX_LOGS);
         }
+        (chosen, more)
+    }
+
+    /// Draws the leaders' logs.
+    pub(super) fn logs(&self) -> Html {
+        let (chosen, more) = self.logged();
         let rows = chosen.into_iter().flat_map(|headline| self.log_rows(headline));
         html! {
             <>
@@ -173,7 +196,7 @@ impl Cx<'_> {
                 _ => (format!("Leader: broker {leader}"), Tone::Plain),
             };
             let party = Party { part: format!("partition:{name}"), name: name.to_string(), state, tone };
-            let handle = Handle { records: self.record_buttons(leader, replica, *axis), ..Handle::default() };
+            let handle = Handle { place: is_last.then(|| places::partition(name)), scroll: if axes.len() == 1 { self.scroll(name, *axis) } else { 0.0 }, records: self.record_buttons(leader, replica, *axis), ..Handle::default() };
             (
                 Row {
                     id: format!("{name} {index}"),
@@ -196,12 +219,8 @@ impl Cx<'_> {
 
     fn log(&self, headline: &Headline, broker: Option<NodeId>, replica: Option<&ReplicaView>, axis: Axis) -> Log {
         let Some(replica) = replica else { return Log::default() };
-        let high_watermark = headline.high_watermark.max(replica.high_watermark);
-        let tile = |offset: i64| {
-            let tile = marks::tile(replica, None, offset)?;
-            let is_uncommitted = tile.kind == TileKind::Record && offset >= high_watermark;
-            Some(if is_uncommitted { Tile { kind: TileKind::Uncommitted, ..tile } } else { tile })
-        };
+        let holder = broker.unwrap_or(NodeId(headline.partition.leader));
+        let tile = |offset: i64| self.tile(headline, holder, replica, offset);
         let anomalies = self.marked.anomalies.iter().filter(|it| it.partition == replica.name);
         let anomalies = anomalies.map(|it| Stamp {
             first: it.offset,
@@ -217,7 +236,7 @@ impl Cx<'_> {
         stamps.retain(|stamp| stamp.last >= axis.first && stamp.first < axis.end);
         Log {
             start_offset: replica.log_start_offset,
-            end_offset: replica.log_end_offset,
+            end_offset: self.frame.log_end(holder, replica).to,
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
             pins: self.pins(&replica.name),
             stamps,
@@ -234,20 +253,21 @@ impl Cx<'_> {
             offset,
             text: format!("{name} {offset}"),
             is_past: false,
+            slide: 0.0,
         };
+        let sliding = |part: &'static str, name: &str, it: Reading| Pin { slide: it.position() - it.from as f64, ..pin(part, name, it.from) };
         let mut pins = Vec::new();
         match self.props.scene {
             None | Some(Scene::Replication | Scene::Storage) => {
-                pins.push(pin("high-watermark", "High watermark", log.high_watermark))
+                let reading = self.frame.shown(partition, &Gauge::HighWatermark, log.high_watermark);
+pins.push(sliding("high-watermark", "High watermark", reading));
             }
             Some(Scene::Log) => pins.push(pin("log-start", "Log start", log.log_start_offset)),
             Some(Scene::Group) => {
-                let progress = self
-                    .groups
-                    .iter()
-                    .flat_map(|group| group.members.iter().flat_map(|it| &it.shares).chain(&group.unread));
-                let committed = progress.filter(|it| it.partition == *partition && it.committed >= 0).take(1);
-                pins.extend(committed.map(|it| pin("committed-offset", "Committed", it.committed)));
+                if let Some([position, committed]) = self.group_offsets(partition) {
+                    pins.extend([sliding("position", "Position", position), sliding("committed-offset", "Committed", committed)]);
+                    pins.retain(|pin| pin.offset >= 0);
+                }
                 let shares =
                     self.groups.iter().flat_map(|group| &group.share_partitions).filter(|it| it.name == *partition);
                 pins.extend(
@@ -265,27 +285,22 @@ impl Cx<'_> {
     /// Returns the buttons that describe and select the drawn records of a replica, by offset.
     fn record_buttons(&self, broker: NodeId, replica: Option<&ReplicaView>, axis: Axis) -> Vec<(i64, Html)> {
         let Some(replica) = replica else { return Vec::new() };
-        let button = |record: &RecordView| {
-            let id = RecordId { partition: replica.name.clone(), offset: record.offset, epoch: record.epoch };
-            let transaction = model::transaction_description(record.transaction).map(|it| format!(", {it}"));
-            let name = format!("{} on broker {broker}{}", id.name(), transaction.unwrap_or_default());
-            let tells = model::record::description(self.view, &id, record);
-            let is_picked = self.marked.picked.as_ref() == Some(&id);
-            // Each log has one tab stop, at its last record.
-            let tabindex = if record.offset + 1 == replica.log_end_offset { "0" } else { "-1" };
-            let choose = self.choose.clone();
-            let onclick = move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone())));
-            (
-                record.offset,
-                html! { <button {tabindex} aria-label={name} aria-pressed={is_picked.to_string()} data-tells={tells} {onclick} /> },
-            )
-        };
-        replica
-            .tail
-            .iter()
-            .filter(|record| (axis.first.max(replica.log_start_offset)..axis.end).contains(&record.offset))
-            .map(button)
-            .collect()
+        let end = self.frame.log_end(broker, replica).to;
+        let drawn = replica.tail.iter().filter(|it| (axis.first.max(replica.log_start_offset)..axis.end.min(end)).contains(&it.offset));
+        drawn.map(|it| (it.offset, self.record_button(broker, replica, it, it.offset + 1 == end))).collect()
+    }
+
+    /// Returns the button over a record. Each log has one tab stop, at the record that `is_last`.
+    pub(super) fn record_button(&self, broker: NodeId, replica: &ReplicaView, record: &RecordView, is_last: bool) -> Html {
+        let id = RecordId { partition: replica.name.clone(), offset: record.offset, epoch: record.epoch };
+        let transaction = model::transaction_description(record.transaction).map(|it| format!(", {it}"));
+        let name = format!("{} on broker {broker}{}", id.name(), transaction.unwrap_or_default());
+        let tells = model::record::description(self.view, &id, record);
+        let is_picked = self.marked.picked.as_ref() == Some(&id);
+
+        let choose = self.choose.clone();
+        let onclick = move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone())));
+        html! { <button tabindex={if is_last { "0" } else { "-1" }} aria-label={name} aria-pressed={is_picked.to_string()} data-tells={tells} {onclick} /> }
     }
 
     /// Returns a lane for each share group that reads `partition`, with the delivery state of each record.
@@ -326,7 +341,10 @@ impl Cx<'_> {
                 history.until(self.view.at).iter().rev().take(SEARCHED_EVENTS).filter(|it| it.node == consumer.id);
             let reads =
                 own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
-                    EventKind::RecordsRead { partition, from, to } => Some((self.leader_log(partition)?, *from..=*to)),
+                    EventKind::RecordsRead { partition, from, to } => {
+let position = self.frame.shown(partition, &Gauge::Position(consumer.id), i64::MAX).to;
+Some((self.leader_log(partition)?, *from..position.min(to + 1)))
+}
                     _ => None,
                 });
             let tiles =
@@ -343,17 +361,16 @@ impl Cx<'_> {
 }
 
 /// Returns the role of the replica on a broker that is serving.
-fn role(headline: &Headline, broker: NodeId, replica: Option<&ReplicaView>) -> (String, Tone) {
-    let partition = &headline.partition;
-    let (state, tone) = match replica {
-        _ if partition.adding.contains(&broker) => ("Being added", Tone::Absent),
-        None => ("No log", Tone::Bad),
-        _ if partition.leader == broker.0 => ("Leader", Tone::Leader),
-        Some(replica) if replica.is_leader => ("Former leader", Tone::Bad),
-        _ if partition.removing.contains(&broker) => ("Being removed", Tone::Plain),
-        _ if partition.isr.contains(&broker) => ("Follower", Tone::Plain),
-        _ if partition.elr.contains(&broker) => ("Out of sync, eligible", Tone::Bad),
-        _ => ("Out of sync", Tone::Bad),
+fn role(headline: &Headline, broker: NodeId, standing: Standing) -> (String, Tone) {
+    let (state, tone) = match standing {
+        Standing::Adding => ("Being added", Tone::Absent),
+        Standing::NoLog => ("No log", Tone::Bad),
+        Standing::Leader => ("Leader", Tone::Leader),
+        Standing::StaleLeader => ("Stale leader", Tone::Bad),
+        Standing::Removing => ("Being removed", Tone::Plain),
+        Standing::InSync => ("Follower", Tone::Plain),
+        Standing::OutOfSync if headline.partition.elr.contains(&broker) => ("Out of sync, eligible", Tone::Bad),
+        Standing::OutOfSync => ("Out of sync", Tone::Bad),
     };
     (state.into(), tone)
 }

@@ -1,24 +1,24 @@
-//! The cards of the controllers and brokers, and the faults of the links between nodes.
+//! A broker's name and state, and the cards that stand for brokers where they have no column.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_lessons::directed::{
+use lab_picture::{
     marks,
-    picture::{Body, Chip, Party, Row, Tone},
+    rows::{Chip, Party, Tone},
 };
-use lab_runtime::{
-    trace::Names,
-    view::{ClusterView, LinkView, NodeState, NodeView, ProcessState},
-};
+use lab_runtime::view::{NodeState, NodeView};
 use yew::prelude::*;
 
-use super::{Cx, buttons::ProcessButtons, edit::AddBroker, rack::RackGroup};
+use super::{Cx, buttons::ProcessButtons, rack::RackGroup};
 use crate::{
-    base::{icon::Glyph, pace},
+    base::pace,
     state::{
         model::{self, health::count, rack::Rack},
         ui::{Selection, UiAction},
     },
-    views::directed::{Handle, chip, tone_class, who},
+    views::{
+        directed::{chip, tone_class, who},
+        motion::{places, ring},
+    },
 };
 
 /// The most replicas on a broker's card. Above it, all cards show only the open partition and a count.
@@ -26,51 +26,8 @@ const MAX_CHIPS: usize = 6;
 const MAX_NARROW_CHIPS: usize = 3;
 
 impl Cx<'_> {
-    pub(super) fn controllers(&self) -> Html {
-        let card = |node: &NodeView| {
-            let party = voter(node);
-            let class = classes!("dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
-            html! {
-                <div key={node.id.0} {class} role="group" aria-label={party.name.clone()} aria-description={voter_description(node)}
-                    data-node={node.id.to_string()} data-part={party.part.clone()}>
-                    <div class="dr-head">{ self.selectable(node.id, &party) }{ buttons(node, "controller") }</div>
-                </div>
-            }
-        };
-        html! {
-            <div class="cl-deck" role="group" aria-label="Controllers" aria-description={quorum_description(self.view)}>
-                { for model::controllers(self.view).map(card) }
-            </div>
-        }
-    }
-
-    /// Draws each controller's metadata log, with its buttons unless the controllers' cards are drawn too.
-    pub(super) fn metadata_logs(&self) -> Html {
-        let has_cards = self.props.scene.is_none();
-        let first = marks::first_metadata_offset(self.view);
-        let row = |node: &NodeView| {
-            let party = voter(node);
-            let mut handle = Handle::default();
-            if !has_cards {
-                handle.node = Some(node.id);
-                handle.name = Some((party.name.clone(), voter_description(node)));
-                handle.buttons = buttons(node, "controller");
-            }
-            let mut shelf = marks::metadata_log(node, first);
-            let end = node.controller.as_ref().map_or(0, |log| log.log_end_offset);
-            shelf.folded = if shelf.tiles.is_empty() { end } else { first } as usize;
-            let body = Body::Shelf(shelf);
-            (Row { id: party.part.clone(), party, axis: None, body, notes: Vec::new() }, handle)
-        };
-        html! {
-            <div role="group" aria-label={if has_cards { "Metadata logs" } else { "Controllers" }} aria-description={quorum_description(self.view)}>
-                { self.rows(model::controllers(self.view).map(row).collect()) }
-            </div>
-        }
-    }
-
     /// Whether some broker has too many replicas to draw them all.
-    pub(super) fn is_crowded(&self) -> bool {
+    fn is_crowded(&self) -> bool {
         let most = if self.is_narrow { MAX_NARROW_CHIPS } else { MAX_CHIPS };
         let ours = || self.headlines.iter().map(|it| &it.partition).filter(|it| !model::is_internal(it));
         model::brokers(self.view).any(|(node, _)| ours().filter(|it| it.replicas.contains(&node.id)).count() > most)
@@ -86,7 +43,7 @@ impl Cx<'_> {
             html! { <RackGroup {key} {rack}><div class="cl-deck">{ cards }</div></RackGroup> }
         };
         let racks = model::rack::racks(self.view).into_iter().filter(|it| it.name.is_some() || !it.brokers.is_empty());
-        html! { <div class="cl-racks"><>{ for racks.map(rack) }</><AddBroker /></div> }
+        html! { <div class="cl-racks"><>{ for racks.map(rack) }</></div> }
     }
 
     fn broker(&self, node: &NodeView, is_crowded: bool) -> Html {
@@ -97,29 +54,23 @@ impl Cx<'_> {
             .filter(|it| !model::is_internal(&it.partition) || it.partition.name == self.props.partition);
         let mut chips: Vec<(&TopicPartition, Chip)> =
             ours.filter_map(|it| Some((&it.partition.name, marks::replica_chip(&it.partition, id)?))).collect();
-        let with = |tone: Tone| chips.iter().filter(|(_, chip)| chip.tone == tone).count();
-        let (state, tone) = match self.condition(node) {
-            Some(condition) => condition,
-            None if chips.is_empty() => ("No replicas".to_owned(), Tone::Plain),
-            None => (format!("Leads {} of {}", with(Tone::Leader), chips.len()), Tone::Plain),
-        };
-        let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
+        let party = self.broker_party(node);
         let is_open = self.props.ui.unfolded || self.props.ui.selection == Selection::Node(id);
         let mut folded = None;
         if is_crowded && !is_open && chips.len() > 1 {
-            let open = &self.props.partition;
-            let late = chips.iter().filter(|(name, chip)| chip.tone == Tone::Bad && *name != open).count();
+            let subjects = self.subjects();
+            let late = chips.iter().filter(|(name, chip)| chip.tone == Tone::Bad && !subjects.contains(name)).count();
             let all = chips.len();
-            chips.retain(|(name, _)| *name == open);
+            chips.retain(|(name, _)| subjects.contains(name));
             folded = Some((all - chips.len(), late));
         }
         let class = classes!("dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
         html! {
             <div key={id.0} {class} role="group" aria-label={party.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
-                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()}>
-                <div class="dr-head">{ self.selectable(id, &party) }{ buttons(node, "broker") }</div>
+                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()} data-place={places::node(id)}>
+                <div class="dr-head">{ self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }</div>
                 <div class="dr-chips">
-                    <>{ for chips.iter().map(|(name, chip)| self.replica_chip(name, chip)) }</>
+                    <>{ for chips.iter().map(|(name, chip)| self.replica_chip(id, name, chip)) }</>
                     if let Some((more, late)) = folded { { self.folded(id, more, late) } }
                 </div>
                 { for self.remarks(node).into_iter().map(|remark| html! { <small>{ remark }</small> }) }
@@ -127,27 +78,50 @@ impl Cx<'_> {
         }
     }
 
-    /// Returns the state of a broker that is not serving as usual. That of a down or paused broker includes the time
-    /// until it is fenced.
+    pub(super) fn broker_party(&self, node: &NodeView) -> Party {
+        let id = node.id;
+        let ours = || self.headlines.iter().map(|it| &it.partition).filter(|it| !model::is_internal(it) && it.replicas.contains(&id));
+        let leads = ours().filter(|it| it.leader == id.0).count();
+        let (state, tone) = self.condition(node).unwrap_or_else(|| match ours().count() {
+            0 => ("No replicas".to_owned(), Tone::Plain),
+            all if self.layout.is_grid && self.layout.tiles == 0 => (format!("Leads {leads}/{all}"), Tone::Plain),
+            all => (format!("Leads {leads} of {all}"), Tone::Plain),
+        });
+        Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone }
+    }
+
+    /// Returns the state of a broker that is not serving as usual. Outside the grid, that includes the time until it is fenced.
     pub(super) fn condition(&self, node: &NodeView) -> Option<(String, Tone)> {
+        let is_cut_from = |other: NodeId| self.view.links.iter().any(|it| it.cut && [(it.a, it.b), (it.b, it.a)].contains(&(node.id, other)));
+        let is_isolated = self.view.nodes.len() > 1 && self.view.nodes.iter().all(|it| it.id == node.id || is_cut_from(it.id));
         let (state, tone) = match (marks::process_state(node.process), self.view.state_of(node)) {
             (Some(process), _) => process,
+            _ if is_isolated => ("Isolated", Tone::Bad),
             (None, NodeState::Alive) => return None,
             (None, NodeState::Fenced) => return Some(("Fenced".into(), Tone::Bad)),
             (None, NodeState::Starting) => ("Starting", Tone::Absent),
             (None, _) => ("Unknown", Tone::Absent),
         };
-        let is_silent = matches!(node.process, ProcessState::Down | ProcessState::Paused);
-        let state = match model::countdown(self.view, node.id) {
-            Some((left_ms, ..)) if is_silent => format!("{state}, fenced in {}", pace::tenths(left_ms)),
-            _ if is_silent && model::fenced(self.view, node.id) => format!("{state} and fenced"),
+
+        let state = match self.fenced_in(node) {
+            Some(left) if !self.layout.is_grid => format!("{state}, fenced in {left}"),
+            _ if model::fenced(self.view, node.id) => format!("{state}, fenced"),
             _ => state.to_owned(),
         };
         Some((state, tone))
     }
 
+    /// Returns the time that is left of a silent broker's session.
+    pub(super) fn fenced_in(&self, node: &NodeView) -> Option<String> {
+        self.frame.broker_session(self.view, node.id).filter(|it| it.is_overdue).map(|it| pace::tenths(it.left_ms))
+    }
+
+    pub(super) fn session_ring(&self, broker: NodeId) -> Option<Html> {
+        self.frame.broker_session(self.view, broker).map(|timer| ring(timer, "Broker session, which each heartbeat renews"))
+    }
+
     /// Returns what else sets a broker apart: its faults, and the groups and transactions that it coordinates.
-    fn remarks(&self, node: &NodeView) -> Vec<String> {
+    pub(super) fn remarks(&self, node: &NodeView) -> Vec<String> {
         let Some(broker) = &node.broker else { return Vec::new() };
         let failed = broker.directories.iter().filter(|directory| directory.is_offline);
         let mut remarks: Vec<String> =
@@ -166,17 +140,18 @@ impl Cx<'_> {
     }
 
     /// Draws a replica, which can be dragged to another broker. Keyboard users open its partition under its topic.
-    fn replica_chip(&self, name: &TopicPartition, replica: &Chip) -> Html {
+    fn replica_chip(&self, broker: NodeId, name: &TopicPartition, replica: &Chip) -> Html {
         let is_open = *name == self.props.partition;
         let onclick = self.on_open(name);
         html! {
-            <span key={replica.text.clone()} class="cl-replica" data-replica={self.props.controls.can_edit.then(|| replica.text.clone())} {onclick}>
+            <span key={replica.text.clone()} class="cl-replica" data-replica={self.props.controls.can_edit.then(|| replica.text.clone())} {onclick}
+                data-place={(is_open && self.props.scene.is_none()).then(|| places::replica(name, broker))}>
                 { chip(replica, classes!(is_open.then_some("is-open"))) }
             </span>
         }
     }
 
-    fn folded(&self, broker: NodeId, more: usize, late: usize) -> Html {
+    pub(super) fn folded(&self, broker: NodeId, more: usize, late: usize) -> Html {
         let choose = self.choose.clone();
         let text = if late == 0 { format!("+{more}") } else { format!("+{more}, {late} out of sync") };
         let label = format!("{text}: show {} of broker {broker}", count(more, "more replica"));
@@ -186,64 +161,20 @@ impl Cx<'_> {
         }
     }
 
-    /// Draws a node's name, and over it the button that opens the node.
-    fn selectable(&self, id: NodeId, party: &Party) -> Html {
+    /// Draws a node's name, and over it the button that opens the node. A `timer` takes the place of its icon.
+    pub(super) fn selectable(&self, id: NodeId, party: &Party, timer: Option<Html>) -> Html {
         let choose = self.choose.clone();
         html! {
             <div class="cl-name">
-                { who(party) }
-                <button aria-label={format!("Inspect {}", party.name.to_lowercase())} onclick={move |_| choose.dispatch(UiAction::Select(Selection::Node(id)))} />
+                { timer }{ who(party) }
+                <button aria-label={format!("Inspect {}", party.name.to_lowercase())} title={party.state.clone()} onclick={move |_| choose.dispatch(UiAction::Select(Selection::Node(id)))} />
             </div>
         }
     }
 
-    pub(super) fn links(&self) -> Html {
-        let text = |link: &LinkView| {
-            let a = self.view.name(link.a);
-            let b = self.view.name(link.b);
-            match link.cut {
-                true if link.one_way => format!("Cut: {a} cannot reach {b}"),
-                true => format!("Cut: {a} and {b}"),
-                false => format!("{} ms slower: {a} and {b}", link.extra_ms),
-            }
-        };
-        let faulty: Vec<&LinkView> = self.view.links.iter().filter(|link| link.cut || link.extra_ms > 0).collect();
-        html! {
-            if !faulty.is_empty() {
-                <ul class="cl-links" aria-label="Links" data-part="link">
-                    { for faulty.into_iter().map(|link| html! { <li class="dr-chip is-bad"><Glyph name="link" />{ text(link) }</li> }) }
-                </ul>
-            }
-        }
-    }
 }
 
 pub(super) fn buttons(node: &NodeView, kind: &str) -> Html {
     html! { <ProcessButtons node={node.id} name={format!("{kind} {}", node.id)} process={node.process} /> }
 }
 
-/// Returns a controller's party. A candidate's state has its votes.
-fn voter(node: &NodeView) -> Party {
-    let mut party = marks::voter(node);
-    if let Some(log) = node.controller.as_ref().filter(|_| party.state.starts_with("Candidate")) {
-        party.state = format!("{}, {} of {} votes", party.state, log.votes.len(), log.voters.len());
-    }
-    party
-}
-
-fn voter_description(node: &NodeView) -> String {
-    match (node.process, &node.controller) {
-        (ProcessState::Alive, Some(controller)) if controller.active.is_some() => "alive, active".into(),
-        (ProcessState::Alive, Some(controller)) if controller.leader.is_some() => "alive, voter".into(),
-        (ProcessState::Alive, Some(controller)) => format!("alive, {}", controller.role.name()),
-        (process, _) => process.name().into(),
-    }
-}
-
-fn quorum_description(view: &ClusterView) -> String {
-    let active = view.active_controller().filter(|node| node.process == ProcessState::Alive);
-    let active = active.map_or_else(|| "no active controller".into(), |node| format!("active controller {}", node.id));
-    let epoch = model::controllers(view).filter_map(|node| Some(node.controller.as_ref()?.epoch)).max().unwrap_or(0);
-    let up = model::controllers(view).filter(|node| node.process == ProcessState::Alive).count();
-    format!("{active}, quorum epoch {epoch}, {up} of {} voters up", model::controllers(view).count())
-}

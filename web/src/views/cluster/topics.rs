@@ -1,4 +1,4 @@
-//! Every topic with its partitions. Selecting a partition opens it.
+//! The list of topics and partitions, for when not all have a row. Selecting a partition gives it one.
 
 use lab_common::id::TopicPartition;
 use lab_runtime::view::{Headline, PartitionView};
@@ -19,7 +19,7 @@ const MAX_PARTITIONS: usize = 120;
 /// A partition's number, and its problem if it has one.
 type Cell = (i32, Option<&'static str>);
 
-fn problem(partition: &PartitionView) -> Option<&'static str> {
+pub(super) fn problem(partition: &PartitionView) -> Option<&'static str> {
     match () {
         () if partition.leader < 0 => Some("offline"),
         () if (partition.isr.len() as i32) < partition.min_insync_replicas => Some("under min.insync.replicas"),
@@ -28,8 +28,18 @@ fn problem(partition: &PartitionView) -> Option<&'static str> {
     }
 }
 
+/// Returns the accessible name of the button that opens `partition`.
+pub(super) fn open_label(partition: &TopicPartition, problem: Option<&str>) -> String {
+    problem.map_or_else(|| format!("Open {partition}"), |problem| format!("Open {partition}, {problem}"))
+}
+
 impl Cx<'_> {
     pub(super) fn topics(&self) -> Html {
+        let ours = self.headlines.iter().filter(|it| !model::is_internal(&it.partition)).count();
+        if self.layout.is_grid && ours > 0 && self.grid_rows().len() >= ours {
+            return Html::default();
+        }
+
         let open = &self.props.partition;
         let all: Vec<&[Headline]> =
             self.headlines.chunk_by(|a, b| a.partition.name.topic == b.partition.name.topic).collect();
@@ -51,20 +61,14 @@ impl Cx<'_> {
             let more = self.fold(&mut cells, MAX_PARTITIONS, "partition");
             html! { <Topic key={name.clone()} open={(name == open.topic).then_some(open.partition)} name={name.clone()} {cells} {more} /> }
         };
-        let is_unfolded = self.props.ui.unfolded;
-        let text = match all.len() - shown.len() {
-            _ if is_unfolded => "Fold".to_owned(),
-            0 => "Unfold".to_owned(),
-            more => format!("+{}", count(more, "topic")),
-        };
+        let more = all.len() - shown.len();
         let choose = self.choose.clone();
         html! {
             <div class="cl-list">
                 <>{ for shown.iter().map(topic) }</>
                 if all.is_empty() { <span class="dr-nothing">{ "No topics yet" }</span> }
-                if is_unfolded || shown.len() < all.len() || self.is_crowded() {
-                    <button class="dr-chip" aria-expanded={is_unfolded.to_string()} title="Show or fold every topic and replica (+ and −)"
-                        onclick={move |_| choose.dispatch(UiAction::Unfold(!is_unfolded))}>{ text }</button>
+                if more > 0 {
+                    <button class="dr-chip" onclick={move |_| choose.dispatch(UiAction::Unfold(true))}>{ format!("+{}", count(more, "topic")) }</button>
                 }
             </div>
         }
@@ -92,8 +96,7 @@ fn Topic(TopicProps { name, cells, open, more }: &TopicProps) -> Html {
     let choose = use_choose();
     let cell = |(number, problem): &Cell| {
         let partition = TopicPartition::new(name, *number);
-        let label =
-            problem.map_or_else(|| format!("Open {partition}"), |problem| format!("Open {partition}, {problem}"));
+        let label = open_label(&partition, *problem);
         let is_open = *open == Some(*number);
         let class = classes!(
             "dr-chip",

@@ -20,8 +20,8 @@ use yew::prelude::*;
 use self::geometry::Geometry;
 pub(crate) use self::{
     geometry::NARROW_PX,
-    notes::{callout, placed},
     parts::{FULL_PILE, chip},
+    records::tile_class,
 };
 use crate::{
     base::{hooks::use_size, icon::Glyph},
@@ -68,6 +68,10 @@ pub(crate) struct Handle {
     pub node: Option<NodeId>,
     /// The row's accessible name and description, if it is a group.
     pub name: Option<(String, String)>,
+    /// The names by which wires find the row.
+    pub place: Option<String>,
+    /// The number of columns that its records have yet to scroll to the left.
+    pub scroll: f64,
     pub buttons: Html,
     /// The buttons that lie over the row's records, by offset.
     pub records: Vec<(i64, Html)>,
@@ -129,7 +133,7 @@ impl Cx<'_> {
         };
         let control = self.props.control.as_ref().filter(|(id, _)| *id == row.id).map(|(_, button)| button.clone());
         let index = self.props.picture.rows.iter().position(|it| it.id == row.id);
-        let Handle { node, name, buttons, records } =
+        let Handle { node, name, place, scroll, buttons, records } =
             index.and_then(|index| self.props.handles.get(index)).cloned().unwrap_or_default();
         let role = name.is_some().then_some("group");
         let (label, description) = name.unzip();
@@ -137,7 +141,8 @@ impl Cx<'_> {
         html! {
             <key={row.id.clone()}>
                 <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}
-                    {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())}>
+                    {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place}
+                    style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
                     <div class="dr-head" hidden={!has_head}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
                     <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
                     { cells }

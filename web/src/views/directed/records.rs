@@ -78,15 +78,7 @@ impl Cx<'_> {
 
     fn tile(&self, tile: &Tile, column: i64, is_context: bool) -> Html {
         let key = KeyStyle::of(tile.key.as_deref());
-        let kind = match tile.kind {
-            TileKind::Record => None,
-            TileKind::Tombstone => Some("is-tombstone"),
-            TileKind::Marker => Some("is-marker"),
-            TileKind::Open | TileKind::Uncommitted => Some("is-open"),
-            TileKind::Aborted => Some("is-aborted"),
-            TileKind::Removed | TileKind::Empty => Some("is-empty"),
-            TileKind::Wrong => Some("is-wrong"),
-        };
+        let kind = tile_class(tile.kind);
         let width = self.geometry.column_width();
         let name = tile.key.as_ref().filter(|name| width >= KEY_PX.max(text_width(name, 16.0) + 46.0));
         let is_long = text_width(&tile.value, if self.geometry.is_narrow { 15.0 } else { 19.0 }) > width - 18.0;
@@ -114,11 +106,18 @@ impl Cx<'_> {
         (shown, column < 0 || column > end)
     }
 
+    /// Returns the style that moves a sliding pin away from its column.
+    fn slide(&self, pin: &Pin) -> String {
+        let column = self.geometry.column(self.row, pin.offset) as f64 + pin.slide;
+        let moved = column.clamp(-1.0, self.geometry.columns as f64) - self.pin_column(pin).0 as f64;
+        if pin.slide == 0.0 { String::new() } else { format!("--slide:{:.0}px", moved * self.geometry.column_width()) }
+    }
+
     /// Draws the lines of the pins, and their labels above the tiles.
     fn pins(&self, log: &Log) -> Html {
         let poles = log.pins.iter().map(|pin| {
             let (column, is_folded) = self.pin_column(pin);
-            html! { <i class={classes!("dr-pole", pin_class(pin), is_folded.then_some("is-folded"))} style={cell(column, 1)} /> }
+            html! { <i class={classes!("dr-pole", pin_class(pin), is_folded.then_some("is-folded"))} style={format!("{};{}", cell(column, 1), self.slide(pin))} /> }
         });
         let lines =
             [self.row, self.premise, self.ending].into_iter().flat_map(|row| self.flags(row)).map(|it| it.line + 1);
@@ -127,7 +126,7 @@ impl Cx<'_> {
             let side = if points_left { format!("left:{from:.0}px") } else { format!("right:{:.0}px", inner - to) };
             let class =
                 classes!("dr-flag", pin_class(pin), (!points_left).then_some("is-reversed"), self.lit(pin.part));
-            html! { <span {class} data-part={pin.part} style={format!("--line:{line};{side}")}>{ &pin.text }</span> }
+            html! { <span {class} data-part={pin.part} style={format!("--line:{line};{side};{}", self.slide(pin))}>{ &pin.text }</span> }
         });
         html! { <><>{ for poles }</><div class="dr-flags" style={format!("--lines:{}", lines.max().unwrap_or(0))}>{ for flags }</div></> }
     }
@@ -226,6 +225,19 @@ impl Cx<'_> {
             </div>
         }
     }
+}
+
+pub(crate) fn tile_class(kind: TileKind) -> Option<&'static str> {
+        match kind {
+            TileKind::Record => None,
+            TileKind::Tombstone => Some("is-tombstone"),
+            TileKind::Marker => Some("is-marker"),
+            TileKind::Open | TileKind::Uncommitted => Some("is-open"),
+            TileKind::Aborted => Some("is-aborted"),
+            TileKind::Removed | TileKind::Empty => Some("is-empty"),
+            TileKind::Wrong => Some("is-wrong"),
+        TileKind::Diverged => Some("is-diverged"),
+}
 }
 
 fn pin_class(pin: &Pin) -> Option<&'static str> {

@@ -11,6 +11,7 @@ use crate::{
         pace,
     },
     state::{backend::Step, context::use_lab, lab::Snapshot},
+views::motion::pace_label,
 };
 
 #[derive(Properties, PartialEq)]
@@ -54,7 +55,7 @@ pub fn Bar(props: &BarProps) -> Html {
                         <option value={speed.to_string()} selected={(speed - s.speed).abs() < 1e-9}>{ format!("×{speed}") }</option>
                     }) }
                 </select>
-                <span class="badge"><Icon name="clock" class="xs" />{ pace::badge(s.speed) }</span>
+                { pace_label(s) }
             }
             <span class="end">
                 if let Some(why) = &s.no_rewind { <span class="small dim">{ why }</span> }

@@ -65,6 +65,14 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         health.cause = format!("the backup lacks {}", count(missing, "acknowledged record"));
         health.rule = why::PRIMARY_DOWN;
     }
+    // The replicas agree again after a loss, which must not look as if nothing had happened.
+    let lost = lab.stories(|stories| stories.lost(snapshot.now, None)).unwrap_or_default();
+    if health.level == Level::Healthy && lost > 0 && lab.lesson().is_none() {
+        health.level = Level::Degraded;
+        health.symptom = format!("The cluster lost {}", count(lost as usize, "acknowledged record"));
+        health.cause = "its replicas are in sync again".into();
+        health.rule = why::LOST_RECORDS;
+    }
     // In an incident, finding the cause is the exercise.
     let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
     let mut explanation = is_why_open.then(|| match is_exercise {

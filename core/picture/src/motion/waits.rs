@@ -1,0 +1,104 @@
+//! The waits for a time-out after a fault. Each begins in real time, and is then hurried so that it takes seconds.
+
+use lab_common::id::NodeId;
+use lab_runtime::{
+    seam::Time,
+    trace::{Event, EventKind},
+};
+
+use super::{Film, Source};
+
+/// The cluster's time that passes at the usual speed after a fault or a decisive event, so that its callout can be read.
+const READING_MS: u64 = 2500;
+
+/// The time-outs, from the least hurried to the most.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Timeout {
+    BrokerSession,
+    /// `replica.lag.time.max.ms`, which the leader checks every half of that time (`ReplicaManager.maybeShrinkIsr`).
+    ReplicaLag,
+    MemberSession,
+}
+
+impl Timeout {
+    /// Returns the longest wait with Kafka's defaults, and the rate at which it is hurried. The rest of a longer
+    /// time-out passes in real time.
+    fn length_and_rate(self) -> (u64, u32) {
+        match self {
+            Self::BrokerSession => (10_200, 2),
+            Self::ReplicaLag | Self::MemberSession => (45_000, 10),
+        }
+    }
+}
+
+struct Wait {
+    timeout: Timeout,
+    node: NodeId,
+    /// The other end of the cut link, if that is the fault.
+    peer: Option<NodeId>,
+    until: Time,
+}
+
+#[derive(Default)]
+pub(super) struct Waits {
+    pending: Vec<Wait>,
+    /// The active controller, which is the latest to have unfenced a broker or won an election.
+    controller: Option<NodeId>,
+}
+
+impl Film {
+    pub(super) fn observe_waits(&mut self, event: &Event) {
+        let node = event.node;
+        let pending = &mut self.waits.pending;
+        match &event.kind {
+            EventKind::Killed | EventKind::PowerLost | EventKind::Paused if self.brokers.contains(&node) => {
+                self.begin_wait(Timeout::BrokerSession, node, None);
+            }
+            EventKind::Killed | EventKind::Paused if self.heartbeats.contains_key(&node) => {
+                self.begin_wait(Timeout::MemberSession, node, None);
+            }
+            EventKind::LinkCut { a, b, .. } => {
+                for (node, peer) in [(*a, *b), (*b, *a)] {
+                    if self.brokers.contains(&node) && self.waits.controller == Some(peer) {
+                        self.begin_wait(Timeout::BrokerSession, node, Some(peer));
+                    } else if self.brokers.contains(&node) && self.brokers.contains(&peer) {
+                        self.begin_wait(Timeout::ReplicaLag, node, Some(peer));
+                    }
+                }
+            }
+            EventKind::QuorumLeaderElected { .. } | EventKind::BrokerUnfenced { .. } => self.waits.controller = Some(node),
+            EventKind::BrokerFenced { broker, .. } => pending.retain(|it| it.node != *broker && it.peer != Some(*broker)),
+            EventKind::IsrShrinkAsked { .. } => pending.retain(|it| it.timeout != Timeout::ReplicaLag),
+            EventKind::MemberLeft { .. } | EventKind::StaticMemberReturned { .. } => {
+                pending.retain(|it| it.timeout != Timeout::MemberSession);
+            }
+            EventKind::Resumed => pending.retain(|it| it.node != node),
+            EventKind::LinksHealed => pending.retain(|it| it.peer.is_none()),
+            EventKind::LinkHealed { a, b } => pending.retain(|it| ![(*a, Some(*b)), (*b, Some(*a))].contains(&(it.node, it.peer))),
+            kind if kind.is_action() => {}
+            _ => return,
+        }
+        self.plan_waits();
+    }
+
+    fn begin_wait(&mut self, timeout: Timeout, node: NodeId, peer: Option<NodeId>) {
+        let until = self.now.plus_ms(timeout.length_and_rate().0);
+        self.waits.pending.push(Wait { timeout, node, peer, until });
+    }
+
+    /// Hurries the clock through the pending waits. Where several overlap, the least hurried sets the rate.
+    pub(super) fn plan_waits(&mut self) {
+        self.waits.pending.retain(|wait| wait.until > self.now);
+        if self.source == Source::Real {
+            return;
+        }
+
+        self.clock.stop_hurrying(self.now);
+        self.clock.extend(self.now.plus_ms(READING_MS), 1);
+        for timeout in [Timeout::BrokerSession, Timeout::ReplicaLag, Timeout::MemberSession] {
+            for wait in self.waits.pending.iter().filter(|wait| wait.timeout == timeout) {
+                self.clock.extend(wait.until, timeout.length_and_rate().1);
+            }
+        }
+    }
+}

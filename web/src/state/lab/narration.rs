@@ -1,0 +1,78 @@
+//! The choice of what the strip under the picture tells: at most two stories, or one beside the learner's record or the votes.
+
+use lab_common::id::{EventId, TopicPartition};
+use lab_lessons::Part;
+use lab_picture::{
+    rows::Tone,
+    story::{Step, Story},
+};
+use lab_runtime::seam::Time;
+
+use super::{Lab, Snapshot};
+
+/// A numbered sentence on a part of the picture.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Callout {
+    pub part: Option<Part>,
+    pub text: String,
+    pub tone: Tone,
+    /// The event whose causes the callout leads to.
+    pub event: Option<EventId>,
+    /// Its time in a story. The evidence for an answer has none.
+    pub at: Option<Time>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Aside {
+    Journey,
+    Ballots,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Narration {
+    /// The stories, in the order in which they began.
+    pub stories: Vec<Vec<Callout>>,
+    pub aside: Option<Aside>,
+}
+
+impl Narration {
+    /// Returns the callouts in the order of their numbers.
+    pub(crate) fn callouts(&self) -> impl Iterator<Item = &Callout> {
+        self.stories.iter().flatten()
+    }
+}
+
+impl Lab {
+    /// Returns what is told at `snapshot`. Of several partitions that changed alike, `focus` is named.
+    pub(crate) fn narration(&self, snapshot: &Snapshot, focus: &TopicPartition) -> Narration {
+        // A hidden fault must be found in the cluster's state.
+        if snapshot.mystery.as_ref().is_some_and(|it| it.named.is_none()) || snapshot.shows_only_metrics() {
+            return Narration::default();
+        }
+        let film = snapshot.motion.film.borrow();
+        let frame = film.frame(snapshot.motion.playhead);
+        let since = snapshot.acts_from.max(snapshot.from);
+
+        // A result is told once the picture has shown it.
+        let undecided = frame.undecided_since().unwrap_or(Time::MAX);
+        let mut stories = self.stories(|stories| stories.at(&snapshot.view, since, focus));
+        for Story { steps } in &mut stories {
+            let early = steps.iter().position(|step| step.at >= undecided && step.tone == Tone::Good);
+            steps.truncate(early.unwrap_or(steps.len()));
+        }
+        stories.retain(|story| !story.steps.is_empty());
+
+        let journey = frame.journey().map(|(journey, _)| (journey.at, Aside::Journey));
+        let ballots = frame.ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
+        let rival = stories.iter().nth_back(1).and_then(|story| story.steps.last()).map_or(since, |step| step.at);
+        let aside = journey.into_iter().chain(ballots).filter(|(at, _)| *at >= rival).max_by_key(|(at, _)| *at);
+
+        stories.drain(..stories.len().saturating_sub(if aside.is_some() { 1 } else { 2 }));
+        stories.sort_by_key(|story| story.steps[0].at);
+        let callout = |Step { at, event, part, text, tone }| Callout { part: Some(Part::parse(&part)), text, tone, event, at: Some(at) };
+        Narration {
+            stories: stories.into_iter().map(|story| story.steps.into_iter().map(callout).collect()).collect(),
+            aside: aside.map(|(_, aside)| aside),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! The producers' column: each producer with its `acks`, its counts and its waiting records, and the form for a record.
+
+use lab_picture::rows::Tone;
+use lab_runtime::view::ProducerView;
+use yew::prelude::*;
+
+use super::{
+    Cx, ProduceForm,
+    buttons::ProcessButtons,
+    clients::{MAX_CARDS, party},
+    edit::AcksChoice,
+};
+use crate::{
+    state::model::{self, key::KeyStyle},
+    views::{
+        directed::{tone_class, who},
+        motion::places,
+    },
+};
+
+/// The most waiting records that are drawn beside their count.
+const MAX_WAITING: usize = 7;
+
+impl Cx<'_> {
+    pub(super) fn producers(&self) -> Html {
+        let mut producers: Vec<&ProducerView> = self.view.producers().collect();
+        let more = self.fold(&mut producers, MAX_CARDS, "client");
+        let bootstrap = self.props.snapshot.live.as_ref().map(|live| &live.bootstrap);
+        html! {
+            <>
+                if let Some(bootstrap) = bootstrap {
+                    <p class="mp-others" data-place={places::OTHER_PRODUCERS}>{ "Any Kafka client may connect to " }<code>{ bootstrap }</code></p>
+                }
+                if !producers.is_empty() {
+                    <div class="cl-deck" role="group" aria-label="Producers"><>{ for producers.into_iter().map(|it| self.producer(it)) }</>{ more }</div>
+                }
+                if self.props.can_produce && super::is_map(self.props.scene) {
+                    <ProduceForm partition={self.props.partition.clone()} controls={self.props.controls.clone()} />
+                }
+            </>
+        }
+    }
+
+    fn producer(&self, producer: &ProducerView) -> Html {
+        let name = &producer.name;
+        let label = format!("Producer {name}");
+        let tone = if producer.failed > 0 { Tone::Bad } else { Tone::Plain };
+        let party = party(format!("producer:{name}"), self.title(name, &label), producer.process, (String::new(), tone));
+
+        let is_retrying = producer.batches.iter().any(|batch| batch.attempts > u32::from(batch.in_flight));
+        let when = if is_retrying { Some("Retrying") } else { (producer.failed > 0).then_some("Last error") };
+        let exception = producer.failure.as_ref().map(|it| &it.exception).or(producer.last_error.as_ref());
+        let error = when.zip(exception).map(|(when, exception)| format!("{when}: {exception}"));
+
+        let class = classes!("mp-producer", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+        html! {
+            <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={party.part.clone()} data-place={places::node(producer.id)}>
+                <div class="dr-head">
+                    <div data-word="producer">{ who(&party) }</div>
+                    if !producer.foreign { <ProcessButtons node={producer.id} name={format!("producer {name}")} process={producer.process} /> }
+                </div>
+                // An external client's settings and counters are unknown.
+                if producer.acks.is_empty() { <small>{ "External" }</small> } else {
+                    <AcksChoice producer={producer.id} name={name.clone()} acks={producer.acks.clone()} />
+                    { self.counts(producer) }
+                    { model::transactional_label(producer).map(|text| html! { <small>{ text }</small> }) }
+                    <small class="mp-error" title={error.clone()}>{ error }</small>
+                }
+            </div>
+        }
+    }
+
+    fn counts(&self, producer: &ProducerView) -> Html {
+        let on_the_way = self.frame.unacknowledged(producer.id).min(producer.acked);
+        let lost = self.lab.stories(|stories| stories.lost(self.view.at, Some(producer.id)));
+        // In a question or an incident, the loss may be what the learner has to work out.
+        let lost = lost.filter(|_| self.lesson.is_none());
+        let waiting = producer.batches.iter().flat_map(|batch| &batch.records).take(MAX_WAITING);
+        let waiting = waiting.map(|record| html! { <i class={KeyStyle::of(record.key.as_deref()).class} /> });
+        html! {
+            <div class="mp-counts">
+                <p><b>{ producer.acked - on_the_way }</b>{ " acknowledged" }</p>
+                <p><b>{ producer.waiting + on_the_way }</b>{ " waiting " }<>{ for waiting }</></p>
+                <p>
+                    if let Some(lost) = lost { <span class={classes!((lost > 0).then_some("is-bad"))}><b>{ lost }</b>{ " lost " }</span> }
+                    if producer.failed > 0 { <span class="is-bad"><b>{ producer.failed }</b>{ " failed " }</span> }
+                    if producer.retries > 0 { <span><b>{ producer.retries }</b>{ " retried" }</span> }
+                </p>
+            </div>
+        }
+    }
+}

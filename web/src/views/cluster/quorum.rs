@@ -1,0 +1,107 @@
+//! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
+
+use lab_picture::{
+    marks,
+    rows::{Party, Tile, Tone},
+};
+use lab_runtime::{
+    trace::QuorumRole,
+    view::{ClusterView, ControllerView, NodeView, ProcessState},
+};
+use yew::prelude::*;
+
+use super::{Cx, nodes::buttons};
+use crate::{
+    base::pace,
+    state::model::{self, key::KeyStyle},
+    views::{
+        directed::{tile_class, tone_class},
+        motion::{places, ring},
+    },
+};
+
+impl Cx<'_> {
+    pub(super) fn controllers(&self, has_logs: bool) -> Html {
+        let card = |(node, index): (&NodeView, usize)| {
+            let party = self.voter(node);
+            let timer = self.frame.election_timer(self.view, node).map(|timer| ring(timer, "Time until it asks for votes"));
+            let class = classes!("mp-voter", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+            html! {
+                <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={party.name.clone()}
+                    aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={party.part.clone()} data-place={places::controller(node.id)}>
+                    <div class="dr-head">{ self.selectable(node.id, &party, timer) }{ buttons(node, "controller") }</div>
+                    if let Some(log) = node.controller.as_ref().filter(|_| has_logs) { { self.metadata_log(node, log) } }
+                </div>
+            }
+        };
+        html! {
+            <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
+                { for model::controllers(self.view).zip(1..).map(card) }
+            </div>
+        }
+    }
+
+    /// Returns a controller with its role (KIP-595, KIP-996). A candidate has a dot for each voter, filled if it has its vote.
+    fn voter(&self, node: &NodeView) -> Party {
+        let party = marks::voter(node);
+        let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer) else {
+            return party;
+        };
+        let earlier = self.frame.earlier_role(node.id);
+        let (role, epoch) = earlier.unwrap_or((log.role, log.epoch));
+        let votes = if earlier.is_some() { 1 } else { log.votes.len().max(1) };
+        let dots = "●".repeat(votes) + &"○".repeat(log.voters.len().saturating_sub(votes));
+
+        let (state, tone) = match (role, log.voted_for.filter(|it| *it != node.id)) {
+            (QuorumRole::Leader, _) => (format!("Active, epoch {epoch}"), Tone::Leader),
+            (QuorumRole::Follower, _) => (format!("Standby, epoch {epoch}"), Tone::Plain),
+            (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),
+            (QuorumRole::Candidate, _) => (format!("Candidate {dots}"), Tone::Bad),
+            (QuorumRole::Unattached, Some(candidate)) => (format!("Voted for {candidate}"), Tone::Plain),
+            (QuorumRole::Unattached, None) => (format!("No leader, epoch {epoch}"), Tone::Bad),
+            (QuorumRole::Resigned, _) => (format!("Resigned, epoch {epoch}"), Tone::Bad),
+        };
+        Party { state, tone, ..party }
+    }
+
+    fn metadata_log(&self, node: &NodeView, log: &ControllerView) -> Html {
+        let earlier = self.frame.earlier_role(node.id);
+        let epoch = earlier.map_or(log.epoch, |(_, epoch)| epoch);
+        let vote = log.voted_for.filter(|_| earlier.is_none());
+        let vote = vote.map(|it| if it == node.id { ", voted for itself".into() } else { format!(", voted for {it}") });
+        let timer = self.frame.election_timer(self.view, node).map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
+
+        let tile = |tile: &Tile| html! {
+            <li class={classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind))} title={tile.to_string()}>
+                <small>{ tile.key.clone() }</small><b>{ &tile.value }</b>
+                if tile_class(tile.kind).is_some() { <span class="hide">{ ", not committed" }</span> }
+            </li>
+        };
+        let shelf = marks::metadata_log(node, marks::first_metadata_offset(self.view));
+        html! {
+            <>
+                <p><b>{ format!("Epoch {epoch}{}", vote.unwrap_or_default()) }</b><span>{ timer }</span></p>
+                <ul class="mp-metadata" aria-label={format!("Metadata log of controller {}", node.id)} data-part="metadata-log">{ for shelf.tiles.iter().map(tile) }</ul>
+                <p><span>{ format!("Metadata log ends at {}", model::number_or_unknown(log.log_end_offset)) }</span>
+                    <span>{ format!("Committed to {}", model::number_or_unknown(log.high_watermark)) }</span></p>
+            </>
+        }
+    }
+}
+
+fn voter_description(node: &NodeView) -> String {
+    match (node.process, &node.controller) {
+        (ProcessState::Alive, Some(controller)) if controller.active.is_some() => "alive, active".into(),
+        (ProcessState::Alive, Some(controller)) if controller.leader.is_some() => "alive, voter".into(),
+        (ProcessState::Alive, Some(controller)) => format!("alive, {}", controller.role.name()),
+        (process, _) => process.name().into(),
+    }
+}
+
+fn quorum_description(view: &ClusterView) -> String {
+    let active = view.active_controller().filter(|node| node.process == ProcessState::Alive);
+    let active = active.map_or_else(|| "no active controller".into(), |node| format!("active controller {}", node.id));
+    let epoch = model::controllers(view).filter_map(|node| Some(node.controller.as_ref()?.epoch)).max().unwrap_or(0);
+    let up = model::controllers(view).filter(|node| node.process == ProcessState::Alive).count();
+    format!("{active}, quorum epoch {epoch}, {up} of {} voters up", model::controllers(view).count())
+}

@@ -1,0 +1,82 @@
+//! The choice of the sections that a picture has.
+
+use lab_lessons::Scene;
+
+use self::Section::{Applications, Brokers, Consumers, Controllers, Logs, MetadataLogs, Producers, Queues, Received, Replicas, Stores, Topics};
+use crate::state::lab::Callout;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Section {
+    Controllers,
+    MetadataLogs,
+    Producers,
+    Brokers,
+    Topics,
+    /// The open partition on each of its brokers.
+    Replicas,
+    /// The logs of the partitions that the scene is about.
+    Logs,
+    /// The groups' progress in each partition.
+    Queues,
+    /// The records that consumers have received last.
+    Received,
+    Consumers,
+    Applications,
+    /// The contents of state stores, tables and queues.
+    Stores,
+}
+
+/// The sections around the board.
+pub(super) const AROUND: [Section; 3] = [Controllers, Producers, Consumers];
+
+/// Whether `scene` is the whole map or a selection on it.
+pub(super) fn is_map(scene: Option<Scene>) -> bool {
+    matches!(scene, None | Some(Scene::Flow | Scene::Replication | Scene::Group | Scene::Quorum))
+}
+
+/// Returns the sections of a scene. One with a layout of its own has none.
+pub(super) fn of_scene(scene: Option<Scene>) -> &'static [Section] {
+    match scene {
+        None => &[Controllers, Producers, Brokers, Topics, Applications, Consumers],
+        Some(Scene::Replication | Scene::Storage) => &[Controllers, Producers, Replicas],
+        Some(Scene::Quorum) => &[MetadataLogs, Brokers],
+        Some(Scene::Flow | Scene::Log) => &[Producers, Logs, Received, Consumers],
+        Some(Scene::Group) => &[Logs, Queues, Consumers],
+        Some(Scene::Pipeline) => &[Producers, Applications, Stores, Logs, Received, Consumers],
+        Some(Scene::Services) => &[Producers, Applications, Stores, Logs, Consumers],
+        Some(_) => &[],
+    }
+}
+
+/// Returns the sections of `scene`, and those that the evidence among `callouts` needs. The user's own selection keeps
+/// what is around the board. `has_other_brokers` is whether some broker has no replica of the open partition.
+pub(super) fn shown(scene: Option<Scene>, is_selection: bool, has_other_brokers: bool, callouts: &[Callout]) -> Vec<Section> {
+    let mut shown = of_scene(scene).to_vec();
+    if is_selection && is_map(scene) && scene != Some(Scene::Quorum) {
+        shown.extend(AROUND);
+    } else if scene == Some(Scene::Replication) && has_other_brokers {
+        shown.insert(0, Brokers);
+    }
+
+    for homes in callouts.iter().filter(|callout| callout.at.is_none()).map(homes) {
+        if !homes.iter().any(|home| shown.contains(home)) {
+            shown.push(homes[0]);
+        }
+    }
+    shown
+}
+
+/// Returns the sections that can have the part of `callout`, the best first.
+fn homes(callout: &Callout) -> &'static [Section] {
+    match callout.part.as_ref().map_or("", |part| part.kind.as_str()) {
+        "broker" | "link" => &[Brokers, Replicas, Logs],
+        "controller" | "quorum" | "metadata-log" => &[Controllers, MetadataLogs],
+        "producer" | "partitioner" | "buffer" => &[Producers],
+        "consumer" | "group" | "coordinator" | "phases" | "lag" => &[Consumers],
+        "partition" | "topic" => &[Logs, Topics, Replicas],
+        "isr" | "key" | "high-watermark" | "last-stable-offset" | "committed-offset" | "log-start" => &[Replicas, Logs],
+        "table" | "store" | "queue" => &[Stores],
+        _ => &[Applications, Replicas, Logs],
+    }
+}
+

@@ -1,0 +1,198 @@
+//! The courses of wires. Writes enter a log from above, and followers and consumers fetch below it.
+
+use std::fmt::Write;
+
+use lab_common::id::NodeId;
+use lab_picture::motion::Way;
+
+use super::places::{self, BOARD, OTHER_PRODUCERS, Place, Places, Point};
+
+/// The distance between a log and the wires above and below it.
+const CLEARANCE: f64 = 7.0;
+/// The distance between the controllers and the wire that collects the heartbeats.
+const BUS: f64 = 8.0;
+const CURVE_POINTS: u32 = 8;
+
+#[derive(Clone)]
+pub(super) struct Route(pub Vec<Point>);
+
+impl Route {
+    /// Returns the wire of `way` between two nodes, if both of its ends are drawn.
+    pub fn of(places: &Places, way: &Way, from: NodeId, to: NodeId) -> Option<Self> {
+        let board = places.get(BOARD)?;
+        let node = |id: NodeId| places.get(&places::node(id));
+        let controller = |id: NodeId| places.get(&places::controller(id));
+        let points = match way {
+            Way::Write(name) => write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?),
+            Way::Acknowledge(name) => return Some(Self::of(places, &Way::Write(name.clone()), to, from)?.reversed()),
+            Way::Replicate(name) => replicate(places.log(name, from)?, places.get(&places::replica(name, to))?),
+            Way::Read(name) if to.0 < 0 => read(board, places.log(name, from)?, None),
+            Way::Read(name) => read(board, places.log(name, from)?, Some(places.consumer(to)?)),
+            Way::Quorum => between_voters(controller(from)?, controller(to).filter(|it| Some(*it) != controller(from))?, board),
+            Way::ToController => heartbeat(node(from)?, controller(to)?, board),
+            Way::FromController => return Some(Self::of(places, &Way::ToController, to, from)?.reversed()),
+            Way::Direct => {
+                let ends = [from, to].map(|id| node(id).or_else(|| controller(id)));
+                direct(ends[0]?, ends[1].filter(|it| Some(*it) != ends[0])?, board)
+            }
+        };
+        Some(Self(points))
+    }
+
+    fn reversed(mut self) -> Self {
+        self.0.reverse();
+        self
+    }
+
+    /// Returns the wire that has moved the `share` of the way to `other`.
+    pub fn towards(&self, other: &Self, share: f64) -> Self {
+        let point = |route: &Self, index: usize| route.0[index.min(route.0.len() - 1)];
+        Self((0..self.0.len().max(other.0.len())).map(|i| mix(point(self, i), point(other, i), share)).collect())
+    }
+
+    pub fn length(&self) -> f64 {
+        self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
+    }
+
+    /// Returns the point at the `share` of the wire's length.
+    pub fn at(&self, share: f64) -> Point {
+        let mut left = self.length() * share.max(0.0);
+        for pair in self.0.windows(2) {
+            let length = distance(pair[0], pair[1]);
+            if left < length {
+                return mix(pair[0], pair[1], left / length);
+            }
+            left -= length;
+        }
+        self.0[self.0.len() - 1]
+    }
+
+    pub fn path(&self) -> String {
+        let mut path = String::from("M");
+        for (x, y) in &self.0 {
+            let _ = write!(path, "{} {} ", x.round() as i32, y.round() as i32);
+        }
+        path
+    }
+
+    /// Returns the triangle at the wire's end.
+    pub fn arrowhead(&self) -> Self {
+        let tip = self.at(1.0);
+        let base = self.at(1.0 - 6.0 / self.length().max(6.0));
+        let side = ((tip.1 - base.1) * 0.7, (base.0 - tip.0) * 0.7);
+        Self(vec![tip, (base.0 + side.0, base.1 + side.1), (base.0 - side.0, base.1 - side.1)])
+    }
+}
+
+pub(super) fn mix(a: Point, b: Point, share: f64) -> Point {
+    (a.0 + (b.0 - a.0) * share, a.1 + (b.1 - a.1) * share)
+}
+
+fn distance(a: Point, b: Point) -> f64 {
+    (b.0 - a.0).hypot(b.1 - a.1)
+}
+
+/// Returns a curve that leaves `from` and reaches `to` horizontally.
+fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
+    (0..=CURVE_POINTS).map(move |index| {
+        let t = f64::from(index) / f64::from(CURVE_POINTS);
+        (mix(from, to, t * (1.5 - 1.5 * t + t * t)).0, mix(from, to, t * t * (3.0 - 2.0 * t)).1)
+    })
+}
+
+/// Returns the point on a card's edge that faces `y`, and the point just outside it.
+fn stub(card: Place, x: f64, y: f64) -> [Point; 2] {
+    let (edge, outwards) = if y < card.top { (card.top, -CLEARANCE) } else { (card.bottom, 3.0) };
+    [(x, edge), (x, edge + outwards)]
+}
+
+fn write(board: Place, producer: Place, log: Place) -> Vec<Point> {
+    let y = log.top - CLEARANCE;
+    let mut points: Vec<Point> = if producer.right <= board.left {
+        curve((producer.right, producer.y()), (board.left, y)).collect()
+    } else {
+        let [edge, outside] = stub(producer, producer.left + 16.0, y);
+        vec![edge, outside, (board.left - 5.0, outside.1), (board.left - 5.0, y)]
+    };
+    points.extend([(log.slot.0, y), (log.slot.0, log.top)]);
+    points
+}
+
+fn replicate(leader: Place, follower: Place) -> Vec<Point> {
+    if leader.left == follower.left {
+        let x = leader.right + 10.0;
+        let [from, to] = [leader, follower].map(|log| log.bottom - 14.0);
+        return vec![(leader.right, from), (x, from), (x, to), (follower.right, to)];
+    }
+    let y = leader.bottom.max(follower.bottom) + CLEARANCE;
+    vec![(leader.slot.0, leader.bottom), (leader.slot.0, y), (follower.slot.0, y), (follower.slot.0, follower.bottom)]
+}
+
+/// Without a `consumer`, the wire hangs loose at the board's edge.
+fn read(board: Place, log: Place, consumer: Option<Place>) -> Vec<Point> {
+    let y = log.bottom + CLEARANCE;
+    let mut points = vec![(log.slot.0, log.bottom), (log.slot.0, y)];
+    match consumer {
+        None => points.push((board.right + 5.0, y)),
+        Some(card) if card.left >= board.right => {
+            points.extend(curve((board.right, y), (card.left - 6.0, card.y())).chain([(card.left, card.y())]));
+        }
+        Some(card) => {
+            let [edge, outside] = stub(card, card.right - 16.0, y);
+            points.extend([(board.right + 5.0, y), (board.right + 5.0, outside.1), outside, edge]);
+        }
+    }
+    points
+}
+
+fn heartbeat(broker: Place, controller: Place, board: Place) -> Vec<Point> {
+    if controller.top < broker.y() && broker.y() < controller.bottom {
+        return vec![(broker.right, broker.y()), (controller.left, broker.y())];
+    }
+    let y = controller.bottom + BUS;
+    let end = [(controller.x(), y), (controller.x(), controller.bottom)];
+    // A broker that is drawn as a row is reached along the side, clear of the rows above it.
+    if broker.right - broker.left > 0.8 * (board.right - board.left) && broker.top > board.top + 1.0 {
+        let x = broker.right + 16.0;
+        return [(broker.right, broker.top + 14.0), (x, broker.top + 14.0), (x, y)].into_iter().chain(end).collect();
+    }
+    let x = broker.left + 20.0;
+    let y = y.max(broker.top - 18.0);
+    vec![(x, broker.top), (x, y), (controller.x(), y), end[1]]
+}
+
+/// In the row above the board, a wire passes over any controller between its ends.
+fn between_voters(from: Place, to: Place, board: Place) -> Vec<Point> {
+    let gap = (from.x() - to.x()).abs() - (from.right - from.left);
+    let is_in_row = from.top == to.top && from.bottom <= board.top;
+    if is_in_row && !(40.0..1.3 * (from.right - from.left)).contains(&gap) {
+        let y = from.top - CLEARANCE;
+        return vec![(from.x(), from.top), (from.x(), y), (to.x(), y), (to.x(), to.top)];
+    }
+    // On a phone, the selected quorum is a column.
+    if from.left == to.left && (from.y() - to.y()).abs() > 2.0 * (from.bottom - from.top) {
+        let x = from.right + 20.0;
+        return vec![(from.right, from.y()), (x, from.y()), (x, to.y()), (to.right, to.y())];
+    }
+    vec![edge(from, to), edge(to, from)]
+}
+
+/// A consumer beside the board reaches its coordinator over the brokers' heads.
+fn direct(from: Place, to: Place, board: Place) -> Vec<Point> {
+    if to.left >= board.right && from.left < board.right {
+        return direct(to, from, board).into_iter().rev().collect();
+    }
+    if from.left >= board.right && to.right <= board.right && to.top >= board.top {
+        let x = board.right + 14.0;
+        let y = to.top - CLEARANCE;
+        return vec![(from.left, from.top + 16.0), (x, from.top + 16.0), (x, y), (to.right - 24.0, y), (to.right - 24.0, to.top)];
+    }
+    vec![edge(from, to), edge(to, from)]
+}
+
+/// Returns the point at which the line between the middles of two boxes leaves the first.
+fn edge(from: Place, to: Place) -> Point {
+    let sideways = (from.right - from.x()) / (to.x() - from.x()).abs();
+    let upwards = (from.bottom - from.y()) / (to.y() - from.y()).abs();
+    mix((from.x(), from.y()), (to.x(), to.y()), sideways.min(upwards).min(1.0))
+}
