@@ -1,9 +1,11 @@
 //! The model of every picture that the page draws, computed from the cluster's view and events without a browser.
 #![forbid(unsafe_code)]
 
+pub mod cause;
 pub mod marks;
 pub mod motion;
 pub mod rows;
 mod scene;
+pub mod story;
 
 pub use scene::Scene;

@@ -1,0 +1,101 @@
+//! Begins a story for each action, and joins the actions of one moment.
+
+use std::mem::discriminant;
+
+use lab_common::{id::NodeId, time::Time};
+use lab_runtime::{
+    trace::{Event, EventKind, PipelineEvent, QuorumRole},
+    view::Action,
+};
+
+use super::{
+    MAX_PLOTS, Stories,
+    plot::{Origin, Plot},
+    push_bounded,
+};
+use crate::cause::{faults, latest};
+
+/// On a real cluster, actions of one kind that are closer together count as one, such as those that isolate a node.
+const TOGETHER_MS: u64 = 500;
+/// A client that restarts within this time after a change of its settings does so to apply them.
+const RESTART_MS: u64 = 5000;
+
+impl Stories {
+    /// Takes every user action of a simulation, before the events from `at` on.
+    pub fn note(&mut self, at: Time, action: &Action) {
+        match action {
+            // Traffic is drawn, and would crowd out the stories.
+            Action::Produce { .. } | Action::Wire { .. } | Action::TellProducer { .. } => {}
+            // These have no event of their own.
+            Action::TellConsumer { .. }
+            | Action::CreateTopic { .. }
+            | Action::Load { .. }
+            | Action::SlowDisk { .. }
+            | Action::FailSync { .. }
+            | Action::DamageFiles { .. }
+            | Action::RemoveLog { .. }
+            | Action::ChangePath { .. } => self.begin(at).note = Some(action.clone()),
+            _ => push_bounded(&mut self.notes, (at, action.clone()), MAX_PLOTS),
+        }
+    }
+
+    pub(super) fn observe_action(&mut self, event: &Event) -> Origin {
+        let is_simulated = self.ledger.is_simulated;
+        let index = self.plots.iter().rposition(|plot| continues(plot, event, is_simulated)).unwrap_or_else(|| {
+            self.begin_with(event);
+            self.plots.len() - 1
+        });
+
+        let plot = &mut self.plots[index];
+        let nodes = match event.kind {
+            EventKind::LinkCut { a, b, .. } => vec![a, b],
+            _ => vec![event.node],
+        };
+        for node in nodes {
+            if faults::is_fault(&event.kind) && plot.led.iter().all(|(_, leader)| *leader != node) {
+                plot.led.extend(self.ledger.led_by(node).map(|partition| (partition.clone(), node)));
+            }
+        }
+        plot.actions.push(event.clone());
+        Origin { plot: plot.number, acted: Some(event.at) }
+    }
+
+    fn begin_with(&mut self, event: &Event) {
+        let note = self.notes.iter().find(|(at, _)| *at == event.at).map(|(_, action)| action.clone());
+        // On a real cluster, only a start or an exit can be reported without a user's request.
+        let is_requested = !self.ledger.is_simulated && !matches!(event.kind, EventKind::Started | EventKind::Stopped);
+        let active_controller = self.active_controller();
+        let reconnected = self.events.iter().rev().find_map(|it| match it.kind {
+            EventKind::LinkCut { a, .. } | EventKind::LinkSlowed { a, .. } => Some(a),
+            _ => None,
+        });
+
+        let plot = self.begin(event.at);
+        plot.is_by_user = note.is_some() || is_requested;
+        plot.note = note;
+        plot.active_controller = active_controller;
+        plot.reconnected = reconnected;
+    }
+
+    fn active_controller(&self) -> Option<NodeId> {
+        let elected = latest(&self.events, &|it| matches!(it.kind, EventKind::QuorumLeaderElected { .. }))?;
+        let stepped_down = |it: &Event| {
+            it.node == elected.node
+                && it.at > elected.at
+                && matches!(it.kind, EventKind::RaftRole { role, .. } if role != QuorumRole::Leader)
+        };
+        latest(&self.events, &stepped_down).is_none().then_some(elected.node)
+    }
+}
+
+fn continues(plot: &Plot, action: &Event, is_simulated: bool) -> bool {
+    let Some(first) = plot.actions.first() else { return false };
+    let elapsed_ms = action.at.ms_since(first.at);
+
+    let is_alike = !is_simulated && discriminant(&first.kind) == discriminant(&action.kind);
+    let applies_setting = matches!(first.kind, EventKind::Pipeline(PipelineEvent::Configured { .. }))
+        && first.node == action.node
+        && matches!(action.kind, EventKind::StopAsked | EventKind::Killed | EventKind::Started)
+        && plot.actions.iter().all(|it| it.kind != EventKind::Started);
+    first.at == action.at || (is_alike && elapsed_ms <= TOGETHER_MS) || (applies_setting && elapsed_ms <= RESTART_MS)
+}

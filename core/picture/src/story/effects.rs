@@ -1,0 +1,193 @@
+//! Adds each effect to the story of its cause.
+
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    command::ConsumerCommand,
+    trace::{Event, EventKind, QuorumRole},
+    view::Action,
+};
+
+use super::{
+    Stories,
+    plot::{Detail, Effect, Fact, Origin, Plot},
+    push_bounded,
+    rebalance::Group,
+};
+use crate::cause::{
+    self,
+    groups::{client_of, group_of, starts_rebalance},
+    latest,
+};
+
+const MAX_FACTS: usize = 1024;
+const MAX_GROUPS: usize = 256;
+const MAX_WAITING: usize = 16;
+/// Unexplained effects that are closer together share a story, such as those that one poll of a cluster finds.
+const TOGETHER_MS: u64 = 500;
+/// The time in which a reachable broker learns of its successor. Until then, it is not called stale.
+const PROPAGATION_MS: u64 = 1000;
+/// The interval at which an effect that continues is recorded again, which keeps its story current.
+const REPEAT_MS: u64 = 20_000;
+
+impl Stories {
+    pub(super) fn observe_effect(&mut self, event: &Event) -> Option<Origin> {
+        let cause = cause::trigger(event, &self.events).or_else(|| cause::indirect_cause(event, &self.events));
+        let origin = cause.and_then(|cause| self.origin_of(cause)).or_else(|| self.noted_origin(event));
+        if matches!(event.kind, EventKind::Stopped) && origin.is_none() {
+            return Some(self.observe_action(event));
+        }
+
+        let Some(effect) = Effect::of(&event.kind) else { return origin };
+        let origin = origin.unwrap_or_else(|| self.unexplained(event));
+        if let Some(ballot) = self.failed_ballot(event) {
+            self.add(origin, Effect::EpochSkipped, event, ballot);
+        }
+        self.add(origin, effect, event, self.detail(event).unwrap_or(Detail::None));
+        Some(origin)
+    }
+
+    /// Tells the outcome of a rebalance in the story of each change that it takes into account.
+    pub(super) fn observe_group(&mut self, event: &Event, origin: Option<Origin>) {
+        let Some(id) = group_of(&event.kind) else { return };
+        if self.groups.iter().all(|it| it.id != id) {
+            push_bounded(&mut self.groups, Group::new(id), MAX_GROUPS);
+        }
+        let Some(group) = self.groups.iter_mut().find(|it| it.id == id) else { return };
+
+        let changes = matches!(event.kind, EventKind::MemberJoined { .. } | EventKind::MemberLeft { .. });
+        if let Some(origin) = origin.filter(|_| changes || starts_rebalance(&event.kind))
+            && group.waiting.iter().all(|it| it.plot != origin.plot)
+        {
+            push_bounded(&mut group.waiting, origin, MAX_WAITING);
+        }
+
+        let outcome = group.observe(event, &self.events);
+        if group.is_empty() && self.ledger.is_simulated {
+            group.waiting.clear();
+        }
+        if let Some(outcome) = outcome {
+            let mut waiting = std::mem::take(&mut group.waiting);
+            // On a real cluster, the lab's own consumers report their assignments after the coordinator's event.
+            if waiting.is_empty() && matches!(&outcome, Detail::Moves(moves) if !moves.is_empty()) {
+                waiting.extend(origin);
+            }
+            for origin in waiting {
+                self.add(origin, Effect::Settled, event, outcome.clone());
+            }
+        } else if let Some(origin) = origin
+            && matches!(event.kind, EventKind::PartitionsRevoked { .. })
+            && group.waiting.iter().any(|it| it.plot == origin.plot)
+        {
+            self.add(origin, Effect::Revoked, event, Detail::None);
+        }
+    }
+
+    /// Tells a stale leader's writes in the story of the election that replaced it.
+    pub(super) fn observe_stale_leader(&mut self, event: &Event) -> Option<()> {
+        let (effect, partition, offset) = match &event.kind {
+            EventKind::Appended { partition, base_offset, as_leader: true, .. } => {
+                (Effect::StaleAppended, partition, base_offset)
+            }
+            EventKind::ProduceAnswered { partition, base_offset, error: 0 } => {
+                (Effect::StaleAcknowledged, partition, base_offset)
+            }
+            _ => return None,
+        };
+        let lineage = self.ledger.partitions.get(partition)?;
+        lineage.epochs.last().filter(|current| current.leader != event.node)?;
+
+        let epoch = lineage.epoch_at(event.node, *offset);
+        let successor = lineage.epochs.iter().find(|it| it.number > epoch && it.leader != event.node)?;
+        if event.at.ms_since(successor.began) < PROPAGATION_MS {
+            return None;
+        }
+
+        let replaced = latest(&self.events, &|it| {
+            matches!(&it.kind, EventKind::PartitionChanged { partition: changed, leader, previous_leader, .. }
+                if *previous_leader == event.node.0 && leader != previous_leader && changed == partition)
+        })?;
+        self.add(self.origin_of(replaced)?, effect, event, Detail::None);
+        Some(())
+    }
+
+    /// Whether `event` is the first write that a partition rejects for its present ISR.
+    pub(super) fn is_first_rejection(&self, event: &Event) -> bool {
+        matches!(event.kind, EventKind::AppendRefused { error, .. } if error == ErrorCode::NotEnoughReplicas.code())
+            && latest(&self.events, &|it| {
+                it.kind.partition() == event.kind.partition() || matches!(it.kind, EventKind::ConfigChanged { .. })
+            })
+            .is_none_or(|it| !matches!(it.kind, EventKind::AppendRefused { .. }))
+    }
+
+    fn add(&mut self, origin: Origin, effect: Effect, event: &Event, detail: Detail) {
+        let Some(plot) = self.plot(origin) else { return };
+        let repeats = matches!(effect, Effect::StaleAcknowledged | Effect::StaleAppended | Effect::TimedOut)
+            && plot.facts.iter().rev().any(|it| {
+                (it.effect, it.event.node) == (effect, event.node) && event.at.ms_since(it.event.at) < REPEAT_MS
+            });
+        if !repeats && plot.facts.len() < MAX_FACTS {
+            plot.facts.push(Fact { effect, event: event.clone(), acted: origin.acted, detail });
+        }
+    }
+
+    /// Returns the story of the action without an event that explains `event`.
+    fn noted_origin(&self, event: &Event) -> Option<Origin> {
+        let explains = |plot: &&Plot| match (&plot.note, &event.kind) {
+            (Some(Action::CreateTopic { topic, .. }), EventKind::TopicCreated { topic: created, .. }) => {
+                topic == created
+            }
+            (Some(Action::CreateTopic { topic, .. }), EventKind::ConfigChanged { topic: Some(changed), .. }) => {
+                topic == changed && plot.facts.first().is_some_and(|created| created.event.at == event.at)
+            }
+            (Some(Action::FailSync { node, .. }), EventKind::Stopped | EventKind::Directory(_)) => *node == event.node,
+            // A consumer that exceeds `max.poll.interval.ms` leaves its group (KIP-62).
+            (
+                Some(Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms: 1.. } }),
+                EventKind::MemberLeft { member, .. },
+            ) => client_of(&self.events, member).is_some_and(|(node, _)| node == *consumer),
+            _ => false,
+        };
+        let plot = self.plots.iter().filter(|plot| plot.began <= event.at).rfind(explains)?;
+        Some(Origin { plot: plot.number, acted: Some(plot.began) })
+    }
+
+    fn unexplained(&mut self, event: &Event) -> Origin {
+        let is_alike = |plot: &&Plot| {
+            plot.actions.is_empty()
+                && plot.note.is_none()
+                && event.at.ms_since(plot.began) <= TOGETHER_MS
+                && plot.facts.first().is_some_and(|it| group_of(&it.event.kind) == group_of(&event.kind))
+        };
+        let known = self.plots.iter().rfind(is_alike).map(|plot| plot.number);
+        Origin { plot: known.unwrap_or_else(|| self.begin(event.at).number), acted: None }
+    }
+
+    /// Returns the candidates of the previous quorum epoch, if `event` is a candidacy after none of them won.
+    fn failed_ballot(&self, event: &Event) -> Option<Detail> {
+        let EventKind::RaftRole { role: QuorumRole::Candidate, epoch: next, .. } = event.kind else { return None };
+        let mut candidates = Vec::new();
+        for earlier in &self.events {
+            match earlier.kind {
+                EventKind::QuorumLeaderElected { epoch, .. } if epoch == next - 1 => return None,
+                EventKind::RaftRole { role: QuorumRole::Candidate, epoch, .. } if epoch == next - 1 => {
+                    candidates.push(earlier.node)
+                }
+                _ => {}
+            }
+        }
+        (!candidates.is_empty()).then_some(Detail::Ballot { epoch: next - 1, candidates })
+    }
+
+    fn detail(&self, event: &Event) -> Option<Detail> {
+        match &event.kind {
+            EventKind::MemberLeft { group, member, .. } => {
+                self.groups.iter().find(|it| it.id == *group)?.client(member).map(Detail::Client)
+            }
+            EventKind::Truncated { partition, from, to, .. } => {
+                let (lost, is_certain) = self.ledger.partitions.get(partition)?.lost_between(event.node, *to, *from);
+                Some(Detail::Truncation { lost, is_certain })
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! One story for each action: what it caused, in order, and what became of the acknowledged records.
+//!
+//! [`Stories`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a story can
+//! be worded for any position of the playhead.
+
+mod plot;
+
+mod actions;
+mod effects;
+mod rebalance;
+
+mod ledger;
+mod lineage;
+
+mod text;
+
+use lab_common::{
+    id::{EventId, NodeId, TopicPartition},
+    time::Time,
+};
+use lab_runtime::{
+    trace::{Event, EventKind},
+    view::{Action, ClusterView},
+};
+
+use self::{
+    ledger::Ledger,
+    plot::{Origin, Plot},
+    rebalance::Group,
+};
+use crate::{cause, rows::Tone};
+
+const MAX_PLOTS: usize = 256;
+const MAX_EVENTS: usize = 4096;
+
+/// An action and its effects, or effects without a known action. It has one to four steps, in order of time.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Story {
+    pub steps: Vec<Step>,
+}
+
+/// One line of a story.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Step {
+    pub at: Time,
+    /// The event whose causes explain the step.
+    pub event: Option<EventId>,
+    /// The part of the picture, such as `broker:1`, `group:billing` or `replica:orders-2@2`.
+    pub part: String,
+    pub text: String,
+    pub tone: Tone,
+}
+
+/// A fold over the events of one cluster, or of one branch of a simulation.
+#[derive(Default)]
+pub struct Stories {
+    plots: Vec<Plot>,
+    /// The events that the causal rules search, oldest first.
+    events: Vec<Event>,
+    /// The story of each of `events`.
+    origins: Vec<Option<Origin>>,
+    notes: Vec<(Time, Action)>,
+    groups: Vec<Group>,
+    ledger: Ledger,
+}
+
+impl Stories {
+    /// Takes every event once, in order, including background events.
+    pub fn observe(&mut self, event: &Event) {
+        let partition = match &event.kind {
+            EventKind::Sent(_) => return,
+            EventKind::RecordsLost { partition, .. } => Some(partition),
+            kind => kind.partition(),
+        };
+        if partition.is_some_and(|it| it.topic.starts_with("__")) {
+            return;
+        }
+
+        self.ledger.observe(event);
+        self.observe_stale_leader(event);
+        if !cause::is_relevant(&event.kind) && !self.is_first_rejection(event) {
+            return self.observe_group(event, None);
+        }
+
+        let origin = if event.kind.is_action() { Some(self.observe_action(event)) } else { self.observe_effect(event) };
+        self.observe_group(event, origin);
+        self.remember(event, origin);
+    }
+
+    /// Returns the stories that began at or after `since`, as far as they have come at `view.at`, with the one that has
+    /// the latest step last. Those that ended over a minute ago are left out. Of several partitions that changed alike,
+    /// `focus` is named.
+    pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Story> {
+        let latest = |story: &Story| story.steps.last().map(|step| step.at);
+        let mut stories: Vec<Story> = Vec::new();
+        for plot in self.plots.iter().filter(|plot| (since..=view.at).contains(&plot.began)) {
+            if let Some(story) = text::tell(plot, &self.ledger, view, focus) {
+                stories.insert(stories.partition_point(|it| latest(it) <= latest(&story)), story);
+            }
+        }
+        stories
+    }
+
+    /// Returns the number of acknowledged records that are known to be lost by `now`, of one producer or of all.
+    /// Returns `None` if no loss is known, but the events cannot rule one out.
+    pub fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
+        self.ledger.lost(now, producer)
+    }
+
+    fn begin(&mut self, began: Time) -> &mut Plot {
+        let number = self.plots.last().map_or(0, |it| it.number + 1);
+        push_bounded(&mut self.plots, Plot { number, began, ..Plot::default() }, MAX_PLOTS);
+        self.plots.last_mut().expect("it was just added")
+    }
+
+    fn plot(&mut self, origin: Origin) -> Option<&mut Plot> {
+        self.plots.iter_mut().rfind(|it| it.number == origin.plot)
+    }
+
+    fn origin_of(&self, event: &Event) -> Option<Origin> {
+        let origin = self.origins[self.events.iter().rposition(|it| std::ptr::eq(it, event))?]?;
+        self.plots.first().is_some_and(|oldest| oldest.number <= origin.plot).then_some(origin)
+    }
+
+    fn remember(&mut self, event: &Event, origin: Option<Origin>) {
+        if self.events.len() == MAX_EVENTS {
+            // A fault, the active controller and a member's identity can explain much later events.
+            let is_lasting = |kind: &EventKind| {
+                kind.is_action()
+                    || matches!(
+                        kind,
+                        EventKind::QuorumLeaderElected { .. }
+                            | EventKind::VoteGranted { .. }
+                            | EventKind::MemberJoined { .. }
+                    )
+            };
+            let index = self.events[..MAX_EVENTS / 4].iter().position(|it| !is_lasting(&it.kind)).unwrap_or(0);
+            self.events.remove(index);
+            self.origins.remove(index);
+        }
+        self.events.push(event.clone());
+        self.origins.push(origin);
+    }
+}
+
+/// Appends `item`, and evicts the oldest item if there are `max` already.
+fn push_bounded<T>(items: &mut Vec<T>, item: T, max: usize) {
+    if items.len() >= max {
+        items.remove(0);
+    }
+    items.push(item);
+}

@@ -1,0 +1,178 @@
+//! The facts of one story, before they are put into words.
+
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    time::Time,
+};
+use lab_runtime::{
+    trace::{Event, EventKind, GroupEvent, QuorumRole},
+    view::Action,
+};
+
+use super::rebalance::Move;
+
+/// The actions of one moment, if any are known, and their effects.
+#[derive(Default)]
+pub(super) struct Plot {
+    pub number: u64,
+    pub began: Time,
+    pub actions: Vec<Event>,
+    /// The user's action, if it was noted. It may have no event.
+    pub note: Option<Action>,
+    /// Whether the user acted, and not a scenario's script or something outside the lab.
+    pub is_by_user: bool,
+    /// The partitions that the nodes of `actions` led at the time, each with its leader.
+    pub led: Vec<(TopicPartition, NodeId)>,
+    pub active_controller: Option<NodeId>,
+    /// An end of the link that was cut or slowed last, on which healing all links is shown.
+    pub reconnected: Option<NodeId>,
+    pub facts: Vec<Fact>,
+}
+
+/// The story to which an event belongs.
+#[derive(Clone, Copy)]
+pub(super) struct Origin {
+    pub plot: u64,
+    /// The time of the action at the root of the event's causal chain, if there is one.
+    pub acted: Option<Time>,
+}
+
+#[derive(Clone)]
+pub(super) struct Fact {
+    pub effect: Effect,
+    pub event: Event,
+    pub acted: Option<Time>,
+    pub detail: Detail,
+}
+
+/// The kind of a fact. Facts of one kind share a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    Offline,
+    Elected,
+    StaleAcknowledged,
+    QuorumElected,
+    Settled,
+    Truncated,
+    Reassigned,
+    Fenced,
+    MemberLeft,
+    CommittedLost,
+    Rejected,
+    StaleAppended,
+    EpochSkipped,
+    Resigned,
+    TimedOut,
+    Candidacy,
+    Reassigning,
+    IsrExpanded,
+    IsrShrunk,
+    Unfenced,
+    ShuttingDown,
+    Revoked,
+    MemberJoined,
+    Rebalancing,
+    /// An effect that the event's own text describes.
+    Other,
+}
+
+/// What was known when a fact happened, beyond its event.
+#[derive(Clone)]
+pub(super) enum Detail {
+    None,
+    /// The `client.id` of a group member.
+    Client(String),
+    Moves(Vec<Move>),
+    /// A rebalance round of clients that do not report whether another will follow.
+    Round(i32),
+    Ballot {
+        epoch: i32,
+        candidates: Vec<NodeId>,
+    },
+    Truncation {
+        lost: u64,
+        is_certain: bool,
+    },
+}
+
+impl Effect {
+    /// All kinds, the most important first. A story with too many leaves out the last.
+    pub const BY_IMPORTANCE: [Self; 25] = [
+        Self::Offline,
+        Self::Elected,
+        Self::StaleAcknowledged,
+        Self::QuorumElected,
+        Self::Settled,
+        Self::Truncated,
+        Self::Reassigned,
+        Self::Fenced,
+        Self::MemberLeft,
+        Self::CommittedLost,
+        Self::Rejected,
+        Self::StaleAppended,
+        Self::EpochSkipped,
+        Self::Resigned,
+        Self::TimedOut,
+        Self::Candidacy,
+        Self::Reassigning,
+        Self::IsrExpanded,
+        Self::IsrShrunk,
+        Self::Unfenced,
+        Self::ShuttingDown,
+        Self::Revoked,
+        Self::MemberJoined,
+        Self::Rebalancing,
+        Self::Other,
+    ];
+
+    pub fn of(event: &EventKind) -> Option<Self> {
+        Some(match event {
+            EventKind::PartitionChanged { leader: ..0, previous_leader: 0.., .. } => Self::Offline,
+            EventKind::PartitionChanged { leader, previous_leader, .. } if leader != previous_leader => Self::Elected,
+            EventKind::PartitionChanged { isr, previous_isr, .. } if isr.len() > previous_isr.len() => {
+                Self::IsrExpanded
+            }
+            EventKind::PartitionChanged { isr, previous_isr, .. } if isr.len() < previous_isr.len() => Self::IsrShrunk,
+            EventKind::AssignmentChanged { adding, removing, .. } if adding.is_empty() && removing.is_empty() => {
+                Self::Reassigned
+            }
+            EventKind::AssignmentChanged { .. } => Self::Reassigning,
+            EventKind::Truncated { from, to, .. } if from > to => Self::Truncated,
+            EventKind::RecordsLost { .. } => Self::CommittedLost,
+            EventKind::AppendRefused { .. } => Self::Rejected,
+            // In a controlled shutdown, the broker asks to be fenced (KIP-631).
+            EventKind::BrokerFenced { silent_ms: 0, session_ms: 1.., .. } => return None,
+            EventKind::BrokerFenced { .. } => Self::Fenced,
+            EventKind::BrokerUnfenced { .. } => Self::Unfenced,
+            EventKind::BrokerShuttingDown { .. } => Self::ShuttingDown,
+            EventKind::RaftRole { role: QuorumRole::Resigned, .. } => Self::Resigned,
+            EventKind::RaftRole { role: QuorumRole::Prospective, .. } => Self::TimedOut,
+            EventKind::RaftRole { role: QuorumRole::Candidate, .. } => Self::Candidacy,
+            EventKind::QuorumLeaderElected { .. } => Self::QuorumElected,
+            EventKind::MemberJoined { .. } | EventKind::StaticMemberReturned { .. } => Self::MemberJoined,
+            EventKind::MemberLeft { .. } => Self::MemberLeft,
+            EventKind::RebalanceStarted { .. } | EventKind::Group(GroupEvent::EpochBumped { .. }) => Self::Rebalancing,
+            EventKind::TopicCreated { topic, .. } if topic.starts_with("__") => return None,
+            EventKind::TopicCreated { .. }
+            | EventKind::TopicDeleted { .. }
+            | EventKind::ConfigChanged { .. }
+            | EventKind::OutOfSpace { .. }
+            | EventKind::Directory(_) => Self::Other,
+            _ => return None,
+        })
+    }
+
+    /// Returns the kinds that make a step of this kind redundant.
+    pub fn implied_by(self) -> &'static [Self] {
+        match self {
+            Self::IsrShrunk => &[Self::Elected, Self::Offline, Self::Reassigned],
+            Self::IsrExpanded => &[Self::Reassigned],
+            Self::Unfenced => &[Self::Truncated],
+            Self::StaleAppended => &[Self::StaleAcknowledged],
+            Self::Candidacy => &[Self::QuorumElected],
+            Self::TimedOut => &[Self::Resigned],
+            Self::Rebalancing => &[Self::MemberLeft, Self::MemberJoined],
+            _ => &[],
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! The end of a story: its effect on acknowledged records.
+
+use lab_common::id::TopicPartition;
+use lab_runtime::{
+    trace::{EventKind, PipelineEvent},
+    view::ProcessState,
+};
+
+use super::{Effect, Fact, Telling, Tone, partitions::partitions_of, words};
+use crate::{cause::faults, story::plot::Detail};
+
+/// A fault that has led to nothing after this time gets its verdict. It is longer than a default broker session.
+const QUIET_MS: u64 = 15_000;
+
+impl Telling<'_> {
+    /// Returns nothing while the outcome is open, or if the events cannot tell.
+    pub(super) fn verdict(&self) -> Option<(String, Tone)> {
+        let elections = self.elections();
+        let losses = || self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
+        let own =
+            losses().filter(|it| elections.iter().any(|(name, epoch)| *epoch == it.epoch && **name == it.partition));
+        let lost = (own.map(|it| it.records).sum::<i64>().max(0) as u64).max(self.truncated());
+        let is_certain = self.is_certain(&elections);
+
+        if lost > 0 {
+            let records = words::count(lost, "acknowledged record");
+            let bound = if is_certain || self.ledger.is_complete(self.view.at) { "" } else { "At least " };
+            return Some((format!("{bound}{records} {} lost.", if lost == 1 { "was" } else { "were" }), Tone::Bad));
+        }
+        if !self.is_concluded() {
+            return None;
+        }
+        if self.ledger.has_unconfirmed(self.plot.began, self.view.at) {
+            return Some(("With acks=0, any loss is unknown.".into(), Tone::Plain));
+        }
+
+        // This fault may have contributed to a loss that another story tells.
+        let is_harmless = is_certain && losses().all(|it| it.records < 0);
+        is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
+    }
+
+    /// Returns the leader epochs that the story's elections led to. A broker that learns of several changes at once
+    /// begins only the last epoch.
+    fn elections(&self) -> Vec<(&TopicPartition, i32)> {
+        let mut elections = Vec::new();
+        for fact in self.all(Effect::Elected) {
+            if let EventKind::PartitionChanged { partition, leader, leader_epoch, .. } = &fact.event.kind {
+                let begun = self.ledger.epochs(partition, self.view.at).find(|it| it.number >= *leader_epoch);
+                elections
+                    .push((partition, begun.filter(|it| it.leader.0 == *leader).map_or(*leader_epoch, |it| it.number)));
+            }
+        }
+        elections
+    }
+
+    /// Counts the acknowledged records among the truncated ones. Several replicas may truncate the same records.
+    fn truncated(&self) -> u64 {
+        let facts: Vec<&Fact> = self.all(Effect::Truncated).collect();
+        let mut total = 0;
+        for partition in partitions_of(&facts) {
+            let alike = || facts.iter().filter(|it| it.event.kind.partition() == Some(partition));
+            let lost = |fact: &&Fact| if let Detail::Truncation { lost, .. } = fact.detail { lost } else { 0 };
+            let of_broker = |fact: &&Fact| alike().filter(|it| it.event.node == fact.event.node).map(lost).sum::<u64>();
+            total += alike().map(of_broker).max().unwrap_or(0);
+        }
+        total
+    }
+
+    fn is_certain(&self, elections: &[(&TopicPartition, i32)]) -> bool {
+        let epochs = |partition| self.ledger.epochs(partition, self.view.at);
+        let is_decided =
+            |(partition, epoch)| epochs(partition).find(|it| it.number >= epoch).is_some_and(|it| it.is_certain);
+        let is_counted = |fact: &Fact| matches!(fact.detail, Detail::Truncation { is_certain: true, .. });
+        let has_evidence = !elections.is_empty() || self.has(Effect::Truncated);
+
+        elections.iter().copied().all(is_decided)
+            && self.all(Effect::Truncated).all(is_counted)
+            && (has_evidence || self.ledger.is_complete(self.view.at))
+    }
+
+    /// Whether the story is one that could lose records, and has come far enough to judge.
+    fn is_concluded(&self) -> bool {
+        let actions = &self.plot.actions;
+        let applies_setting =
+            actions.first().is_some_and(|it| matches!(it.kind, EventKind::Pipeline(PipelineEvent::Configured { .. })));
+        let is_removal = actions.iter().all(|it| it.kind == EventKind::StopAsked && self.view.node(it.node).is_none());
+        let is_fault = !applies_setting && !is_removal && actions.iter().any(|it| faults::is_fault(&it.kind));
+        let hits_server = actions.iter().any(|it| self.view.node(it.node).is_some() || !faults::is_outage(&it.kind));
+
+        let is_quiet = hits_server && self.view.at.ms_since(self.plot.began) >= QUIET_MS;
+        let has_result = [Effect::IsrShrunk, Effect::QuorumElected, Effect::Settled].iter().any(|it| self.has(*it));
+        let changed_logs = self.has(Effect::Truncated) || (self.has(Effect::Elected) && !self.has(Effect::Reassigned));
+
+        // Until a partition has a leader again, it is unknown which records survive.
+        let is_led = |partition: &TopicPartition| {
+            self.ledger.epochs(partition, self.view.at).next_back().is_some_and(|epoch| {
+                epoch.began > self.plot.began
+                    || self.view.node(epoch.leader).is_some_and(|it| it.process == ProcessState::Alive)
+            })
+        };
+        let is_back = |fact: &Fact| {
+            let partition = fact.event.kind.partition();
+            partition.is_some_and(|it| self.ledger.epochs(it, self.view.at).any(|epoch| epoch.began > fact.event.at))
+        };
+        (changed_logs || (is_fault && (has_result || is_quiet)))
+            && self.plot.led.iter().all(|(partition, _)| is_led(partition))
+            && self.all(Effect::Offline).all(is_back)
+    }
+}
