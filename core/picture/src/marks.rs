@@ -251,7 +251,12 @@ pub fn has_diverged(record: &RecordView, leader: &ReplicaView) -> bool {
 }
 
 /// Returns the tile at `offset` of a replica, as it stands to the `leader`'s log and to the `high_watermark`.
-pub fn replicated_tile(replica: &ReplicaView, leader: Option<&ReplicaView>, high_watermark: i64, offset: i64) -> Option<Tile> {
+pub fn replicated_tile(
+    replica: &ReplicaView,
+    leader: Option<&ReplicaView>,
+    high_watermark: i64,
+    offset: i64,
+) -> Option<Tile> {
     let tile = tile(replica, None, offset)?;
     let record = replica.tail.iter().rfind(|record| record.offset == offset);
     let kind = match tile.kind {

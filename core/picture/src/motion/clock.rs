@@ -34,7 +34,7 @@ impl Pace {
             1.0 => "Real time".into(),
             _ => format!("Fast-forward ×{rate}"),
         };
-        PaceLabel { text, is_fast: rate > 1.0 }
+        PaceLabel { text, is_fast: rate > 1.0, is_slow: rate < 1.0 }
     }
 }
 
@@ -42,6 +42,7 @@ impl Pace {
 pub struct PaceLabel {
     pub text: String,
     pub is_fast: bool,
+    pub is_slow: bool,
 }
 
 /// A point of the mapping, with the pace that leads up to it.

@@ -12,8 +12,8 @@ use lab_runtime::{
 };
 
 use super::{
-    Cargo, Film, Gauge, HOP_MS, LONG_HOP_MS, MAX_DELAY_MS, NOBODY, Pace, SLIDE_MS, Way, evict,
-    flight::METADATA_TOPIC, track::Change,
+    Cargo, Film, Gauge, HOP_MS, LONG_HOP_MS, MAX_DELAY_MS, NOBODY, Pace, SLIDE_MS, Way, evict, flight::METADATA_TOPIC,
+    track::Change,
 };
 use crate::rows::Tone;
 
@@ -82,9 +82,7 @@ impl Film {
             }
             EventKind::BecameLeader { partition, .. } => self.crown(node, partition),
             EventKind::LeaderLearned { partition, leader: leader @ 0.., .. } => {
-                if self.track(partition, &Gauge::Target(node)).is_some() {
-                    self.aim(node, partition, *leader);
-                }
+                self.aim(node, partition, *leader);
             }
             EventKind::PartitionsAssigned { group, partitions, .. } => {
                 self.hand_over(node, group, partitions, node.0.into());
@@ -167,7 +165,8 @@ impl Film {
     /// Launches a decisive message, unless it repeats the one before it or could only be drawn too late.
     fn tell(&mut self, ends: (NodeId, NodeId), arrives_at: Time, way: Way, cargo: Cargo, ms: f64) {
         let start = self.ready(ends.0);
-        let is_repeated = self.decisions.latest.get(&ends).is_some_and(|(it, end)| *it == cargo && start < end + SLIDE_MS);
+        let is_repeated =
+            self.decisions.latest.get(&ends).is_some_and(|(it, end)| *it == cargo && start < end + SLIDE_MS);
         if is_repeated || start >= self.screen() + MAX_DELAY_MS {
             return;
         }
@@ -185,7 +184,14 @@ impl Film {
         track.push(Change { at: self.now, from, to: role, start, end: start });
     }
 
-    fn count_vote(&mut self, voter: NodeId, candidate: NodeId, epoch: i32, is_pre_vote: bool, rejection: Option<String>) {
+    fn count_vote(
+        &mut self,
+        voter: NodeId,
+        candidate: NodeId,
+        epoch: i32,
+        is_pre_vote: bool,
+        rejection: Option<String>,
+    ) {
         // A pre-vote carries the epoch before the one that it asks about (KIP-996).
         let epoch = epoch + i32::from(is_pre_vote);
         let screen = self.ready(voter);
@@ -222,7 +228,9 @@ impl Film {
             None => self.shift(partition, gauge, (broker, broker), crowned, 0.0).end,
             Some(last) => {
                 let end = self.shift(partition, gauge, (last.to, broker), crowned, LONG_HOP_MS).end;
-                self.hold(self.now, end);
+                if self.traffic.producers.contains(&producer) {
+                    self.hold(self.now, end);
+                }
                 end
             }
         }
@@ -230,7 +238,11 @@ impl Film {
 
     /// Moves the wires of `partitions` to `reader`, because `member` was assigned them or has revoked them.
     fn hand_over(&mut self, member: NodeId, group: &str, partitions: &[TopicPartition], reader: i64) {
-        let start = self.ready(member);
+        // A wire leaves a member once its last records and their commit have been drawn.
+        let offsets = [Gauge::Position(member), Gauge::Committed(group.into())];
+        let slides = partitions.iter().flat_map(|it| offsets.iter().filter_map(|gauge| self.latest(it, gauge)));
+        let start = slides.map(|slide| slide.start).fold(self.ready(member), f64::max);
+
         let gauge = Gauge::Reader(group.into());
         for partition in partitions {
             let before = self.latest(partition, &gauge).map_or(NOBODY, |last| last.to);

@@ -36,16 +36,18 @@ pub enum Source {
     Real,
 }
 
-/// A value of one partition that the picture changes gradually. It is an offset or a node's ID.
+/// A value of one partition that the picture changes gradually.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Gauge {
     LogEnd(NodeId),
+    /// The number of produced records that wait in a broker's connections.
+    Unread(NodeId),
     HighWatermark,
     Position(NodeId),
     /// A group's committed offset.
     Committed(String),
     Leader,
-    /// The broker that a producer takes for the leader.
+    /// The broker that a client takes for the leader.
     Target(NodeId),
     /// The member of a group that reads the partition.
     Reader(String),

@@ -58,12 +58,20 @@ impl Way {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cargo {
     /// One record or a stack. Until the leader has assigned an `offset`, the first record is known by its `preview`.
-    Records { count: u32, offset: Option<i64>, preview: Option<RecordPreview> },
+    Records {
+        count: u32,
+        offset: Option<i64>,
+        preview: Option<RecordPreview>,
+    },
     /// The learner's record.
     Own(RecordPreview),
     Acknowledgement,
+    OffsetCommit,
     Heartbeat,
-    Message { text: String, tone: Tone },
+    Message {
+        text: String,
+        tone: Tone,
+    },
 }
 
 impl Cargo {

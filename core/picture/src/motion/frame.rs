@@ -81,7 +81,11 @@ impl<'a> Frame<'a> {
 
     /// Returns the partitions whose crown is between two brokers.
     pub fn crowns(&self) -> impl Iterator<Item = (&'a TopicPartition, Reading)> {
-        let leaders = self.film.gauges.iter().filter_map(|(name, it)| Some((name, it.get(&Gauge::Leader)?.read(&self.playhead)?)));
+        let leaders = self
+            .film
+            .gauges
+            .iter()
+            .filter_map(|(name, it)| Some((name, it.get(&Gauge::Leader)?.read(&self.playhead)?)));
         leaders.filter(|(_, leader)| leader.is_pending && leader.progress > 0.0)
     }
 

@@ -8,7 +8,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Cargo, Film, Flight, Gauge, HOP_MS, LONG_HOP_MS, Way, evict};
+use super::{Cargo, Film, Flight, Gauge, LONG_HOP_MS, Way, evict};
 use crate::rows::Tone;
 
 const MAX_JOURNEYS: usize = 200;
@@ -18,7 +18,10 @@ pub enum Stage {
     /// The producer has chosen its partition.
     Assigned,
     Sent,
-    Appended { offset: i64, epoch: i32 },
+    Appended {
+        offset: i64,
+        epoch: i32,
+    },
     /// The high watermark has passed it.
     Replicated,
     Acknowledged,
@@ -99,7 +102,8 @@ impl Journey {
         let index = match self.producer {
             _ if payload.name.topic != self.partition.topic || self.has(Stage::Acknowledged) => None,
             Some(producer) if producer == frame.from && payload.name == self.partition && self.is_in_latest_batch => {
-                Some(self.ahead).filter(|ahead| payload.records.get(*ahead as usize).is_none_or(|it| *it == self.record))
+                Some(self.ahead)
+                    .filter(|ahead| payload.records.get(*ahead as usize).is_none_or(|it| *it == self.record))
             }
             _ => payload.records.iter().position(|it| *it == self.record).map(|index| index as u32),
         };
@@ -141,7 +145,7 @@ impl Film {
                 if journey.destination.take_if(|(broker, at)| *broker == event.node && *at <= event.at).is_some() {
                     let offset = base_offset + i64::from(journey.ahead);
                     journey.offset = Some(offset);
-journey.holder = Some(event.node);
+                    journey.holder = Some(event.node);
                     let stage = Stage::Appended { offset, epoch: *leader_epoch };
                     self.reach(stage, self.stored(event.node, partition, offset + 1));
                 }
@@ -156,7 +160,9 @@ journey.holder = Some(event.node);
                     self.hold(self.now, screen);
                 }
             }
-            EventKind::OffsetCommitted { group, offset, .. } if journey.is_before(*offset) && journey.has(Stage::Replicated) => {
+            EventKind::OffsetCommitted { group, offset, .. }
+                if journey.is_before(*offset) && journey.has(Stage::Replicated) =>
+            {
                 if !journey.stages.iter().any(|(stage, ..)| matches!(stage, Stage::OffsetCommitted(_))) {
                     let slide = self.latest(partition, &Gauge::Committed(group.clone()));
                     self.reach(Stage::OffsetCommitted(*offset), slide.map_or(0.0, |slide| slide.end));
@@ -202,7 +208,8 @@ journey.holder = Some(event.node);
             return journey.is_written_by(frame, payload) && journey.sent_to.replace(frame.to) != Some(frame.to);
         }
 
-        let is_there = payload.name == journey.partition && (journey.holder == Some(frame.from) || journey.has(Stage::Replicated));
+        let is_there =
+            payload.name == journey.partition && (journey.holder == Some(frame.from) || journey.has(Stage::Replicated));
         let Some(offset) = journey.offset.filter(|_| is_there) else { return false };
         let is_inside = (0..i64::from(payload.count)).contains(&(offset - payload.base_offset));
         match way {
@@ -226,7 +233,7 @@ journey.holder = Some(event.node);
         }
 
         flight.cargo = cargo;
-        flight.end += LONG_HOP_MS - HOP_MS;
+        flight.end = flight.end.max(flight.start + LONG_HOP_MS);
         match flight.way {
             Way::Write(_) => [Stage::Assigned, Stage::Sent].into_iter().for_each(|it| self.reach(it, flight.start)),
             Way::Acknowledge(_) if !flight.is_lost => self.reach(Stage::Acknowledged, flight.end),

@@ -32,9 +32,9 @@ pub use self::{
     track::Reading,
 };
 
-/// The screen time of a routine hop. Like every screen time, it is in milliseconds at speed 1.
+/// The screen time of a short hop. Like every screen time, it is in milliseconds at speed 1.
 pub const HOP_MS: f64 = 600.0;
-/// The screen time of a hop whose label must be read, of the crown, and of a wire that moves.
+/// The screen time of a long hop or one whose label must be read, of the crown, and of a wire that moves.
 pub const LONG_HOP_MS: f64 = 1200.0;
 /// The screen time in which a pin slides to another offset.
 const SLIDE_MS: f64 = 500.0;

@@ -5,7 +5,7 @@
 
 use lab_common::{
     id::{NodeId, TopicPartition},
-    sorted::SortedMap,
+    sorted::{SortedMap, SortedSet},
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
@@ -13,7 +13,7 @@ use lab_runtime::{
     trace::{Event, EventKind, FrameFacts, Payload},
 };
 
-use super::{Cargo, Film, Flight, Gauge, HOP_MS, SCROLL_MS, SLIDE_MS, Way, evict, film::is_drawn};
+use super::{Cargo, Film, Flight, Gauge, HOP_MS, LONG_HOP_MS, SCROLL_MS, SLIDE_MS, Source, Way, evict, film::is_drawn};
 use crate::rows::Tone;
 
 const MAX_RECEIPTS: usize = 20_000;
@@ -28,6 +28,8 @@ pub(super) struct Receipt {
 
 #[derive(Default)]
 pub(super) struct Traffic {
+    /// The clients that have sent a Produce request.
+    pub producers: SortedSet<NodeId>,
     /// By sender, receiver and way, the index of the latest routine flight.
     pub stacks: SortedMap<(NodeId, NodeId, Way), usize>,
     /// The screen time at which a partition's latest flight reaches a node.
@@ -46,6 +48,17 @@ impl Film {
             EventKind::Appended { partition, base_offset, last_offset, .. } => {
                 let start = self.arrival(node, partition);
                 self.shift(partition, Gauge::LogEnd(node), (*base_offset, last_offset + 1), start, SCROLL_MS);
+                self.queue(node, partition, base_offset - last_offset - 1, start);
+            }
+            // These do not say how many records they are about, and no count is better than a wrong one.
+            EventKind::AppendRefused { partition, .. }
+            | EventKind::DuplicateRecognized { partition, .. }
+            | EventKind::BatchRetried { partition, .. }
+            | EventKind::BatchFailed { partition, .. }
+            | EventKind::BecameLeader { partition, .. } => {
+                for broker in self.brokers.clone() {
+                    self.queue(broker, partition, i64::MIN, 0.0);
+                }
             }
             EventKind::HighWatermark { partition, from, to, as_leader: true } => {
                 let stored = self.brokers.iter().map(|broker| self.stored(*broker, partition, *to));
@@ -75,10 +88,10 @@ impl Film {
                 payloads.filter(|payload| payload.count > 0).for_each(|payload| self.copy(frame, payload));
             }
             (Some(ApiKey::OffsetCommit), false) => {
-                let cargo = Cargo::message("Commit", Tone::Plain);
+                let cargo = Cargo::OffsetCommit;
                 let positions = self.gauges.values().filter_map(|it| it.get(&Gauge::Position(frame.from))?.last());
                 let start = positions.map(|change| change.end).fold(0.0, f64::max);
-                let flight = self.flight((frame.from, frame.to), Way::Direct, cargo, start, HOP_MS);
+                let flight = self.flight((frame.from, frame.to), Way::Direct, cargo, start, LONG_HOP_MS);
                 if let Some(arrival) = self.stack(flight) {
                     self.traffic.commits.insert(frame.to, arrival);
                 }
@@ -93,9 +106,21 @@ impl Film {
     }
 
     fn write(&mut self, frame: &FrameFacts, payload: &Payload) {
+        self.traffic.producers.insert(frame.from);
         let start = self.aim(frame.from, &payload.name, frame.to.0);
         let cargo = Cargo::Records { count: payload.count, offset: None, preview: payload.records.first().cloned() };
         self.carry(frame, payload, Way::Write(payload.name.clone()), cargo, start);
+    }
+
+    /// Changes the number of records that have reached a broker, and that it has not read yet. It reads a connection's
+    /// next request only after it has responded to the previous one (`SocketServer.processCompletedReceives`).
+    fn queue(&mut self, broker: NodeId, partition: &TopicPartition, change: i64, start: f64) {
+        let before = self.latest(partition, &Gauge::Unread(broker)).map_or(0, |last| last.to);
+        let after = before.saturating_add(change).max(0);
+        // A real broker reports a request only when it reads it.
+        if before != after && self.source != Source::Real {
+            self.shift(partition, Gauge::Unread(broker), (before, after), start, 0.0);
+        }
     }
 
     fn acknowledge(&mut self, frame: &FrameFacts, payload: &Payload) {
@@ -129,7 +154,9 @@ impl Film {
 
     /// Sends one partition's part of `frame`. On a slow link, it takes as long as the frame does.
     fn carry(&mut self, frame: &FrameFacts, payload: &Payload, way: Way, cargo: Cargo, start: f64) {
-        let mut flight = self.flight((frame.from, frame.to), way, cargo, start, HOP_MS);
+        // The wires of clients cross the whole map.
+        let ms = if matches!(way, Way::Replicate(_)) { HOP_MS } else { LONG_HOP_MS };
+        let mut flight = self.flight((frame.from, frame.to), way, cargo, start, ms);
         if frame.arrives_at.ms_since(self.now) as f64 > HOP_MS {
             flight.end = flight.end.max(self.soon(self.clock.screen(frame.arrives_at)));
         }
@@ -139,6 +166,9 @@ impl Film {
             false => self.stack(flight),
         };
         if let Some(arrival) = arrival {
+            if !frame.response {
+                self.queue(frame.to, &payload.name, payload.count.into(), arrival);
+            }
             self.traffic.arrivals.insert((frame.to, payload.name.clone()), arrival);
         }
     }

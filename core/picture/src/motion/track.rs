@@ -77,7 +77,13 @@ impl<T: Copy> Track<T> {
         let known = self.until(playhead.time);
         let ended = known.partition_point(|change| playhead.has_passed(change.at, change.end));
         let Some(change) = known.get(ended) else {
-            return known.last().map(|it| Reading { at: it.at, from: it.from, to: it.to, progress: 1.0, is_pending: false });
+            return known.last().map(|it| Reading {
+                at: it.at,
+                from: it.from,
+                to: it.to,
+                progress: 1.0,
+                is_pending: false,
+            });
         };
 
         let has_begun = playhead.screen >= change.start;

@@ -66,15 +66,21 @@ impl Film {
                     }
                 }
             }
-            EventKind::QuorumLeaderElected { .. } | EventKind::BrokerUnfenced { .. } => self.waits.controller = Some(node),
-            EventKind::BrokerFenced { broker, .. } => pending.retain(|it| it.node != *broker && it.peer != Some(*broker)),
+            EventKind::QuorumLeaderElected { .. } | EventKind::BrokerUnfenced { .. } => {
+                self.waits.controller = Some(node)
+            }
+            EventKind::BrokerFenced { broker, .. } => {
+                pending.retain(|it| it.node != *broker && it.peer != Some(*broker))
+            }
             EventKind::IsrShrinkAsked { .. } => pending.retain(|it| it.timeout != Timeout::ReplicaLag),
             EventKind::MemberLeft { .. } | EventKind::StaticMemberReturned { .. } => {
                 pending.retain(|it| it.timeout != Timeout::MemberSession);
             }
             EventKind::Resumed => pending.retain(|it| it.node != node),
             EventKind::LinksHealed => pending.retain(|it| it.peer.is_none()),
-            EventKind::LinkHealed { a, b } => pending.retain(|it| ![(*a, Some(*b)), (*b, Some(*a))].contains(&(it.node, it.peer))),
+            EventKind::LinkHealed { a, b } => {
+                pending.retain(|it| ![(*a, Some(*b)), (*b, Some(*a))].contains(&(it.node, it.peer)))
+            }
             kind if kind.is_action() => {}
             _ => return,
         }

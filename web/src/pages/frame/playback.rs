@@ -15,7 +15,7 @@ use crate::{
         lab::{Lab, Snapshot},
         ui::UiAction,
     },
- views::{directed::tone_class, motion::pace_label},
+    views::{directed::tone_class, motion::pace_label},
 };
 
 /// The maximum number of recent user actions that get a tick mark on the time slider.
@@ -50,7 +50,7 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
                 { button("Next event", "next", "ls-step", |lab| lab.step(Step::Next)) }
                 { slider(&lab, snapshot) }
                 { pace_label(snapshot) }
-                <span class="ls-clock" title="Simulated time">{ pace::tenths(snapshot.now.as_ms()) }</span>
+                <span class="ls-clock" title="Simulated time">{ clock(snapshot) }</span>
                 { speed_menu(&lab, snapshot) }
             }
             if !snapshot.shows_only_metrics() {
@@ -58,6 +58,12 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
             }
         </section>
     }
+}
+
+/// Returns the simulated time. In slow motion, only its milliseconds change.
+fn clock(snapshot: &Snapshot) -> String {
+    let is_slow = snapshot.pace.as_ref().is_some_and(|pace| pace.is_slow);
+    if is_slow { pace::seconds(snapshot.now) } else { pace::tenths(snapshot.now.as_ms()) }
 }
 
 pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
@@ -94,13 +100,17 @@ fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
     let is_told = snapshot.course.as_ref().is_none_or(|course| course.active.is_none());
     let numbers = narration.callouts().zip(1..).filter(|_| is_told).filter_map(|(callout, number)| {
         let at = callout.at.filter(|at| *at >= start)?;
-        let later = narration.callouts().skip(number).filter(|it| it.at == callout.at).count();
-        let style = format!("left:calc({} - {}px)", place(at), 20 * later);
+        // A number makes way to the left for those that follow it closely.
+        let mut later: Vec<Time> = narration.callouts().zip(1..).filter(|(it, other)| (it.at, *other) >= (Some(at), number)).filter_map(|(it, _)| it.at).collect();
+        later.sort_unstable();
+        let bounds = Vec::from_iter(later.iter().zip(0..).map(|(at, rank)| format!("{} - {}px", place(*at), 20 * rank)));
+        let style = format!("left:min({})", bounds.join(","));
         Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={number.to_string()} aria-hidden="true" /> })
     });
 
     let lab = lab.clone();
-    let oninput = move |event: InputEvent| lab.scrub(event.target_unchecked_into::<HtmlInputElement>().value_as_number());
+    let oninput =
+        move |event: InputEvent| lab.scrub(event.target_unchecked_into::<HtmlInputElement>().value_as_number());
     html! {
         <div class="ls-slider" style={format!("--at:{}", percent(motion.playhead.screen))}>
             { marks }<>{ for numbers }</>

@@ -10,7 +10,7 @@ use lab_runtime::{
 use crate::state::{history::EventHistory, model::health::runs};
 
 /// The least simulated time between the election and the result, in which the waiting records are seen to arrive.
-const MIN_RESULT_MS: u64 = 2400;
+const MIN_RESULT_MS: u64 = 3000;
 /// The most simulated time between them. With too few in-sync replicas, the producer's records never arrive.
 const MAX_RESULT_MS: u64 = 5000;
 

@@ -24,7 +24,10 @@ use crate::{
             health::{count, runs},
         },
     },
-    views::{motion::pace_label, widgets::{health::HealthLine, mirror}},
+    views::{
+        motion::pace_label,
+        widgets::{health::HealthLine, mirror},
+    },
 };
 
 #[derive(Clone, Copy, PartialEq)]
@@ -75,8 +78,10 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     });
     let phase = Phase::of(followed.borrow().as_ref());
     use_effect_with((lab.clone(), phase), |(lab, phase)| {
- if *phase == Phase::Ended { lab.rest(); }
- });
+        if *phase == Phase::Ended {
+            lab.rest();
+        }
+    });
 
     let onact = Callback::from({
         let lab = lab.clone();

@@ -11,12 +11,15 @@ use yew::prelude::*;
 use super::failover::{self, Failover, Outcome};
 use crate::{
     base::{icon::Glyph, pace},
+    state::lab::Snapshot,
     state::model::{
         self,
         health::{count, runs},
     },
-    state::lab::Snapshot,
-views::{directed::{Handle, PictureView}, motion::{Motion, Wire, places, ring}},
+    views::{
+        directed::{Handle, PictureView},
+        motion::{Motion, Wire, places, ring},
+    },
 };
 
 const COLUMNS: i64 = 5;
@@ -45,9 +48,13 @@ impl Stage<'_> {
             waiting if waiting > 0 && !is_available => format!("{} waiting", count(waiting as usize, "order")),
             _ => "Sends orders".to_owned(),
         };
-        let scroll = self.newest().filter(|_| self.failover.is_none() && first > 0).map_or(0.0, |it| (it.to as f64 - it.position()).min(1.0));
+        let scroll = self
+            .newest()
+            .filter(|_| self.failover.is_none() && first > 0)
+            .map_or(0.0, |it| (it.to as f64 - it.position()).min(1.0));
         let place = |id: &NodeId| format!("{} {}", places::replica(&self.partition.name, *id), places::node(*id));
-        let handles = Vec::from_iter(brokers.iter().map(|id| Handle { place: Some(place(id)), scroll, ..Handle::default() }));
+        let handles =
+            Vec::from_iter(brokers.iter().map(|id| Handle { place: Some(place(id)), scroll, ..Handle::default() }));
         let producer = self.view.producers().next().map(|it| it.id);
         let controller = self.view.active_controller().map(|it| it.id);
         let class = classes!("hm-stage", (leader.0 < 0).then_some("is-leaderless"));
@@ -135,7 +142,12 @@ impl Stage<'_> {
         let log = self.view.replica(broker, &self.partition.name).map(|log| Log {
             start_offset: log.log_start_offset,
             end_offset,
-            tiles: log.tail.iter().filter(|it| (axis.first..axis.end.min(end_offset)).contains(&it.offset)).map(tile).collect(),
+            tiles: log
+                .tail
+                .iter()
+                .filter(|it| (axis.first..axis.end.min(end_offset)).contains(&it.offset))
+                .map(tile)
+                .collect(),
             ..Log::default()
         });
         let id = format!("broker:{broker}");

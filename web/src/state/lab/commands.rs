@@ -50,9 +50,9 @@ impl Lab {
             self.0.listeners.reset_halt();
         }
         self.change(|state| {
-state.playback.press(playing, state.backend.now());
-state.timeline.projector.freeze();
-});
+            state.playback.press(playing, state.backend.now());
+            state.timeline.projector.freeze();
+        });
     }
 
     pub fn toggle(&self) {

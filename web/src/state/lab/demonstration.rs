@@ -5,7 +5,7 @@ use lab_lessons::{Change, Changes, Inline, Part, directed::picture::Tone, inline
 use lab_runtime::{seam::Time, view::ClusterView};
 
 use super::{
- Callout,
+    Callout,
     course::{Course, current},
     question::{ActiveQuestion, perform},
 };

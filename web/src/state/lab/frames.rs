@@ -82,8 +82,17 @@ impl State {
         let is_demonstration = self.course.as_ref().is_some_and(|course| course.demonstration.is_some());
         match () {
             () if self.playback.has_scene() => None,
-            () if is_skipping || has_jumped && is_playing && is_demonstration => Some(PaceLabel { text: "Fast-forward".into(), is_fast: true }),
-            () => Some(projection.film.borrow().frame(projection.playhead).pace().label(self.playback.waiting_speed(&self.backend, 1.0))),
+            () if is_skipping || has_jumped && is_playing && is_demonstration => {
+                Some(PaceLabel { text: "Fast-forward".into(), is_fast: true, is_slow: false })
+            }
+            () => Some(
+                projection
+                    .film
+                    .borrow()
+                    .frame(projection.playhead)
+                    .pace()
+                    .label(self.playback.waiting_speed(&self.backend, 1.0)),
+            ),
         }
     }
 

@@ -69,7 +69,13 @@ impl Lab {
 
         stories.drain(..stories.len().saturating_sub(if aside.is_some() { 1 } else { 2 }));
         stories.sort_by_key(|story| story.steps[0].at);
-        let callout = |Step { at, event, part, text, tone }| Callout { part: Some(Part::parse(&part)), text, tone, event, at: Some(at) };
+        let callout = |Step { at, event, part, text, tone }| Callout {
+            part: Some(Part::parse(&part)),
+            text,
+            tone,
+            event,
+            at: Some(at),
+        };
         Narration {
             stories: stories.into_iter().map(|story| story.steps.into_iter().map(callout).collect()).collect(),
             aside: aside.map(|(_, aside)| aside),

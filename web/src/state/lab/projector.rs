@@ -129,7 +129,8 @@ impl Projector {
     pub fn follow(&mut self, now: Time, is_playing: bool) -> bool {
         let has_jumped = self.playhead.time != now;
         if has_jumped {
-            self.playhead = Playhead { screen: self.film.borrow().clock().screen(now), time: now, ..Playhead::default() };
+            self.playhead =
+                Playhead { screen: self.film.borrow().clock().screen(now), time: now, ..Playhead::default() };
         }
 
         self.is_frozen &= !has_jumped && !is_playing;

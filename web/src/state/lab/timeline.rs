@@ -40,7 +40,11 @@ impl Timeline {
         Self {
             start: opening(backend),
             history: EventHistory::default(),
-            projector: Projector::new(if backend.seed().is_some() { Source::Simulated { rate: 1 } } else { Source::Real }),
+            projector: Projector::new(if backend.seed().is_some() {
+                Source::Simulated { rate: 1 }
+            } else {
+                Source::Real
+            }),
             monitor: RefCell::default(),
             background: false,
             jumps: 0,

@@ -272,8 +272,8 @@ impl Reader<'_> {
         };
         Member {
             name: self.name_of(member),
- node: lab_picture::motion::member_node(self.view, member),
- session_ends: member.session_ends,
+            node: lab_picture::motion::member_node(self.view, member),
+            session_ends: member.session_ends,
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
             is_application: consumer.is_some_and(|c| self.is_application(c)),
             process,
@@ -320,8 +320,8 @@ impl Reader<'_> {
         };
         Member {
             name: consumer.name.clone(),
- node: consumer.id,
- session_ends: None,
+            node: consumer.id,
+            session_ends: None,
             consumer: Some(consumer.id),
             is_application: self.is_application(consumer),
             process: consumer.process,

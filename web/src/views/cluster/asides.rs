@@ -31,7 +31,8 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
         None => format!("it has no key, and goes to {partition}"),
     };
 
-    let mut steps = ["Sent", "Appended", "Replicated", "Acknowledged", "Read", "Offset committed"].map(|it| (it.to_owned(), ""));
+    let mut steps =
+        ["Sent", "Appended", "Replicated", "Acknowledged", "Read", "Offset committed"].map(|it| (it.to_owned(), ""));
     for stage in stages {
         let (index, text, class) = match stage {
             Stage::Assigned => continue,
@@ -47,8 +48,10 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
         steps[index] = (text.unwrap_or_else(|| steps[index].0.clone()), class);
     }
 
-    let step = |(text, class): (String, &'static str)| html! {
-        <li><span class={classes!("mp-pill", class)}>{ text }</span>if class.is_empty() { <span class="hide">{ ": not yet" }</span> }</li>
+    let step = |(text, class): (String, &'static str)| {
+        html! {
+            <li><span class={classes!("mp-pill", class)}>{ text }</span>if class.is_empty() { <span class="hide">{ ": not yet" }</span> }</li>
+        }
     };
     html! {
         <>
@@ -67,8 +70,10 @@ fn ballots(all: &[Ballot]) -> Html {
         };
         html! { <span class={classes!("mp-pill", class)} {title}>{ format!("{}→{} {answer}", it.candidate, it.voter) }</span> }
     };
-    let phase = |ballots: &[Ballot]| html! {
-        <><span>{ if ballots[0].is_pre_vote { "Pre-vote" } else { "Vote" } }</span>{ for ballots.iter().map(ballot) }</>
+    let phase = |ballots: &[Ballot]| {
+        html! {
+            <><span>{ if ballots[0].is_pre_vote { "Pre-vote" } else { "Vote" } }</span>{ for ballots.iter().map(ballot) }</>
+        }
     };
     let epoch = |ballots: &&[Ballot]| {
         let votes = || ballots.iter().filter(|it| !it.is_pre_vote);

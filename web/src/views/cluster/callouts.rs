@@ -34,7 +34,10 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, can_edit }: &
     let strip = use_node_ref();
     // In a narrow window, the sentences wrap, and the newest must be in view.
     use_effect_with((narration.callouts().count(), narration.aside, strip.clone()), |(.., strip)| {
-        let panes = strip.cast::<Element>().map(|strip| [select(&strip, ".mp-story"), vec![strip]].concat()).unwrap_or_default();
+        let panes = strip
+            .cast::<Element>()
+            .map(|strip| [select(&strip, ".mp-story"), vec![strip]].concat())
+            .unwrap_or_default();
         panes.iter().for_each(|pane| pane.set_scroll_top(pane.scroll_height()));
     });
 
@@ -50,7 +53,10 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, can_edit }: &
         }
     };
     let mut numbers = 1..;
-    let stories = narration.stories.iter().map(|story| html! { <div class="mp-story">{ for story.iter().zip(&mut numbers).map(note) }</div> });
+    let stories = narration
+        .stories
+        .iter()
+        .map(|story| html! { <div class="mp-story">{ for story.iter().zip(&mut numbers).map(note) }</div> });
     let stories: Vec<Html> = stories.collect();
 
     let has_space = stories.len() < 2 && narration.aside.is_none();
@@ -87,13 +93,15 @@ pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html 
     let badge = |(index, callout): (usize, &Callout)| {
         let (x, y) = (*corners.get(index)?)?;
         let earlier = corners[..index].iter().filter(|it| **it == Some((x, y))).count() as i32;
-        let style = format!("left:{x}px;top:{}px", y + earlier * BADGE_PX);
-        Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> })
+        let style = format!("left:{}px;top:{}px", x - 4 - earlier * BADGE_PX, y - 3);
+        Some(
+            html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> },
+        )
     };
     html! { <div class="mp-badges" ref={origin} aria-hidden="true">{ for narration.callouts().enumerate().filter_map(badge) }</div> }
 }
 
-/// Returns the upper left corner of `part`. Where a replica is not drawn, its broker or its partition stands for it.
+/// Returns the upper right corner of `part`. Where a replica is not drawn, its broker or its partition stands for it.
 fn corner(origin: &Element, part: &Part) -> Option<(i32, i32)> {
     let mut names = vec![part.clone()];
     if let Some((partition, broker)) = part.name.as_deref().and_then(|id| id.split_once('@')) {
@@ -106,5 +114,5 @@ fn corner(origin: &Element, part: &Part) -> Option<(i32, i32)> {
         select(&parent, &format!("[data-part^='{}']", name.kind)).into_iter().find(is_it)
     })?;
     let [rect, origin] = [&found, origin].map(Element::get_bounding_client_rect);
-    Some(((rect.left() - origin.left()) as i32, (rect.top() - origin.top()) as i32))
+    Some(((rect.right() - origin.left()) as i32, (rect.top() - origin.top()) as i32))
 }

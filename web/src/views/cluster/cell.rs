@@ -72,7 +72,9 @@ impl Cx<'_> {
         let is_chip = self.layout.tiles == 0;
         let (class, glyph, word) = match standing {
             Standing::Leader => ("is-leader", Some("crown"), if is_elected { "Elected" } else { "Leader" }),
-            Standing::StaleLeader => ("is-bad is-stale", Some("crown-hollow"), if is_chip { "Stale" } else { "Stale leader" }),
+            Standing::StaleLeader => {
+                ("is-bad is-stale", Some("crown-hollow"), if is_chip { "Stale" } else { "Stale leader" })
+            }
             Standing::InSync => ("", None, "In sync"),
             Standing::OutOfSync => ("is-bad", Some("alert"), if is_chip { "Out" } else { "Out of sync" }),
             Standing::Adding => ("is-absent", Some("plus"), "Adding"),
@@ -102,12 +104,22 @@ impl Cx<'_> {
         }
     }
 
-    fn detail(&self, headline: &Headline, standing: Standing, replica: &ReplicaView, leader: Option<&ReplicaView>) -> String {
-        let diverged = leader.map_or(0, |leader| replica.tail.iter().rev().take_while(|it| marks::has_diverged(it, leader)).count());
-        let behind = headline.log_end_offset - replica.log_end_offset;
+    fn detail(
+        &self,
+        headline: &Headline,
+        standing: Standing,
+        replica: &ReplicaView,
+        leader: Option<&ReplicaView>,
+    ) -> String {
+        let diverged = leader
+            .map_or(0, |leader| replica.tail.iter().rev().take_while(|it| marks::has_diverged(it, leader)).count());
+        let leader_end = leader.map_or(0, |log| self.frame.log_end(NodeId(headline.partition.leader), log).to);
+        let behind = leader_end - replica.log_end_offset;
         match standing {
             Standing::Leader => format!("High watermark {}", self.high_watermark(headline, replica).position() as i64),
-            _ if diverged > 0 => format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" }),
+            _ if diverged > 0 => {
+                format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" })
+            }
             Standing::OutOfSync | Standing::Adding if behind > 0 => format!("{behind} behind"),
             _ => String::new(),
         }
@@ -121,9 +133,18 @@ impl Cx<'_> {
         let own = self.frame.journey().filter(|(journey, _)| journey.partition == replica.name);
         let tile = |offset: i64| {
             let tile = self.tile(headline, broker, replica, offset)?;
-            let record = replica.tail.iter().rfind(|record| record.offset == offset).filter(|_| tile.kind != TileKind::Removed);
-            let is_own = own.as_ref().zip(record).is_some_and(|((_, stages), it)| stages.contains(&Stage::Appended { offset, epoch: it.epoch }));
-            let class = classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind), is_own.then_some("is-own"));
+            let record =
+                replica.tail.iter().rfind(|record| record.offset == offset).filter(|_| tile.kind != TileKind::Removed);
+            let is_own = own
+                .as_ref()
+                .zip(record)
+                .is_some_and(|((_, stages), it)| stages.contains(&Stage::Appended { offset, epoch: it.epoch }));
+            let class = classes!(
+                "mp-tile",
+                KeyStyle::of(tile.key.as_deref()).class,
+                tile_class(tile.kind),
+                is_own.then_some("is-own")
+            );
             Some(html! {
                 <li key={offset} {class} style={format!("--at:{:.2}", offset as f64 - left)} data-offset={short(offset)}>
                     <span class="hide">{ format!("Offset {offset}: {tile}") }</span>
@@ -136,7 +157,10 @@ impl Cx<'_> {
         if standing == Standing::Leader {
             pins.push(("is-watermark", "High watermark", self.high_watermark(headline, replica)));
             if let Some([position, committed]) = self.group_offsets(&replica.name) {
-                pins.extend([("is-position", "Consumer's position", position), ("is-committed", "Committed offset", committed)]);
+                pins.extend([
+                    ("is-position", "Consumer's position", position),
+                    ("is-committed", "Committed offset", committed),
+                ]);
             }
         }
         let pins = pins.into_iter().filter(|(.., pin)| pin.from >= 0).map(|(class, name, pin)| {
@@ -144,9 +168,14 @@ impl Cx<'_> {
             let style = format!("--at:{:.2}", at.clamp(0.0, places));
             html! { <i class={classes!("mp-pin", class, (at < -0.01).then_some("is-earlier"))} {style} title={format!("{name} {}", pin.from)} /> }
         });
+        let unread = self
+            .frame
+            .read(&replica.name, &Gauge::Unread(broker))
+            .map(|it| it.to)
+            .filter(|count| *count > 0 && standing == Standing::Leader);
         html! {
-            <div class="mp-log">
-                <i class="mp-slot" />
+            <div class="mp-log" title={unread.map(|count| format!("{count} more arrived, and wait behind an unanswered request"))}>
+                <i class="mp-slot" data-unread={unread.map(|count| format!("+{count}"))} />
                 <ul aria-label={format!("Records of {} on broker {broker}", replica.name)} data-roving="horizontal">
                     { for ((left as i64).max(0)..end.to.min((left + places).ceil() as i64)).filter_map(tile) }
                 </ul>

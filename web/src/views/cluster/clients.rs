@@ -1,18 +1,13 @@
 //! The cards of consumers without a group, applications, and the systems outside Kafka.
 
 use lab_common::id::NodeId;
-use lab_lessons::{
-    directed::{
-        marks,
-        picture::{Body, Party, Row, Shelf, Tile, TileKind, Tone},
-    },
+use lab_lessons::directed::{
+    marks,
+    picture::{Body, Party, Row, Shelf, Tile, TileKind, Tone},
 };
 use lab_runtime::{
     trace::{EventKind, PipelineEvent},
-    view::{
-        Action, ApplicationView, ConsumerView, ExternalView, ProcessState, RemoteStorageFault,
-        RemoteStorageView,
-    },
+    view::{Action, ApplicationView, ConsumerView, ExternalView, ProcessState, RemoteStorageFault, RemoteStorageView},
 };
 use yew::prelude::*;
 
@@ -20,7 +15,10 @@ use super::{Cx, buttons::ProcessButtons, groups::consumer_buttons};
 use crate::{
     base::icon::Glyph,
     state::model::{self, application, health::count, tiered},
-    views::{directed::{Handle, tone_class, who}, motion::places},
+    views::{
+        directed::{Handle, tone_class, who},
+        motion::places,
+    },
 };
 
 /// More cards of one kind are folded into a count.

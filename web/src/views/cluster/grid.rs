@@ -25,7 +25,8 @@ impl Cx<'_> {
     pub(super) fn grid_rows(&self) -> Vec<&Headline> {
         let ui = &self.props.ui;
         let open = &self.props.partition;
-        let is_listed = |it: &&Headline| ui.unfolded || !model::is_internal(&it.partition) || it.partition.name == *open;
+        let is_listed =
+            |it: &&Headline| ui.unfolded || !model::is_internal(&it.partition) || it.partition.name == *open;
         let mut all: Vec<&Headline> = self.headlines.iter().filter(is_listed).collect();
         if ui.unfolded || all.len() <= self.layout.rows {
             return all;
@@ -69,7 +70,8 @@ impl Cx<'_> {
         );
 
         let rack = |rack: Rack| {
-            let columns: Html = rack.brokers.iter().filter_map(|id| Some(self.column(self.view.node(*id)?, &rows))).collect();
+            let columns: Html =
+                rack.brokers.iter().filter_map(|id| Some(self.column(self.view.node(*id)?, &rows))).collect();
             let style = format!("flex-grow:{}", rack.brokers.len().max(1));
             let key = rack.name.clone().unwrap_or_default();
             html! { <div {key} class="mp-rack" {style}><RackGroup {rack}><div class="mp-columns">{ columns }</div></RackGroup></div> }
@@ -123,7 +125,9 @@ impl Cx<'_> {
         let id = node.id;
         let party = self.broker_party(node);
         let is_folded = |it: &&Headline| {
-            it.partition.replicas.contains(&id) && !model::is_internal(&it.partition) && !rows.iter().any(|row| std::ptr::eq(*row, *it))
+            it.partition.replicas.contains(&id)
+                && !model::is_internal(&it.partition)
+                && !rows.iter().any(|row| std::ptr::eq(*row, *it))
         };
         let folded: Vec<&Headline> = self.headlines.iter().filter(is_folded).collect();
         let late = folded.iter().filter(|it| !it.partition.isr.contains(&id)).count();
@@ -147,8 +151,8 @@ impl Cx<'_> {
 
     /// Labels the wire from a broker to the active controller, with the time that its session has left once it is silent.
     fn heartbeats(&self, node: &NodeView) -> Html {
-        let (text, is_bad) = match self.fenced_in(node) {
-            Some(left) if self.layout.is_column_wide => (format!("Silent, fenced in {left}"), true),
+        let (text, is_bad) = match self.session_left(node) {
+            Some(left) if self.layout.is_column_wide => (format!("Session ends in {left}"), true),
             Some(left) => (left, true),
             None if !self.layout.is_column_wide || self.props.snapshot.no_faults.is_some() => return Html::default(),
             None if self.view.running_controller().is_none() => ("No active controller".into(), false),

@@ -1,7 +1,6 @@
 //! Consumer groups: each member, with the partitions that it reads and their lag.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::motion::{Gauge, Reading, Timer};
 use lab_lessons::{
     Scene,
     directed::{
@@ -9,6 +8,7 @@ use lab_lessons::{
         picture::{Party, Tone},
     },
 };
+use lab_picture::motion::{Gauge, Reading, Timer};
 use lab_runtime::view::{Action, ConsumerView, GroupType, ProcessState};
 use yew::prelude::*;
 
@@ -67,11 +67,12 @@ impl Cx<'_> {
                         if self.can_select() { <button aria-label={format!("Open group {}", group.id)} onclick={self.on_select(Some(Scene::Group), partition)} /> }
                     </div>
                     <b class="cl-lag" data-part="lag" data-word="lag">{ format!("lag {}", count(lag)) }</b>
+                    { self.add_button(group, is_first) }
                 </div>
                 <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(member)) }</ul>
                 <>{ for self.stopped(group).map(|consumer| self.former(consumer)) }</>
                 <div class="cl-rest">
-                    { self.add_button(group, is_first) }{ more }{ group.status.map(|it| status(it, "dr-chip", "is-bad")) }
+                    { more }{ group.status.map(|it| status(it, "dr-chip", "is-bad")) }
                     if !group.unread.is_empty() && !self.shown.contains(&Section::Queues) {
                         <div class="cl-unread"><b>{ "No consumer" }</b>{ self.lines(&group.unread, MEMBER_LINES) }</div>
                     }
@@ -94,10 +95,20 @@ impl Cx<'_> {
             None => member.epoch.map(|epoch| format!("member epoch {epoch}")).unwrap_or_default(),
         };
         let tone = marks::process_state(member.process).map_or(Tone::Plain, |(_, tone)| tone);
-        let party = Party { part: format!("consumer:{}", member.name), name: format!("Consumer {}", member.name), state: String::new(), tone };
+        let party = Party {
+            part: format!("consumer:{}", member.name),
+            name: format!("Consumer {}", member.name),
+            state: String::new(),
+            tone,
+        };
 
         let session = member.session_ends.and_then(|ends| self.frame.member_session(member.node, ends));
-        let session = session.map(|it| ring(Timer { is_overdue: it.is_overdue || tone != Tone::Plain, ..it }, "Session, which each heartbeat renews"));
+        let session = session.map(|it| {
+            ring(
+                Timer { is_overdue: it.is_overdue || tone != Tone::Plain, ..it },
+                "Session, which each heartbeat renews",
+            )
+        });
         // The lab does not control an external client, and an application's buttons are on its own card.
         let own = consumer.filter(|_| !member.is_application);
         let mut actual = self.actual_groups.iter().flat_map(|group| &group.members);
@@ -123,12 +134,14 @@ impl Cx<'_> {
         }
         let more = all.len() - shown.len();
 
-        let line = |it: &PartitionProgress| html! {
-            <p class={classes!("cl-line", (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
-                <b>{ it.partition.to_string() }</b>
-                if it.committed >= 0 { <span>{ format!("committed {},", it.committed) }</span> }
-                <span>{ format!("lag {}", count(it.lag())) }</span>
-            </p>
+        let line = |it: &PartitionProgress| {
+            html! {
+                <p class={classes!("cl-line", (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
+                    <b>{ it.partition.to_string() }</b>
+                    if it.committed >= 0 { <span>{ format!("committed {},", it.committed) }</span> }
+                    <span>{ format!("lag {}", count(it.lag())) }</span>
+                </p>
+            }
         };
         html! {
             <>
@@ -169,7 +182,8 @@ impl Cx<'_> {
     /// without a group. An unknown offset is -1.
     pub(super) fn group_offsets(&self, partition: &TopicPartition) -> Option<[Reading; 2]> {
         let readings = |reader: NodeId, position: i64, group: &str, committed: i64| {
-            [(Gauge::Position(reader), position), (Gauge::Committed(group.into()), committed)].map(|(gauge, offset)| self.frame.shown(partition, &gauge, offset))
+            [(Gauge::Position(reader), position), (Gauge::Committed(group.into()), committed)]
+                .map(|(gauge, offset)| self.frame.shown(partition, &gauge, offset))
         };
         let of_group = self.groups.iter().find_map(|group| {
             let it = progress(group).find(|it| it.partition == *partition)?;
@@ -178,7 +192,9 @@ impl Cx<'_> {
         });
         of_group.or_else(|| {
             let mut alone = self.view.consumers().filter(|it| it.group_id.is_none());
-            alone.find_map(|it| Some(readings(it.id, it.positions.iter().find(|it| it.name == *partition)?.position, "", -1)))
+            alone.find_map(|it| {
+                Some(readings(it.id, it.positions.iter().find(|it| it.name == *partition)?.position, "", -1))
+            })
         })
     }
 
@@ -233,7 +249,7 @@ impl Cx<'_> {
             )),
         };
         let label = if is_first { "Add consumer".to_owned() } else { format!("Add consumer to {}", group.id) };
-        html! { <button class="cl-button" aria-label={label} data-press={is_first.then_some("Add consumer")} {onclick}><Glyph name="plus" />{ "Add consumer" }</button> }
+        html! { <button class="cl-button" aria-label={label.clone()} title={label} data-press={is_first.then_some("Add consumer")} {onclick}><Glyph name="plus" />{ "Add" }</button> }
     }
 }
 

@@ -25,7 +25,10 @@ use crate::{
         model::{self, RecordId, group::Group, share::Delivery},
         ui::{Selection, UiAction},
     },
-    views::{directed::{Handle, PictureView}, motion::places},
+    views::{
+        directed::{Handle, PictureView},
+        motion::places,
+    },
 };
 
 /// The most logs that a scene draws.
@@ -60,7 +63,8 @@ impl Cx<'_> {
 
     /// Returns the end of the longest replica of `partition`, as far as its records have arrived.
     fn longest(&self, partition: &TopicPartition) -> Option<Reading> {
-        let ends = model::brokers(self.view).filter_map(|(node, broker)| Some(self.frame.log_end(node.id, broker.replica(partition)?)));
+        let ends = model::brokers(self.view)
+            .filter_map(|(node, broker)| Some(self.frame.log_end(node.id, broker.replica(partition)?)));
         ends.max_by_key(|end| (end.to, end.from))
     }
 
@@ -96,8 +100,8 @@ impl Cx<'_> {
             let node = self.view.node(*id);
             let replica = self.view.replica(*id, &partition.name);
             let standing = self.standing(open, *id);
-let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
-let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
+            let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
+            let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
             let mut log = self.log(open, Some(*id), replica, axis);
             log.has_flags = index == 0;
@@ -106,13 +110,14 @@ let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             let own = node.filter(|_| !has_cards);
             let handle = Handle {
                 node: own.map(|node| node.id),
- place: Some(format!("{} {}", places::replica(&partition.name, *id), places::node(*id))),
- scroll: self.scroll(&partition.name, axis),
+                place: Some(format!("{} {}", places::replica(&partition.name, *id), places::node(*id))),
+                scroll: self.scroll(&partition.name, axis),
                 name: own.map(|node| (party.name.clone(), model::broker_description(self.view, node, &self.headlines))),
                 buttons: html! {
                     <>
                         { own.map(|node| buttons(node, "broker")) }
                         if can_move { <MoveButton partition={partition.name.clone()} from={*id} /> }
+                        { own.and_then(|node| self.session_ring(node.id)) }
                     </>
                 },
                 records: self.record_buttons(*id, replica, axis),
@@ -145,7 +150,7 @@ let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             Some(Scene::Pipeline | Scene::Services) => !model::is_internal(&it.partition) && it.log_end_offset > 0,
             Some(Scene::Flow) => it.partition.name.topic == open.topic,
             // A group's row lists every partition.
-            Some(Scene::Group) => it.partition.name.topic == open.topic && in_topic <= if self.layout.has_sides { 3 } else { 2 },
+            Some(Scene::Group) => it.partition.name.topic == open.topic && in_topic <= 2,
             _ => false,
         };
         let mut chosen: Vec<&Headline> = self.headlines.iter().filter(is_subject).collect();
@@ -196,7 +201,12 @@ let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
                 _ => (format!("Leader: broker {leader}"), Tone::Plain),
             };
             let party = Party { part: format!("partition:{name}"), name: name.to_string(), state, tone };
-            let handle = Handle { place: is_last.then(|| places::partition(name)), scroll: if axes.len() == 1 { self.scroll(name, *axis) } else { 0.0 }, records: self.record_buttons(leader, replica, *axis), ..Handle::default() };
+            let handle = Handle {
+                place: is_last.then(|| places::partition(name)),
+                scroll: if axes.len() == 1 { self.scroll(name, *axis) } else { 0.0 },
+                records: self.record_buttons(leader, replica, *axis),
+                ..Handle::default()
+            };
             (
                 Row {
                     id: format!("{name} {index}"),
@@ -255,17 +265,23 @@ let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             is_past: false,
             slide: 0.0,
         };
-        let sliding = |part: &'static str, name: &str, it: Reading| Pin { slide: it.position() - it.from as f64, ..pin(part, name, it.from) };
+        let sliding = |part: &'static str, name: &str, it: Reading| Pin {
+            slide: it.position() - it.from as f64,
+            ..pin(part, name, it.from)
+        };
         let mut pins = Vec::new();
         match self.props.scene {
             None | Some(Scene::Replication | Scene::Storage) => {
                 let reading = self.frame.shown(partition, &Gauge::HighWatermark, log.high_watermark);
-pins.push(sliding("high-watermark", "High watermark", reading));
+                pins.push(sliding("high-watermark", "High watermark", reading));
             }
             Some(Scene::Log) => pins.push(pin("log-start", "Log start", log.log_start_offset)),
             Some(Scene::Group) => {
                 if let Some([position, committed]) = self.group_offsets(partition) {
-                    pins.extend([sliding("position", "Position", position), sliding("committed-offset", "Committed", committed)]);
+                    pins.extend([
+                        sliding("position", "Position", position),
+                        sliding("committed-offset", "Committed", committed),
+                    ]);
                     pins.retain(|pin| pin.offset >= 0);
                 }
                 let shares =
@@ -286,12 +302,21 @@ pins.push(sliding("high-watermark", "High watermark", reading));
     fn record_buttons(&self, broker: NodeId, replica: Option<&ReplicaView>, axis: Axis) -> Vec<(i64, Html)> {
         let Some(replica) = replica else { return Vec::new() };
         let end = self.frame.log_end(broker, replica).to;
-        let drawn = replica.tail.iter().filter(|it| (axis.first.max(replica.log_start_offset)..axis.end.min(end)).contains(&it.offset));
+        let drawn = replica
+            .tail
+            .iter()
+            .filter(|it| (axis.first.max(replica.log_start_offset)..axis.end.min(end)).contains(&it.offset));
         drawn.map(|it| (it.offset, self.record_button(broker, replica, it, it.offset + 1 == end))).collect()
     }
 
     /// Returns the button over a record. Each log has one tab stop, at the record that `is_last`.
-    pub(super) fn record_button(&self, broker: NodeId, replica: &ReplicaView, record: &RecordView, is_last: bool) -> Html {
+    pub(super) fn record_button(
+        &self,
+        broker: NodeId,
+        replica: &ReplicaView,
+        record: &RecordView,
+        is_last: bool,
+    ) -> Html {
         let id = RecordId { partition: replica.name.clone(), offset: record.offset, epoch: record.epoch };
         let transaction = model::transaction_description(record.transaction).map(|it| format!(", {it}"));
         let name = format!("{} on broker {broker}{}", id.name(), transaction.unwrap_or_default());
@@ -342,9 +367,9 @@ pins.push(sliding("high-watermark", "High watermark", reading));
             let reads =
                 own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
                     EventKind::RecordsRead { partition, from, to } => {
-let position = self.frame.shown(partition, &Gauge::Position(consumer.id), i64::MAX).to;
-Some((self.leader_log(partition)?, *from..position.min(to + 1)))
-}
+                        let position = self.frame.shown(partition, &Gauge::Position(consumer.id), i64::MAX).to;
+                        Some((self.leader_log(partition)?, *from..position.min(to + 1)))
+                    }
                     _ => None,
                 });
             let tiles =

@@ -6,29 +6,29 @@
 
 mod arrival;
 mod asides;
-mod cell;
-mod grid;
-mod layout;
-mod producers;
-mod quorum;
-mod sections;
-mod selection;
-mod wiring;
 mod buttons;
 mod callouts;
 mod caption;
+mod cell;
 mod choice;
 mod clients;
 mod drag;
 mod edit;
+mod grid;
 mod groups;
+mod layout;
 mod legend;
 mod logs;
 mod nodes;
 mod produce;
+mod producers;
+mod quorum;
 mod rack;
 mod reassign;
+mod sections;
+mod selection;
 mod topics;
+mod wiring;
 
 use std::rc::Rc;
 
@@ -47,7 +47,11 @@ pub(crate) use self::{
     produce::ProduceForm,
     reassign::MoveForm,
 };
-use self::{callouts::{Badges, Strip}, layout::Layout, sections::{Section, is_map}};
+use self::{
+    callouts::{Badges, Strip},
+    layout::Layout,
+    sections::{Section, is_map},
+};
 use crate::{
     base::hooks::use_size,
     state::{
@@ -119,8 +123,10 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
         None if !is_form => lab.narration(snapshot, partition),
         _ => Narration::default(),
     });
-    let strip = |is_reserved: bool| html! {
-        <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} can_edit={props.controls.can_edit} />
+    let strip = |is_reserved: bool| {
+        html! {
+            <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} can_edit={props.controls.can_edit} />
+        }
     };
 
     // Lessons of 0.3.0 name the flow scene for a secured cluster.
@@ -195,8 +201,28 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
     };
     let choose = use_choose();
     let marked = use_marked();
-    let cx = Cx { props, view, frame, headlines, groups, actual_groups, callouts, shown, layout, is_narrow, lab, lesson, choose, marked };
-    let class = classes!("dr-picture", "cl-picture", if layout.has_sides { "has-sides" } else { "is-stacked" }, is_narrow.then_some("is-narrow"));
+    let cx = Cx {
+        props,
+        view,
+        frame,
+        headlines,
+        groups,
+        actual_groups,
+        callouts,
+        shown,
+        layout,
+        is_narrow,
+        lab,
+        lesson,
+        choose,
+        marked,
+    };
+    let class = classes!(
+        "dr-picture",
+        "cl-picture",
+        if layout.has_sides { "has-sides" } else { "is-stacked" },
+        is_narrow.then_some("is-narrow")
+    );
     html! {
         <div class="cl-stage" data-scene={props.scene.map_or("cluster", Scene::name)} ref={stage}>
             <div {class} ref={area}>

@@ -80,7 +80,12 @@ impl Cx<'_> {
 
     pub(super) fn broker_party(&self, node: &NodeView) -> Party {
         let id = node.id;
-        let ours = || self.headlines.iter().map(|it| &it.partition).filter(|it| !model::is_internal(it) && it.replicas.contains(&id));
+        let ours = || {
+            self.headlines
+                .iter()
+                .map(|it| &it.partition)
+                .filter(|it| !model::is_internal(it) && it.replicas.contains(&id))
+        };
         let leads = ours().filter(|it| it.leader == id.0).count();
         let (state, tone) = self.condition(node).unwrap_or_else(|| match ours().count() {
             0 => ("No replicas".to_owned(), Tone::Plain),
@@ -90,10 +95,13 @@ impl Cx<'_> {
         Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone }
     }
 
-    /// Returns the state of a broker that is not serving as usual. Outside the grid, that includes the time until it is fenced.
+    /// Returns the state of a broker that is not serving as usual. Outside the grid, that includes the rest of its session.
     pub(super) fn condition(&self, node: &NodeView) -> Option<(String, Tone)> {
-        let is_cut_from = |other: NodeId| self.view.links.iter().any(|it| it.cut && [(it.a, it.b), (it.b, it.a)].contains(&(node.id, other)));
-        let is_isolated = self.view.nodes.len() > 1 && self.view.nodes.iter().all(|it| it.id == node.id || is_cut_from(it.id));
+        let is_cut_from = |other: NodeId| {
+            self.view.links.iter().any(|it| it.cut && [(it.a, it.b), (it.b, it.a)].contains(&(node.id, other)))
+        };
+        let is_isolated =
+            self.view.nodes.len() > 1 && self.view.nodes.iter().all(|it| it.id == node.id || is_cut_from(it.id));
         let (state, tone) = match (marks::process_state(node.process), self.view.state_of(node)) {
             (Some(process), _) => process,
             _ if is_isolated => ("Isolated", Tone::Bad),
@@ -103,8 +111,8 @@ impl Cx<'_> {
             (None, _) => ("Unknown", Tone::Absent),
         };
 
-        let state = match self.fenced_in(node) {
-            Some(left) if !self.layout.is_grid => format!("{state}, fenced in {left}"),
+        let state = match self.session_left(node) {
+            Some(left) if !self.layout.is_grid => format!("{state}, session ends in {left}"),
             _ if model::fenced(self.view, node.id) => format!("{state}, fenced"),
             _ => state.to_owned(),
         };
@@ -112,12 +120,14 @@ impl Cx<'_> {
     }
 
     /// Returns the time that is left of a silent broker's session.
-    pub(super) fn fenced_in(&self, node: &NodeView) -> Option<String> {
+    pub(super) fn session_left(&self, node: &NodeView) -> Option<String> {
         self.frame.broker_session(self.view, node.id).filter(|it| it.is_overdue).map(|it| pace::tenths(it.left_ms))
     }
 
     pub(super) fn session_ring(&self, broker: NodeId) -> Option<Html> {
-        self.frame.broker_session(self.view, broker).map(|timer| ring(timer, "Broker session, which each heartbeat renews"))
+        self.frame
+            .broker_session(self.view, broker)
+            .map(|timer| ring(timer, "Broker session, which each heartbeat renews"))
     }
 
     /// Returns what else sets a broker apart: its faults, and the groups and transactions that it coordinates.
@@ -155,8 +165,10 @@ impl Cx<'_> {
         let choose = self.choose.clone();
         let text = if late == 0 { format!("+{more}") } else { format!("+{more}, {late} out of sync") };
         let label = format!("{text}: show {} of broker {broker}", count(more, "more replica"));
+        let text =
+            if self.layout.is_grid && !self.layout.is_column_wide && late > 0 { format!("{late} out") } else { text };
         html! {
-            <button class={classes!("dr-chip", (late > 0).then_some("is-bad"))} aria-label={label}
+            <button title={label.clone()} class={classes!("dr-chip", (late > 0).then_some("is-bad"))} aria-label={label}
                 onclick={move |_| choose.dispatch(UiAction::Open(Selection::Node(broker)))}>{ text }</button>
         }
     }
@@ -171,10 +183,8 @@ impl Cx<'_> {
             </div>
         }
     }
-
 }
 
 pub(super) fn buttons(node: &NodeView, kind: &str) -> Html {
     html! { <ProcessButtons node={node.id} name={format!("{kind} {}", node.id)} process={node.process} /> }
 }
-

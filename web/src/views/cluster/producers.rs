@@ -45,7 +45,8 @@ impl Cx<'_> {
         let name = &producer.name;
         let label = format!("Producer {name}");
         let tone = if producer.failed > 0 { Tone::Bad } else { Tone::Plain };
-        let party = party(format!("producer:{name}"), self.title(name, &label), producer.process, (String::new(), tone));
+        let party =
+            party(format!("producer:{name}"), self.title(name, &label), producer.process, (String::new(), tone));
 
         let is_retrying = producer.batches.iter().any(|batch| batch.attempts > u32::from(batch.in_flight));
         let when = if is_retrying { Some("Retrying") } else { (producer.failed > 0).then_some("Last error") };

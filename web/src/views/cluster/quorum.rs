@@ -24,7 +24,8 @@ impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
             let party = self.voter(node);
-            let timer = self.frame.election_timer(self.view, node).map(|timer| ring(timer, "Time until it asks for votes"));
+            let timer =
+                self.frame.election_timer(self.view, node).map(|timer| ring(timer, "Time until it asks for votes"));
             let class = classes!("mp-voter", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
             html! {
                 <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={party.name.clone()}
@@ -44,7 +45,8 @@ impl Cx<'_> {
     /// Returns a controller with its role (KIP-595, KIP-996). A candidate has a dot for each voter, filled if it has its vote.
     fn voter(&self, node: &NodeView) -> Party {
         let party = marks::voter(node);
-        let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer) else {
+        let Some(log) = node.controller.as_ref().filter(|it| node.process == ProcessState::Alive && !it.is_observer)
+        else {
             return party;
         };
         let earlier = self.frame.earlier_role(node.id);
@@ -69,13 +71,16 @@ impl Cx<'_> {
         let epoch = earlier.map_or(log.epoch, |(_, epoch)| epoch);
         let vote = log.voted_for.filter(|_| earlier.is_none());
         let vote = vote.map(|it| if it == node.id { ", voted for itself".into() } else { format!(", voted for {it}") });
-        let timer = self.frame.election_timer(self.view, node).map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
+        let timer =
+            self.frame.election_timer(self.view, node).map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
 
-        let tile = |tile: &Tile| html! {
-            <li class={classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind))} title={tile.to_string()}>
-                <small>{ tile.key.clone() }</small><b>{ &tile.value }</b>
-                if tile_class(tile.kind).is_some() { <span class="hide">{ ", not committed" }</span> }
-            </li>
+        let tile = |tile: &Tile| {
+            html! {
+                <li class={classes!("mp-tile", KeyStyle::of(tile.key.as_deref()).class, tile_class(tile.kind))} title={tile.to_string()}>
+                    <small>{ tile.key.clone() }</small><b>{ &tile.value }</b>
+                    if tile_class(tile.kind).is_some() { <span class="hide">{ ", not committed" }</span> }
+                </li>
+            }
         };
         let shelf = marks::metadata_log(node, marks::first_metadata_offset(self.view));
         html! {

@@ -2,7 +2,10 @@
 
 use lab_lessons::Scene;
 
-use self::Section::{Applications, Brokers, Consumers, Controllers, Logs, MetadataLogs, Producers, Queues, Received, Replicas, Stores, Topics};
+use self::Section::{
+    Applications, Brokers, Consumers, Controllers, Logs, MetadataLogs, Producers, Queues, Received, Replicas, Stores,
+    Topics,
+};
 use crate::state::lab::Callout;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +53,12 @@ pub(super) fn of_scene(scene: Option<Scene>) -> &'static [Section] {
 
 /// Returns the sections of `scene`, and those that the evidence among `callouts` needs. The user's own selection keeps
 /// what is around the board. `has_other_brokers` is whether some broker has no replica of the open partition.
-pub(super) fn shown(scene: Option<Scene>, is_selection: bool, has_other_brokers: bool, callouts: &[Callout]) -> Vec<Section> {
+pub(super) fn shown(
+    scene: Option<Scene>,
+    is_selection: bool,
+    has_other_brokers: bool,
+    callouts: &[Callout],
+) -> Vec<Section> {
     let mut shown = of_scene(scene).to_vec();
     if is_selection && is_map(scene) && scene != Some(Scene::Quorum) {
         shown.extend(AROUND);
@@ -79,4 +87,3 @@ fn homes(callout: &Callout) -> &'static [Section] {
         _ => &[Applications, Replicas, Logs],
     }
 }
-

@@ -18,7 +18,9 @@ impl Cx<'_> {
     pub(super) fn wires(&self) -> Vec<Wire> {
         let partitions = match () {
             () if self.layout.is_grid => self.grid_rows(),
-            () if self.shown.contains(&Section::Queues) => self.headlines.iter().filter(|it| !model::is_internal(&it.partition)).collect(),
+            () if self.shown.contains(&Section::Queues) => {
+                self.headlines.iter().filter(|it| !model::is_internal(&it.partition)).collect()
+            }
             () if self.shown.contains(&Section::Logs) => self.logged().0,
             () => self.open().into_iter().collect(),
         };
@@ -26,15 +28,25 @@ impl Cx<'_> {
         let mut wires = self.control_wires();
         for headline in partitions.into_iter().take(MAX_WIRED) {
             let name = &headline.partition.name;
-            wires.extend(self.view.writers().filter_map(|it| Wire::of_producer(self.view, &self.frame, it.id, name)));
+            // An application also knows the leaders of the partitions that it only reads.
+            let applications = self.view.applications().map(|it| &it.producer);
+            let writing = applications.filter(|it| it.acked_offsets.iter().any(|(partition, _)| partition == name));
+            wires.extend(
+                self.view
+                    .producers()
+                    .chain(writing)
+                    .filter_map(|it| Wire::of_producer(self.view, &self.frame, it.id, name)),
+            );
             wires.extend(self.read_wires(headline));
 
             // A short wire lies on top of a long one, so that each has a stretch on which it can be pressed.
             let leader = NodeId(headline.partition.leader);
             let mut followers = headline.partition.replicas.clone();
-            followers.retain(|id| *id != leader && self.view.node(*id).is_some_and(|it| it.process != ProcessState::Down));
+            followers
+                .retain(|id| *id != leader && self.view.node(*id).is_some_and(|it| it.process != ProcessState::Down));
             followers.sort_by_key(|id| std::cmp::Reverse(id.0.abs_diff(leader.0)));
-            wires.extend(followers.into_iter().map(|id| Wire::new(self.view, Way::Replicate(name.clone()), leader, id)));
+            wires
+                .extend(followers.into_iter().map(|id| Wire::new(self.view, Way::Replicate(name.clone()), leader, id)));
         }
         wires
     }
@@ -45,9 +57,12 @@ impl Cx<'_> {
         let mut wires: Vec<Wire> = pairs.map(|(a, b)| Wire::new(self.view, Way::Quorum, a, b)).collect();
 
         let has_heartbeats = self.layout.is_grid || !self.shown.contains(&Section::Brokers);
-        let active = self.view.running_controller().filter(|it| has_heartbeats && self.frame.earlier_role(it.id).is_none());
+        let active =
+            self.view.running_controller().filter(|it| has_heartbeats && self.frame.earlier_role(it.id).is_none());
         if let Some(active) = active {
-            let mut beats: Vec<Wire> = model::brokers(self.view).map(|(it, _)| Wire::new(self.view, Way::ToController, it.id, active.id)).collect();
+            let mut beats: Vec<Wire> = model::brokers(self.view)
+                .map(|(it, _)| Wire::new(self.view, Way::ToController, it.id, active.id))
+                .collect();
             // They share a stretch, which works if any of them does.
             beats.sort_by_key(|wire| wire.state == WireState::Working);
             wires.extend(beats);

@@ -228,16 +228,16 @@ impl Cx<'_> {
 }
 
 pub(crate) fn tile_class(kind: TileKind) -> Option<&'static str> {
-        match kind {
-            TileKind::Record => None,
-            TileKind::Tombstone => Some("is-tombstone"),
-            TileKind::Marker => Some("is-marker"),
-            TileKind::Open | TileKind::Uncommitted => Some("is-open"),
-            TileKind::Aborted => Some("is-aborted"),
-            TileKind::Removed | TileKind::Empty => Some("is-empty"),
-            TileKind::Wrong => Some("is-wrong"),
+    match kind {
+        TileKind::Record => None,
+        TileKind::Tombstone => Some("is-tombstone"),
+        TileKind::Marker => Some("is-marker"),
+        TileKind::Open | TileKind::Uncommitted => Some("is-open"),
+        TileKind::Aborted => Some("is-aborted"),
+        TileKind::Removed | TileKind::Empty => Some("is-empty"),
+        TileKind::Wrong => Some("is-wrong"),
         TileKind::Diverged => Some("is-diverged"),
-}
+    }
 }
 
 fn pin_class(pin: &Pin) -> Option<&'static str> {

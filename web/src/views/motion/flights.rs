@@ -12,7 +12,8 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{MotionProps,
+use super::{
+    MotionProps,
     places::{self, Places},
     routes::{Route, mix},
 };
@@ -38,7 +39,7 @@ pub(super) struct Moving {
 
 /// Returns what is on the picture's wires. A settled picture that can be inspected has the frames that are in flight now.
 pub(super) fn on_wires(places: &Places, frame: &Frame<'_>, props: &MotionProps) -> Vec<Moving> {
-let snapshot = &props.snapshot;
+    let snapshot = &props.snapshot;
     let view = &snapshot.view;
     let is_settled = props.can_inspect && snapshot.motion.is_settled();
     let is_drawn = |it: &&FrameView| match it.facts.background {
@@ -58,7 +59,10 @@ let snapshot = &props.snapshot;
     };
     let all = exact.iter().map(|(flight, progress)| (flight, *progress)).chain(frame.flights());
     let has_heartbeats = props.wires.iter().any(|wire| wire.way == Way::ToController);
-    all.filter(|(flight, _)| has_heartbeats || flight.cargo != Cargo::Heartbeat).filter_map(moving).take(MAX_MOVING).collect()
+    all.filter(|(flight, _)| has_heartbeats || flight.cargo != Cargo::Heartbeat)
+        .filter_map(moving)
+        .take(MAX_MOVING)
+        .collect()
 }
 
 fn of_frame(view: &ClusterView, frame: &FrameView) -> Flight {
@@ -76,13 +80,26 @@ fn of_frame(view: &ClusterView, frame: &FrameView) -> Flight {
         _ => Way::Direct,
     };
     let cargo = Cargo::of_frame(facts);
-    Flight { event: frame.event, at: frame.sent_at, from: facts.from, to: facts.to, way, cargo, start: 0.0, end: 0.0, is_lost: false }
+    Flight {
+        event: frame.event,
+        at: frame.sent_at,
+        from: facts.from,
+        to: facts.to,
+        way,
+        cargo,
+        start: 0.0,
+        end: 0.0,
+        is_lost: false,
+    }
 }
 
 impl Moving {
     /// Draws the wire of a message or of the learner's record: solid behind it, and dotted ahead.
     pub(super) fn trail(&self) -> Html {
-        let is_routine = matches!(self.flight.cargo, Cargo::Records { .. } | Cargo::Acknowledgement | Cargo::Heartbeat);
+        let is_routine = matches!(
+            self.flight.cargo,
+            Cargo::Records { .. } | Cargo::Acknowledgement | Cargo::OffsetCommit | Cargo::Heartbeat
+        );
         let path = AttrValue::from(self.route.path());
         html! {
             <g class={classes!("mo-trail", is_routine.then_some("is-routine"))}>
@@ -101,17 +118,19 @@ impl Moving {
                 let text = match offset {
                     _ if *count > 1 => format!("×{count}"),
                     Some(offset) => offset.to_string(),
-                    None => record.key.as_deref().map_or(key.letter, marks::shortened),
+                    None => record.key.clone().filter(|it| (1..=4).contains(&it.len())).unwrap_or(key.letter),
                 };
                 let value = record.value.as_deref().filter(|_| *count == 1).map_or(text.clone(), marks::shortened);
                 let class = classes!("is-record", key.class, (*count > 1).then_some("is-stack"));
                 (class, html! { <><span>{ text }</span><b>{ value }</b></> })
             }
             Cargo::Own(record) => {
-                let text = Vec::from_iter([&record.key, &record.value].into_iter().flatten().map(|it| marks::shortened(it)));
+                let text =
+                    Vec::from_iter([&record.key, &record.value].into_iter().flatten().map(|it| marks::shortened(it)));
                 (classes!("is-record", "is-own", KeyStyle::of(record.key.as_deref()).class), text.join(": ").into())
             }
             Cargo::Acknowledgement => (classes!("is-acknowledgement"), html! { <Glyph name="check" /> }),
+            Cargo::OffsetCommit => (classes!("is-message"), "Commit".into()),
             Cargo::Heartbeat => (classes!("is-heartbeat"), html! { <Glyph name="heart" /> }),
             Cargo::Message { text, tone } => (classes!("is-message", tone_class(*tone)), text.clone().into()),
         };

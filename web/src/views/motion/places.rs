@@ -65,7 +65,7 @@ impl Places {
             let rect = element.get_bounding_client_rect();
             let [left, right] = [rect.left(), rect.right()].map(|x| ((x - origin.left()) * scale).round());
             let [top, bottom] = [rect.top(), rect.bottom()].map(|y| ((y - origin.top()) * scale).round());
-            Place { left, top, right, bottom, slot: (right - 22.0, (top + bottom) / 2.0) }
+            Place { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
         };
 
         let mut places = Vec::new();
@@ -83,6 +83,10 @@ impl Places {
 
     pub fn get(&self, name: &str) -> Option<Place> {
         self.0.iter().find(|(it, _)| it == name).map(|(_, place)| *place)
+    }
+
+    pub fn controllers(&self) -> impl Iterator<Item = Place> {
+        self.0.iter().filter(|(name, _)| name.starts_with("controller:")).map(|(_, place)| *place)
     }
 
     /// Returns the last place of a client. For an application, that is its entry in its group if there is one.

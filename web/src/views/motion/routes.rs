@@ -23,12 +23,16 @@ impl Route {
         let node = |id: NodeId| places.get(&places::node(id));
         let controller = |id: NodeId| places.get(&places::controller(id));
         let points = match way {
-            Way::Write(name) => write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?),
+            Way::Write(name) => {
+                write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?)
+            }
             Way::Acknowledge(name) => return Some(Self::of(places, &Way::Write(name.clone()), to, from)?.reversed()),
             Way::Replicate(name) => replicate(places.log(name, from)?, places.get(&places::replica(name, to))?),
             Way::Read(name) if to.0 < 0 => read(board, places.log(name, from)?, None),
             Way::Read(name) => read(board, places.log(name, from)?, Some(places.consumer(to)?)),
-            Way::Quorum => between_voters(controller(from)?, controller(to).filter(|it| Some(*it) != controller(from))?, board),
+            Way::Quorum => {
+                between_voters(controller(from)?, controller(to).filter(|it| Some(*it) != controller(from))?, places)
+            }
             Way::ToController => heartbeat(node(from)?, controller(to)?, board),
             Way::FromController => return Some(Self::of(places, &Way::ToController, to, from)?.reversed()),
             Way::Direct => {
@@ -119,7 +123,7 @@ fn write(board: Place, producer: Place, log: Place) -> Vec<Point> {
 }
 
 fn replicate(leader: Place, follower: Place) -> Vec<Point> {
-    if leader.left == follower.left {
+    if leader.left == follower.left && leader.top != follower.top {
         let x = leader.right + 10.0;
         let [from, to] = [leader, follower].map(|log| log.bottom - 14.0);
         return vec![(leader.right, from), (x, from), (x, to), (follower.right, to)];
@@ -161,33 +165,45 @@ fn heartbeat(broker: Place, controller: Place, board: Place) -> Vec<Point> {
     vec![(x, broker.top), (x, y), (controller.x(), y), end[1]]
 }
 
-/// In the row above the board, a wire passes over any controller between its ends.
-fn between_voters(from: Place, to: Place, board: Place) -> Vec<Point> {
+/// A wire passes over a controller between its ends or, where they stand in a column, beside it.
+fn between_voters(from: Place, to: Place, places: &Places) -> Vec<Point> {
+    let is_between = |it: f64, a: f64, b: f64| a.min(b) < it && it < a.max(b);
     let gap = (from.x() - to.x()).abs() - (from.right - from.left);
-    let is_in_row = from.top == to.top && from.bottom <= board.top;
-    if is_in_row && !(40.0..1.3 * (from.right - from.left)).contains(&gap) {
+    let is_row_taken = places.controllers().any(|it| it.top == from.top && is_between(it.x(), from.x(), to.x()));
+    if from.top == to.top && (is_row_taken || gap < 40.0) {
         let y = from.top - CLEARANCE;
         return vec![(from.x(), from.top), (from.x(), y), (to.x(), y), (to.x(), to.top)];
     }
-    // On a phone, the selected quorum is a column.
-    if from.left == to.left && (from.y() - to.y()).abs() > 2.0 * (from.bottom - from.top) {
+    if from.left == to.left
+        && places.controllers().any(|it| it.left == from.left && is_between(it.y(), from.y(), to.y()))
+    {
         let x = from.right + 20.0;
         return vec![(from.right, from.y()), (x, from.y()), (x, to.y()), (to.right, to.y())];
     }
-    vec![edge(from, to), edge(to, from)]
+
+    // Between two rows, it runs from the side of the upper one to the top of the lower one, which gives its messages space.
+    let end = |it: Place, other: Place| match () {
+        () if it.top == other.top || gap < 0.0 => edge(it, other),
+        () if it.top > other.top => (it.x(), it.top),
+        () => (if it.x() < other.x() { it.right } else { it.left }, it.top + 30.0),
+    };
+    vec![end(from, to), end(to, from)]
 }
 
-/// A consumer beside the board reaches its coordinator over the brokers' heads.
+/// A consumer beside or below the board reaches its coordinator over the brokers' heads.
 fn direct(from: Place, to: Place, board: Place) -> Vec<Point> {
-    if to.left >= board.right && from.left < board.right {
+    let is_outside = |it: Place| it.left >= board.right || it.top >= board.bottom;
+    if is_outside(to) && !is_outside(from) {
         return direct(to, from, board).into_iter().rev().collect();
     }
-    if from.left >= board.right && to.right <= board.right && to.top >= board.top {
-        let x = board.right + 14.0;
-        let y = to.top - CLEARANCE;
-        return vec![(from.left, from.top + 16.0), (x, from.top + 16.0), (x, y), (to.right - 24.0, y), (to.right - 24.0, to.top)];
+    if !is_outside(from) || is_outside(to) || to.top < board.top {
+        return vec![edge(from, to), edge(to, from)];
     }
-    vec![edge(from, to), edge(to, from)]
+
+    let start = (if from.left >= board.right { from.left } else { from.right }, from.top + 16.0);
+    let x = board.right + 8.0;
+    let y = to.top - 22.0;
+    vec![start, (x, start.1), (x, y), (to.right - 24.0, y), (to.right - 24.0, to.top)]
 }
 
 /// Returns the point at which the line between the middles of two boxes leaves the first.

@@ -35,7 +35,8 @@ impl Wire {
     pub(crate) fn new(view: &ClusterView, way: Way, from: NodeId, to: NodeId) -> Self {
         let links = || view.links.iter().filter(|link| [(from, to), (to, from)].contains(&(link.a, link.b)));
         let clients = view.clients.iter().map(|client| client.who()).map(|it| (it.id, it.process));
-        let mut ends = view.nodes.iter().map(|it| (it.id, it.process)).chain(clients).filter(|(id, _)| [from, to].contains(id));
+        let mut ends =
+            view.nodes.iter().map(|it| (it.id, it.process)).chain(clients).filter(|(id, _)| [from, to].contains(id));
         let state = match () {
             () if links().any(|link| link.cut) => WireState::Cut,
             () if ends.any(|(_, it)| matches!(it, ProcessState::Down | ProcessState::Paused)) => WireState::Silent,
@@ -45,8 +46,13 @@ impl Wire {
         Self { way, from, to, gauge: None, state, between: format!("{} and {}", view.name(from), view.name(to)) }
     }
 
-    /// Returns a producer's wire to the broker that it takes for the leader, once it has written to `partition`.
-    pub(crate) fn of_producer(view: &ClusterView, frame: &Frame<'_>, producer: NodeId, partition: &TopicPartition) -> Option<Self> {
+    /// Returns a producer's wire to the broker that it takes for the leader, if it knows `partition`.
+    pub(crate) fn of_producer(
+        view: &ClusterView,
+        frame: &Frame<'_>,
+        producer: NodeId,
+        partition: &TopicPartition,
+    ) -> Option<Self> {
         let gauge = Gauge::Target(producer);
         let target = NodeId(frame.read(partition, &gauge)?.to as i32);
         Some(Self::new(view, Way::Write(partition.clone()), producer, target).moved_by(gauge))

@@ -11,7 +11,7 @@ use crate::{
         pace,
     },
     state::{backend::Step, context::use_lab, lab::Snapshot},
-views::motion::pace_label,
+    views::motion::pace_label,
 };
 
 #[derive(Properties, PartialEq)]
