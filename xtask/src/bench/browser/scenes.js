@@ -6,10 +6,7 @@
   const frame = () => new Promise((next) => request(next));
   const sleep = (ms) => new Promise((next) => setTimeout(next, ms));
   const find = (selector) => document.querySelector(selector);
-  // The Sandbox's Play and Pause button has a text instead of a label.
-  const control = (name) =>
-    [...document.querySelectorAll("button.main")].find((button) => button.textContent.startsWith(name)) ??
-    find(`button[aria-label=${name}]`);
+  const control = (name) => find(`button[aria-label=${name}]`);
 
   // Resolves after the first frame that shows the selector has been painted.
   async function painted(selector) {
