@@ -103,21 +103,16 @@ pub(crate) fn MenuItem(MenuItemProps { label, hint, onclick }: &MenuItemProps) -
     }
 }
 
-/// Shows `list` above everything else: below `button` if it fits there, and otherwise beside it.
+/// Shows `list` over everything else, above or below `button`. It never covers the button, so a second press closes it.
 fn show(list: &HtmlElement, button: &Element) {
     let _ = list.show_popover();
     let anchor = button.get_bounding_client_rect();
-    let size = list.get_bounding_client_rect();
-    let window = gloo::utils::document_element();
+    let left = (anchor.right() - f64::from(list.offset_width())).max(GAP_PX);
 
-    let below = anchor.bottom() + GAP_PX;
-    let top = below.min(f64::from(window.client_height()) - size.height() - GAP_PX);
-    let rightmost = f64::from(window.client_width()) - size.width() - GAP_PX;
-    let left = match anchor.right() + GAP_PX {
-        _ if top >= below => anchor.right() - size.width(),
-        beside if beside <= rightmost => beside,
-        _ => anchor.left() - size.width() - GAP_PX,
-    };
+    let height = f64::from(gloo::utils::document_element().client_height());
+    let below = height - anchor.bottom();
+    let (edge, space) = if below >= anchor.top() { ("top", below) } else { ("bottom", anchor.top()) };
 
-    let _ = list.set_attribute("style", &format!("--left:{}px;--top:{}px", left.max(GAP_PX), top.max(GAP_PX)));
+    let style = format!("--left:{left}px;--{edge}:{}px;--space:{}px", height - space + GAP_PX, space - 2.0 * GAP_PX);
+    let _ = list.set_attribute("style", &style);
 }
