@@ -277,9 +277,9 @@ pub fn pictures(args: &[String]) -> Result<()> {
     take_pictures("screens_match", ("PICTURES", mode))
 }
 
-/// Runs `cargo xtask animation`, which records the web page's home screen as the animated picture for the README.
+/// Runs `cargo xtask animation`, which records a failover on the map as the animated picture for the README.
 pub fn animation() -> Result<()> {
-    take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/home.png").to_string_lossy()))
+    take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/map.png").to_string_lossy()))
 }
 
 /// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment variable `variable` set

@@ -39,7 +39,7 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     assert!(page.try_find_by_prefix("button", "Start consumer").await.is_none());
     // Below `min.insync.replicas` the partition is marked, and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
-    assert!(page.text(".cl-heading").await.contains("1 in sync, minimum 2"));
+    assert!(page.text(".mp-label").await.contains("ISR 1, min. 2"));
     page.find("button", "Open orders-1, under min.insync.replicas").await;
     assert_eq!(page.text(".tb.under + text").await, "3, under min 2");
     assert_eq!(page.activity().await, "", "while time stands");
@@ -84,7 +84,7 @@ async fn the_first_fork_moves_no_control_and_folds_nothing_away() {
     let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.find("button", "Fork here").await;
     page.wait_until_idle().await;
-    let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .dr-row')]\
+    let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .mp-cell')]\
         .map(e => e.getBoundingClientRect().top)";
     let before = page.eval(places).await;
     page.press_button("Fork here").await;

@@ -11,7 +11,7 @@ use crate::{
 
 const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary').innerText.trim()";
 const VERDICT: &str = "form[aria-label=Question] .result";
-const MARKS: &str = "[...document.querySelectorAll('#cluster .dr-note b')].map(b => b.textContent).join()";
+const MARKS: &str = "[...document.querySelectorAll('#cluster [role=note] b')].map(b => b.textContent).join()";
 const REPLY: &str = "[aria-label='Reply to your move']";
 
 #[tokio::test]

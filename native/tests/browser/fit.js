@@ -36,7 +36,7 @@
       const both = inside(a.box, b.box);
       // Messages pass each other on their way, and over what is written on it: they are opaque, and soon gone.
       const travels = (text, what) => text.node.parentElement.closest(what);
-      if (travels(a, ".cl-flight") || travels(b, ".cl-flight")) continue;
+      if (travels(a, ".mo-flight") || travels(b, ".mo-flight")) continue;
       // Letters do not fill their box: lines that stand close touch by some pixels.
       if (a.node !== b.node && both.right - both.left > 2 && both.bottom - both.top > 5) found.push(`"${a.text}" lies over "${b.text}"`);
     }

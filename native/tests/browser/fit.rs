@@ -58,9 +58,8 @@ async fn open(page: &Page, server: &Server, address: &str) {
 async fn check(page: &Page, place: &str) {
     page.wait_until_idle().await;
     page.screenshot(&format!("fit-{place}")).await;
-    // In a short window, the picture scrolls from its first node to the one with the latest callout.
-    let node = if place.contains("-broken") { "[aria-label='Broker 3'] .cl-name" } else { "#cluster .cl-name" };
-    assert!(page.is_fully_visible(node).await, "{place}: the cluster is out of sight");
+    assert!(page.is_fully_visible("#cluster .cl-name").await, "{place}: the cluster is out of sight");
+    assert!(page.is_fully_visible(".mp-strip").await, "{place}: the callouts are out of sight");
     assert!(page.is_fully_visible(".ls-slider").await, "{place}: the playhead is out of sight");
     assert!(page.is_fully_visible(".sb-drawer").await, "{place}: the drawer is out of sight");
     assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{place}");

@@ -238,7 +238,7 @@ impl<'a> Learner<'a> {
     /// Returns a message for each sentence of the evidence that is not a callout on the stage.
     async fn missing_callouts(&self) -> Vec<String> {
         let missing = "[...document.querySelectorAll('[aria-label=Evidence] li')].filter((_, i) => \
-            ![...document.querySelectorAll('#cluster .dr-note b')].some(b => b.textContent == i + 1)).map(li => li.innerText)";
+            ![...document.querySelectorAll('#cluster [role=note] b')].some(b => b.textContent == i + 1)).map(li => li.innerText)";
         let missing: Vec<String> = serde_json::from_value(self.page.eval(missing).await).expect("a list of texts");
         missing.iter().map(|text| format!("no callout for: {text}")).collect()
     }

@@ -27,6 +27,7 @@ mod hosting;
 mod interview;
 mod kept;
 mod lessons;
+mod map;
 mod monitoring;
 mod offline;
 mod questions;

@@ -22,6 +22,9 @@ mod ports;
 
 pub use ports::free_ports;
 
+/// Script that replaces the page's clock with one that only `clock.step` advances.
+pub const CLOCK: &str = include_str!("clock.js");
+
 /// Timeout for an element or a state to appear. Only a failing test waits this long.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 

@@ -43,15 +43,18 @@ async fn a_growing_cluster_folds_and_selecting_a_part_opens_it() {
 
     // A newly created topic is opened.
     page.act("topics create shop 5 3").await;
-    let open = "document.querySelector('.cl-heading b')?.textContent";
+    let open = "document.querySelector('.mp-label[aria-current] b')?.textContent";
     page.run_until("the new topic", open, |open| open == "shop-0").await;
-    assert_eq!(page.eval(REPLICAS).await, 1);
-    page.press_button("+7: show 7 more replicas of broker 1").await;
+    assert_eq!(page.eval(REPLICAS).await, 3);
+    page.press_button("+5: show 5 more replicas of broker 1").await;
     assert_eq!(page.eval(REPLICAS).await, 8);
-    page.press_button("Open orders-2").await;
-    assert_eq!((page.eval(open).await, page.eval(REPLICAS).await), ("orders-2".into(), 1.into()));
-    page.press_button("Inspect controller 102").await;
-    assert_eq!(page.eval("document.querySelectorAll('[aria-label=\"Metadata logs\"] .dr-shelf').length").await, 3);
+    page.press_button("Open shop-4").await;
+    assert_eq!(page.text(".cl-heading b").await, "shop-4");
+    page.press_button("Whole cluster").await;
+    assert_eq!((page.eval(open).await, page.eval(REPLICAS).await), ("shop-4".into(), 3.into()));
+    page.press_button("Quorum").await;
+    assert_eq!(page.eval("document.querySelectorAll('.mp-metadata').length").await, 3);
+    page.press_button("Whole cluster").await;
 
     page.act("topics create wide 130 1").await;
     page.run_until("the wide topic", open, |open| open == "wide-0").await;

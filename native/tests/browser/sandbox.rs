@@ -48,10 +48,12 @@ async fn a_running_cluster_is_edited_on_the_stage() {
     page.act("wait 5s").await;
     assert!(text_of(&page, "group", "Broker 4").await.contains("No replicas"));
 
+    page.press_button("Open orders-1").await;
     page.press_button("Move orders-1 from broker 1").await;
     page.press_button("Move to broker 4").await;
     page.act("wait 5s").await;
     assert_eq!(page.eval(REPLICAS).await, json!([4, 2, 3]));
+    page.press_button("Whole cluster").await;
     page.wait_until_idle().await;
     page.eval(DRAG).await;
     page.act("wait 5s").await;
@@ -161,11 +163,11 @@ async fn the_sandbox_opens_calmly_with_its_tools_one_click_away() {
     page.press_button("Produce").await;
     page.until("the record", "JSON.stringify(lab.view()).includes('no. 1')", |found| found == true).await;
     page.press_button("Kill broker 2").await;
-    page.find("note", "Broker 2 was killed without a graceful shutdown").await;
+    page.find("note", "You killed broker 2, the leader of orders-2.").await;
     page.act("wait 12s").await;
     // A callout leads to the causes of its event.
     let election =
-        "[...document.querySelectorAll('#cluster .dr-note button')].find(it => it.innerText.includes('was elected'))";
+        "[...document.querySelectorAll('#cluster [role=note] button')].find(it => it.innerText.includes('took over'))";
     page.eval(&format!("{election}.click()")).await;
     page.find("complementary", "Inspector").await;
     assert!(page.text(".chain").await.contains("Broker 2 was killed"));

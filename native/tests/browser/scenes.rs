@@ -18,10 +18,10 @@ async fn a_released_lesson_is_walked_to_its_comparison() {
     page.close().await;
 }
 
-/// Script that logs the position of a Produce request with one record each time that it is drawn.
+/// Script that logs the position of a produced record each time that it is drawn.
 const WATCH_FLIGHTS: &str = "window.flights = []; new MutationObserver(() => { \
-        const request = document.querySelector('.cl-flight:not(.is-response)'); \
-        if (request?.textContent === 'Produce, 1 record') flights.push(request.style.translate); \
+        const record = document.querySelector('.mo-flight.is-own[title^=\"From P1\"]'); \
+        if (record) flights.push(record.style.cssText); \
     }).observe(document.querySelector('#cluster'), { subtree: true, childList: true, attributes: true })";
 
 #[tokio::test]
@@ -42,7 +42,9 @@ async fn a_record_travels_to_the_log_unless_motion_is_reduced() {
 
     page.emulate_display(1440, 900, &[("prefers-reduced-motion", "reduce")]).await;
     page.reload().await;
-    assert_eq!(produce(1).await, Vec::<String>::new());
+    let mut flights = produce(1).await;
+    flights.dedup();
+    assert_eq!(flights.len(), 1, "it stands midway: {flights:?}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

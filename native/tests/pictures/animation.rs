@@ -1,32 +1,31 @@
-//! Records the home page as an animated PNG: records flow, the leader is killed, its session expires, and a follower is elected.
+//! Records the map as an animated PNG: records flow, the leader is killed, its session expires, and a follower is elected.
 
 use std::fs::File;
 
 use crate::{
-    page::Page,
+    page::{CLOCK, Page},
     palette::{Colour, Image, Palette, TRANSPARENT},
     server::{Server, skip},
 };
 
-pub const CLOCK: &str = include_str!("clock.js");
-
-const FRAME_MS: u16 = 50;
+const FRAME_MS: u16 = 70;
 const MAX_BYTES: u64 = 1_500_000;
-const WIDTH: u32 = 1200;
-const HAS_ENDED: &str = "!!document.querySelector('.hm-steps strong')";
+const WIDTH: u32 = 1280;
+const HEIGHT: u32 = 590;
+const HAS_ENDED: &str = "!!document.querySelector('.mp-note.is-good')";
 
 #[tokio::test]
-async fn record_the_home_page() {
+async fn record_the_map() {
     let Ok(file) = std::env::var("ANIMATION") else { return skip::unavailable("`cargo xtask animation`") };
     let server = Server::serve().expect("the animation is recorded in Chromium");
     let page = Page::open(&server.url("/#course"), WIDTH, 900).await;
-    page.before_each_load(CLOCK).await;
-    page.goto(&server.url("/")).await;
-    let height = crop_to_hero(&page).await;
+    page.before_each_load(&format!("{CLOCK} sessionStorage.removeItem('kafka-lab.tools');")).await;
+    page.goto(&server.url("/?stepped#sandbox")).await;
+    crop_to_stage(&page).await;
 
     let mut film = Film::default();
     film.record(&page, 3500).await;
-    page.find("button", "Kill the leader").await.focus().await;
+    page.find("button", "Kill broker 1").await.focus().await;
     film.record(&page, 500).await;
     page.press("Enter").await;
     page.eval("document.activeElement.blur()").await;
@@ -34,25 +33,22 @@ async fn record_the_home_page() {
         assert!(film.frames.len() < 600, "the failover did not end");
         film.add(&page, FRAME_MS).await;
     }
-    film.record(&page, 4000).await;
+    film.record(&page, 5000).await;
     page.close().await;
 
-    film.write(File::create(&file).expect("the file is created"), height).expect("the animation is written");
+    film.write(File::create(&file).expect("the file is created")).expect("the animation is written");
     let bytes = std::fs::metadata(&file).expect("the file exists").len();
     println!("{file}: {:.1} s, {bytes} bytes", film.frames.len() as f64 * f64::from(FRAME_MS) / 1000.0);
     assert!(bytes <= MAX_BYTES, "the animation may have {MAX_BYTES} bytes");
 }
 
-/// Hides everything except the home page's top section (the hero), and resizes the window to that section's height.
-/// Returns the height in pixels.
-async fn crop_to_hero(page: &Page) -> u32 {
-    let style = ".ui-header, .hm-page > .ui-page { display: none !important } html { overflow: hidden }";
+/// Hides the site's header, and resizes the window to the animation.
+async fn crop_to_stage(page: &Page) {
+    let style = ".ui-header { display: none !important } html { overflow: hidden }";
     page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
-    let height = page.eval("document.querySelector('main').offsetHeight").await.as_u64().expect("pixels") as u32;
-    page.emulate_display(WIDTH, height, &[("prefers-color-scheme", "light")]).await;
+    page.emulate_display(WIDTH, HEIGHT, &[("prefers-color-scheme", "light")]).await;
     // The picture measures its space when it is first painted.
     page.png().await;
-    height
 }
 
 #[derive(Default)]
@@ -95,11 +91,11 @@ impl Film {
         self.previous = bytes;
     }
 
-    fn write(&self, file: File, height: u32) -> Result<(), png::EncodingError> {
+    fn write(&self, file: File) -> Result<(), png::EncodingError> {
         // The palette is chosen from all frames, because the colours of the outage appear late.
         let (mut palette, width) = (Palette::default(), WIDTH as usize);
         let mut changes = palette.indexes(&self.colours).into_iter();
-        let mut encoder = palette.encoder(file, WIDTH, height);
+        let mut encoder = palette.encoder(file, WIDTH, HEIGHT);
         encoder.set_animated(self.frames.len() as u32, 0)?;
         encoder.set_frame_delay(FRAME_MS, 1000)?;
         encoder.set_blend_op(png::BlendOp::Over)?;

@@ -41,17 +41,17 @@ const SCREENS: &[Screen] = &[
     ("incident-group", DESK, DARK, "lesson=incident-lag", &[]),
     ("incident-pipeline", (390, 844), LIGHT, "lesson=incident-saga", &[]),
     ("quorum", DESK, LIGHT, "lesson=kill-the-controller", &[]),
-    ("start", DESK, LIGHT, "sandbox", &[]),
-    ("why", DESK, DARK, "sandbox", &["kill 1; wait 12s", "w"]),
-    ("partitions", DESK, LIGHT, "sandbox", &["kill 2; wait 30s", "v", "v"]),
+    ("start", DESK, LIGHT, "scenario=shop", &[]),
+    ("why", DESK, DARK, "scenario=shop", &["kill 1; wait 12s", "w"]),
+    ("partitions", DESK, LIGHT, "scenario=shop", &["kill 2; wait 30s", "+"]),
     ("fleet", DESK, LIGHT, "scenario=nine-brokers", &["kill 4; wait 11s"]),
-    ("wire", DESK, LIGHT, "sandbox", &["x"]),
-    ("compare", DESK, LIGHT, "sandbox", &["kill 1; wait 12s", "Home", "stop 1; wait 12s", "c"]),
-    ("under-min", DESK, LIGHT, "sandbox", &["wait 3s; stop 1; wait 3s; stop 2; wait 8s", "m"]),
+    ("wire", DESK, LIGHT, "scenario=shop", &["x"]),
+    ("compare", DESK, LIGHT, "scenario=shop", &["kill 1; wait 12s", "Home", "stop 1; wait 12s", "c"]),
+    ("under-min", DESK, LIGHT, "scenario=shop", &["wait 3s; stop 1; wait 3s; stop 2; wait 8s", "m"]),
     ("groups", DESK, ("forced-colors", "active"), "scenario=groups", &["add-consumer C; wait 10s"]),
     ("lesson", (1024, 768), LIGHT, "lesson=first-record&step=back", &[]),
     ("question", DESK, LIGHT, "question=acks/printed", &[]),
-    ("phone", (390, 844), DARK, "sandbox", &["kill 1; wait 4s"]),
+    ("phone", (390, 844), DARK, "scenario=shop", &["kill 1; wait 4s"]),
     ("zoomed", (720, 450), LIGHT, "lesson=kill-the-leader", &[]),
 ];
 
@@ -65,7 +65,7 @@ async fn screens_match_their_pictures() {
         page.emulate_display(width, height, &[look]).await;
         if address.is_empty() {
             // The home page plays by itself, so its clock is stopped before it starts.
-            page.before_each_load(animation::CLOCK).await;
+            page.before_each_load(page::CLOCK).await;
         }
         page.reload().await;
         if address.is_empty() {

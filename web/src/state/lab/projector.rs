@@ -152,7 +152,8 @@ impl Projector {
         let due = |film: &RefCell<Film>| film.borrow().clock().time(target);
 
         let began_ms = js_sys::Date::now();
-        while backend.now() < due(&self.film) && js_sys::Date::now() - began_ms < FRAME_MS {
+        while backend.now() < due(&self.film) && backend.halted().is_none() && js_sys::Date::now() - began_ms < FRAME_MS
+        {
             let next = backend.world().and_then(|world| world.next_at()).unwrap_or(Time::MAX);
             backend.run_until(next.min(due(&self.film)));
             self.feed(backend, is_hidden);

@@ -95,7 +95,7 @@
       if (isPlaying) {
         gaps.push(now - last);
         total += now - last;
-        flying += find(".cl-flight") ? 1 : 0;
+        flying += find(".mo-flight") ? 1 : 0;
       }
       last = now;
     }

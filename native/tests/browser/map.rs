@@ -1,0 +1,170 @@
+//! The map and its motion. A simulated cluster is watched on a stepped clock.
+
+use serde_json::{Value, json};
+
+use crate::{
+    page::{CLOCK, Page},
+    server::{Server, binary},
+};
+
+/// Script that returns the box of every part that must keep its place.
+const PLACES: &str = "[...document.querySelectorAll('.mp-cell, .mp-voter, .mp-producer, .cl-member, .ct-main, .mp-strip')]\
+    .map(it => it.getBoundingClientRect()).map(it => [it.x, it.y, it.width, it.height].map(Math.round)).sort().join(' ')";
+/// Script that returns the names of the picture's buttons that something else covers.
+const COVERED: &str = "[...document.querySelectorAll('.cl-stage button')]\
+    .filter(it => it.checkVisibility({ checkOpacity: true }) && !it.closest('.hide')).filter(it => { \
+        it.scrollIntoView({ block: 'center' }); const box = it.getBoundingClientRect(); \
+        const top = document.elementsFromPoint(box.x + box.width / 2, box.y + box.height / 2).find(it => !it.closest('.mo-flight')); \
+        return !it.contains(top); }).map(it => it.ariaLabel ?? it.textContent)";
+
+/// Opens `address` on a stepped clock, with the drawer closed.
+async fn open(server: &Server, address: &str) -> Page {
+    let page = Page::open(&server.url("/#course"), 1366, 650).await;
+    page.before_each_load(&format!("{CLOCK} sessionStorage.removeItem('kafka-lab.tools');")).await;
+    page.goto(&server.url(&format!("/?stepped#{address}"))).await;
+    // The picture measures its space when it is first painted.
+    page.png().await;
+    page
+}
+
+/// Plays for `seconds`, and returns the successive values of `expression` other than `null`.
+async fn watch(page: &Page, seconds: u32, expression: &str) -> Vec<Value> {
+    let mut seen = Vec::new();
+    for _ in 0..5 * seconds {
+        seen.push(page.eval(&format!("clock.step(200).then(() => ({expression}) ?? null)")).await);
+    }
+    seen.retain(|value| !value.is_null());
+    seen.dedup();
+    seen
+}
+
+#[tokio::test]
+async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
+    let Some(server) = Server::serve() else { return };
+    let page = open(&server, "sandbox").await;
+    assert_eq!(page.eval("(it => it.scrollHeight - it.clientHeight)(document.querySelector('.cl-stage'))").await, 0);
+    let before = page.eval(PLACES).await;
+
+    page.click_button("Kill broker 1").await;
+    let look = format!(
+        "[{PLACES}, document.querySelector('.mo-pace').innerText, \
+        document.querySelector('.mo-flight.is-crown')?.getBoundingClientRect().x, \
+        document.querySelector('[aria-label=Time]').value, document.querySelector('.cl-picture').innerText]"
+    );
+    let seen = watch(&page, 14, &look).await;
+    assert_eq!(seen.iter().map(|frame| &frame[0]).find(|places| **places != before), None, "{before}");
+    let mut paces: Vec<&Value> = seen.iter().map(|frame| &frame[1]).collect();
+    paces.dedup();
+    assert_eq!(paces, ["Real time", "Fast-forward ×2", "Slow motion", "Real time"]);
+    let crowned: Vec<&Value> = seen.iter().filter(|frame| frame[2].is_number()).collect();
+    assert!(crowned.len() >= 5 && crowned.is_sorted_by(|a, b| a[2].as_f64() < b[2].as_f64()), "{crowned:?}");
+    assert!(page.text(".mp-note.is-good").await.contains("No acknowledged record was lost"));
+
+    // The slider returns to exactly that frame.
+    let drag = format!(
+        "function() {{ this.value = {}; this.dispatchEvent(new Event('input', {{ bubbles: true }})); }}",
+        crowned[2][3]
+    );
+    page.find("slider", "Time").await.call(&drag).await;
+    page.find("button", "Play").await;
+    assert_eq!(&page.eval(&look).await, crowned[2]);
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn the_learners_record_is_followed_to_its_committed_offset() {
+    let Some(server) = Server::serve() else { return };
+    let page = open(&server, "sandbox").await;
+    for (field, text) in [("Key", "zoe"), ("Value", "<b>HELLO")] {
+        page.find("textbox", field).await.focus().await;
+        page.paste(text).await;
+    }
+    page.click_button("Produce").await;
+
+    let counts = "['.mo-flight.is-own', '.mp-tile.is-own'].map(it => document.querySelectorAll(it).length)";
+    let mut seen = watch(&page, 15, counts).await;
+    seen.retain(|counts| counts[0] != 0);
+    assert_eq!(seen, [json!([1, 0]), json!([2, 1]), json!([1, 3])], "(travelling, stored)");
+    assert!(page.text(".mp-aside").await.starts_with("Your record <b>HELLO: the key zoe goes to orders-2"));
+    assert_eq!(page.eval("document.querySelectorAll('.mp-stages .is-good').length").await, 6);
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_stale_leader_diverges_and_its_loss_is_told() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=sandbox,P1.acks=1"), 1440, 900).await;
+    page.act("cut 1 2; cut 1 3; cut 1 101; cut 1 102").await;
+    let wire = "document.querySelector('[data-wire=\"1-101\"] .mo-press').dispatchEvent(new MouseEvent('click', { bubbles: true }))";
+    for cut in [3, 4] {
+        page.eval(wire).await;
+        page.wait_until_idle().await;
+        assert_eq!(page.eval("lab.view().links.filter(link => link.cut).length").await, cut);
+    }
+
+    page.act("cut 1 103; wait 42s").await;
+    assert!(page.text("[aria-label='Broker 1'] .is-stale").await.contains("diverged from the leader"));
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
+
+    page.act("heal; wait 5s").await;
+    assert_eq!(page.text(".is-diverged").await, "");
+    for part in [".mp-strip", "[aria-label='Cluster health']"] {
+        assert!(page.text(part).await.contains("13 acknowledged records"), "{}", page.text(part).await);
+    }
+    page.close().await;
+}
+
+#[tokio::test]
+async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=shop"), 1366, 650).await;
+    page.press_button("Close the inspector").await;
+    for selection in ["Open orders-1", "Records", "Open group billing", "Quorum"] {
+        for button in [selection, "Whole cluster"] {
+            page.click_button(button).await;
+            page.wait_until_idle().await;
+            assert_eq!(page.eval(COVERED).await, json!([]), "{button}");
+            assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{button}");
+        }
+    }
+
+    for incident in lab_lessons::LIST.iter().filter(|lesson| lesson.boss) {
+        page.goto(&server.url(&format!("/#lesson={}", incident.name))).await;
+        page.wait_until_idle().await;
+        assert_eq!(page.eval(COVERED).await, json!([]), "{}", incident.name);
+    }
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
+    let Some(cluster) = Server::up() else { return };
+    let page = Page::open(&cluster.url("/#live"), 1366, 650).await;
+    page.eval(
+        "window.seen = new Set(); new MutationObserver(() => document.querySelectorAll('.mo-flight').forEach(it => \
+        seen.add(it.matches('.is-crown') ? 'crown' : it.matches('.is-record') && it.title))) \
+        .observe(document.querySelector('#cluster'), { subtree: true, childList: true, attributes: true })",
+    )
+    .await;
+    page.act("topics create orders 1 3").await;
+    let leader = "document.querySelector('.mp-cell.is-leader')?.closest('[data-node]').dataset.node";
+    let leader = page.until("a leader", leader, Value::is_string).await;
+    let leader = leader.as_str().expect("an ID");
+
+    let produce = "echo tea | \"$0\" produce orders --bootstrap \"$1\"";
+    let mut shell = std::process::Command::new("sh");
+    assert!(shell.args(["-c", produce]).arg(binary()).args(&cluster.bootstrap).status().expect("sh runs").success());
+    for way in [format!("From a client to broker {leader}"), format!("From broker {leader} to broker")] {
+        page.until(&way, "[...seen].join()", |seen| seen.to_string().contains(&way)).await;
+    }
+
+    page.press_button(&format!("Kill broker {leader}")).await;
+    page.until("the crown", "seen.has('crown')", |is_seen| is_seen == true).await;
+    page.until("the story's end", "document.querySelector('.mp-story').innerText", |it| {
+        it.to_string().contains("took over")
+    })
+    .await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
