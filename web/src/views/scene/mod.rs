@@ -39,10 +39,7 @@ use crate::{
         model::{self, subject::Subject},
         settings::{Theme, less_motion},
     },
-    views::{
-        cluster::Controls,
-        widgets::{geometry, health::HealthLine, mirror},
-    },
+    views::widgets::{geometry, health::HealthLine, mirror},
 };
 
 /// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is
@@ -124,15 +121,15 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         let style = format!("width:{width}px;height:{height}px;zoom:{zoom:.3}");
         html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
     });
+    // The Sandbox has the cluster's health in its bar, without the scene's own sentence.
+    let is_sandbox = snapshot.course.is_none() && (is_live || lab.workspace().address.is_some());
     // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
     let redraw = use_callback(lab, |_, lab| lab.redraw());
     use_animation_frame(is_live && is_flying, redraw);
-    // The Sandbox has the cluster's health in its bar, without the scene's own sentence.
-    let has_note = use_context::<Controls>().is_some_and(|controls| controls.can_edit);
     html! {
         <>
             if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} {event} has_why=true /> }
-            else if has_note { <p class="sc-note-line">{ note.or(event) }</p> }
+            else if is_sandbox { <p class="sc-note-line">{ note.or(event) }</p> }
             <div class="sc-area" ref={area}>{ picture }</div>
         </>
     }
