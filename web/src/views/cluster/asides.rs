@@ -9,9 +9,8 @@ use yew::prelude::*;
 
 use crate::state::lab::{Aside, Snapshot};
 
-/// The number of an election's latest epochs that are listed, and of the latest votes in each.
+/// The number of an election's latest epochs that are listed.
 const MAX_EPOCHS: usize = 3;
-const MAX_BALLOTS: usize = 8;
 
 pub(super) fn draw(aside: Aside, snapshot: &Snapshot) -> Html {
     let film = snapshot.motion.film.borrow();
@@ -78,7 +77,14 @@ fn ballots(all: &[Ballot]) -> Html {
     let epoch = |ballots: &&[Ballot]| {
         let votes = || ballots.iter().filter(|it| !it.is_pre_vote);
         let is_mutual = votes().any(|a| votes().any(|b| a.voter == b.candidate && b.voter == a.candidate));
-        let latest = &ballots[ballots.len().saturating_sub(MAX_BALLOTS)..];
+        // A pre-vote that wins no majority is repeated in the same epoch.
+        let question = |it: &Ballot| (it.candidate, it.voter, it.is_pre_vote);
+        let mut latest: Vec<Ballot> = Vec::new();
+        for ballot in *ballots {
+            latest.retain(|it| question(it) != question(ballot));
+            latest.push(ballot.clone());
+        }
+
         html! {
             <p class="mp-round">
                 <b>{ format!("Epoch {}", ballots[0].epoch) }</b>

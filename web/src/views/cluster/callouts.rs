@@ -25,11 +25,12 @@ pub(super) struct StripProps {
     pub narration: Rc<Narration>,
     /// Whether the strip keeps its height. Otherwise it takes what its sentences need.
     pub is_reserved: bool,
+    pub has_links: bool,
     pub can_edit: bool,
 }
 
 #[component]
-pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, can_edit }: &StripProps) -> Html {
+pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, can_edit }: &StripProps) -> Html {
     let choose = use_choose();
     let strip = use_node_ref();
     // In a narrow window, the sentences wrap, and the newest must be in view.
@@ -65,7 +66,7 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, can_edit }: &
             if stories.is_empty() && *is_reserved { { asides::key(*can_edit) } }
             <>{ for stories }</>
             { narration.aside.map(|aside| asides::draw(aside, snapshot)) }
-            { asides::links(&snapshot.view, has_space) }
+            if *has_links { { asides::links(&snapshot.view, has_space) } }
         </div>
     }
 }
@@ -92,8 +93,8 @@ pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html 
 
     let badge = |(index, callout): (usize, &Callout)| {
         let (x, y) = (*corners.get(index)?)?;
-        let earlier = corners[..index].iter().filter(|it| **it == Some((x, y))).count() as i32;
-        let style = format!("left:{}px;top:{}px", x - 4 - earlier * BADGE_PX, y - 3);
+        let later = corners[index + 1..].iter().filter(|it| **it == Some((x, y))).count() as i32;
+        let style = format!("left:{}px;top:{}px", x - 4 - later * BADGE_PX, y - 3);
         Some(
             html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> },
         )

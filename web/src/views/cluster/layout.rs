@@ -1,7 +1,8 @@
 //! The sizes of the map. They depend on the window and on the numbers of brokers and partitions, never on their state.
 
 /// The widths of the producers' and the groups' columns with the gaps for their wires, and of the partitions' names.
-const SIDES_PX: f64 = 448.0;
+pub(super) const PRODUCERS_PX: f64 = 196.0;
+pub(super) const CONSUMERS_PX: f64 = 252.0;
 const LABELS_PX: f64 = 112.0;
 /// The narrowest board that has the clients beside it.
 const MIN_BOARD_PX: f64 = 440.0;
@@ -34,14 +35,15 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// Lays out a picture whose `size` is its width and height. `brokers` is zero if it has no grid.
-    pub fn new(size: (f64, f64), is_narrow: bool, is_map: bool, brokers: usize, partitions: usize) -> Self {
+    /// Lays out a picture whose `size` is its width and height. Its clients take `sides_px` if they may stand beside the
+    /// board. `brokers` is zero if it has no grid.
+    pub fn new(size: (f64, f64), is_narrow: bool, sides_px: f64, brokers: usize, partitions: usize) -> Self {
         let (width, height) = size;
         let labels_px = if is_narrow { 0.0 } else { LABELS_PX };
         let column_px = |board_px: f64| (board_px - labels_px) / brokers.max(1) as f64;
         let fits = |board_px: f64| column_px(board_px) >= MIN_COLUMN_PX;
-        let beside_px = width - SIDES_PX;
-        let has_sides = is_map && beside_px >= MIN_BOARD_PX && (fits(beside_px) || !fits(width - 24.0));
+        let beside_px = width - sides_px;
+        let has_sides = sides_px > 0.0 && beside_px >= MIN_BOARD_PX && (fits(beside_px) || !fits(width - 24.0));
         let board_px = if has_sides { beside_px } else { width - 24.0 };
         let is_column_wide = column_px(board_px) >= WIDE_COLUMN_PX;
 

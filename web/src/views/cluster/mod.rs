@@ -49,7 +49,7 @@ pub(crate) use self::{
 };
 use self::{
     callouts::{Badges, Strip},
-    layout::Layout,
+    layout::{CONSUMERS_PX, Layout, PRODUCERS_PX},
     sections::{Section, is_map},
 };
 use crate::{
@@ -125,7 +125,7 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
     });
     let strip = |is_reserved: bool| {
         html! {
-            <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} can_edit={props.controls.can_edit} />
+            <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} has_links={lab.lesson().is_none()} can_edit={props.controls.can_edit} />
         }
     };
 
@@ -148,7 +148,7 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
             <>
                 if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={partition.clone()} has_why=true /> }
                 <Map cluster={ClusterProps { scene, ..props.clone() }} narration={narration.clone()} />
-                { strip(props.callouts.is_none() && snapshot.interview.is_none()) }
+                { strip(props.callouts.is_none() && (lab.lesson().is_none() || scene.is_none())) }
             </>
         },
     };
@@ -188,11 +188,15 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
     let shown = sections::shown(props.scene, lesson.is_none(), brokers.len() > replicas.len(), &callouts);
 
     let is_narrow = width < NARROW_PX;
-    let has_clients = is_map(props.scene) && shown.contains(&Section::Producers) && shown.contains(&Section::Consumers);
+    let sides_px = match () {
+        () if !is_map(props.scene) || !shown.contains(&Section::Consumers) => 0.0,
+        () if shown.contains(&Section::Producers) => PRODUCERS_PX + CONSUMERS_PX,
+        () => CONSUMERS_PX,
+    };
     let columns = if props.scene.is_none() { brokers.len() } else { 0 };
     let rows = headlines.iter().filter(|it| !model::is_internal(&it.partition) || it.partition.name == props.partition);
     let rack_px = if view.nodes.iter().any(|node| node.rack.is_some()) { 46.0 } else { 0.0 };
-    let layout = Layout::new((width, height - rack_px), is_narrow, has_clients, columns, rows.count());
+    let layout = Layout::new((width, height - rack_px), is_narrow, sides_px, columns, rows.count());
 
     let drawn = match () {
         () if shown.contains(&Section::Brokers) => brokers,
@@ -230,7 +234,11 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
                     { cx.navigation() }
                     { cx.section(&Section::Controllers) }
                     { cx.section(&Section::Producers) }
-                    <div class="mp-board" data-place={places::BOARD}>{ for cx.shown.iter().filter(|it| !sections::AROUND.contains(it)).map(|it| cx.section(it)) }</div>
+                    <div class="mp-board" data-place={places::BOARD}>
+                        // In an incident, a faulty link is evidence, which no story may displace.
+                        if cx.lesson.is_some() { { asides::links(view, true) } }
+                        <>{ for cx.shown.iter().filter(|it| !sections::AROUND.contains(it)).map(|it| cx.section(it)) }</>
+                    </div>
                     { cx.section(&Section::Consumers) }
                     <Motion snapshot={snapshot.clone()} wires={Rc::from(cx.wires())} {revision} onpress={cx.on_wire()} can_inspect=true />
                     <Badges narration={narration.clone()} {revision} />

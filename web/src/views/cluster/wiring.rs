@@ -76,7 +76,10 @@ impl Cx<'_> {
             // A consumer may fetch from the closest replica instead of the leader (KIP-392).
             let consumer = self.view.consumers().find(|it| it.id == reader);
             let closest = consumer.and_then(|it| it.read_replicas.iter().find(|(partition, _)| partition == name));
-            let source = closest.map_or(NodeId(headline.partition.leader), |(_, broker)| *broker);
+            let known =
+                self.frame.read(name, &Gauge::Target(reader)).map(|it| if it.is_pending { it.from } else { it.to });
+            let leader = NodeId(known.map_or(headline.partition.leader, |id| id as i32));
+            let source = closest.map_or(leader, |(_, broker)| *broker);
             Wire::new(self.view, Way::Read(name.clone()), source, reader)
         };
 

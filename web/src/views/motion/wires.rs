@@ -68,8 +68,12 @@ impl Wire {
         let Some(partition) = self.way.partition() else { return route(from, to) };
 
         let pending = |gauge: &Gauge| frame.read(partition, gauge).filter(|it| it.is_pending);
-        let (before, after, progress) = match (self.gauge.as_ref().and_then(pending), pending(&Gauge::Leader)) {
+        // A consumer follows the leader when it learns of it, and a follower with the crown.
+        let source = frame.read(partition, &Gauge::Target(self.to)).or_else(|| pending(&Gauge::Leader));
+        let (before, after, progress) = match (self.gauge.as_ref().and_then(pending), source.filter(|it| it.is_pending))
+        {
             (Some(end), _) => (route(from, end.from), route(from, end.to), end.progress),
+            (_, Some(leader)) if leader.to == to => return None,
             (_, Some(leader)) if leader.from == from => (route(leader.from, to), route(leader.to, to), leader.progress),
             _ => return route(from, to),
         };
