@@ -45,6 +45,11 @@ pub(super) fn of_exit<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Eve
     last.filter(|it| it.kind.is_action() && is_fatal(&it.kind))
 }
 
+/// Returns the event that ended the previous process of `node`.
+pub(super) fn last_exit(node: NodeId, earlier: &[Event]) -> Option<&Event> {
+    latest(earlier, &|it| it.node == node && ends_process(&it.kind))
+}
+
 /// Returns the latest action on a disk of `node`.
 pub(super) fn of_disk(node: NodeId, earlier: &[Event]) -> Option<&Event> {
     latest(earlier, &|it| it.node == node && (is_disk_fault(&it.kind) || is_disk_repair(&it.kind)))

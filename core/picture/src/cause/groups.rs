@@ -1,5 +1,7 @@
 //! The causes of a group's membership changes and rebalances (`GroupMetadataManager`).
 
+use std::ops::Range;
+
 use lab_common::{id::NodeId, time::Time};
 use lab_runtime::{
     command::AdminCommand,
@@ -12,6 +14,8 @@ use super::{admin_command, before, faults, latest};
 const REDISCOVERY_MS: u64 = 10_000;
 /// The time within which a member that revoked partitions starts the second round of a cooperative rebalance.
 const REJOIN_MS: u64 = 1000;
+/// The default `session.timeout.ms`, plus the time that a new coordinator needs to load its groups.
+const SESSION_MS: Range<u64> = 45_000..46_000;
 
 pub(super) fn cause<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
     let group = group_of(&event.kind)?;
@@ -48,14 +52,19 @@ pub(crate) fn group_of(kind: &EventKind) -> Option<&str> {
 pub(crate) fn client_of(earlier: &[Event], wanted: &str) -> Option<(NodeId, Time)> {
     earlier.iter().rev().find_map(|it| match &it.kind {
         EventKind::PartitionsAssigned { member, .. } if member == wanted => Some((it.node, it.at)),
-        EventKind::MemberJoined { member, .. } if member == wanted => Some((sender(it)?, it.at)),
+        EventKind::MemberJoined { member, .. } | EventKind::StaticMemberReturned { member, .. } if member == wanted => {
+            Some((sender(it, earlier)?, it.at))
+        }
         _ => None,
     })
 }
 
 fn of_join<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
-    let client = sender(event)?;
-    let assigned = latest(earlier, &|it| it.node == client && matches!(it.kind, EventKind::PartitionsAssigned { .. }));
+    let client = sender(event, earlier)?;
+    let assigned = latest(earlier, &|it| {
+        it.node == client
+            && matches!(&it.kind, EventKind::PartitionsAssigned { partitions, .. } if !partitions.is_empty())
+    });
     let since = assigned.map_or(Time(0), |it| it.at);
     let expelled = |it: &Event| {
         matches!(&it.kind, EventKind::MemberLeft { member, .. }
@@ -74,8 +83,19 @@ fn of_departure<'a>(event: &Event, earlier: &'a [Event], member: &str) -> Option
     let lasting = faults::obstacle(earlier, client, event.node, event.at);
     let blocked = lasting.filter(|it| !matches!(it.kind, EventKind::LinkSlowed { .. }));
 
-    let first = ended.into_iter().chain(blocked).min_by_key(|it| it.at);
+    let first = ended.into_iter().chain(blocked).chain(of_lost_coordinator(event, earlier)).min_by_key(|it| it.at);
     first.or_else(|| faults::obstacle(earlier, client, event.node, before(event, REDISCOVERY_MS)))
+}
+
+/// A new coordinator starts every member's session again, and expels those that still wait for the old coordinator
+/// (`GroupMetadataManager.onLoaded`).
+fn of_lost_coordinator<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
+    let coordinated =
+        |broker: NodeId| earlier.iter().any(|it| it.node == broker && group_of(&it.kind) == group_of(&event.kind));
+    latest(earlier, &|it| {
+        SESSION_MS.contains(&event.at.ms_since(it.at))
+            && matches!(it.kind, EventKind::BrokerFenced { broker, .. } if coordinated(broker))
+    })
 }
 
 fn of_rebalance<'a>(event: &Event, earlier: &'a [Event], group: &str) -> Option<&'a Event> {
@@ -112,6 +132,13 @@ pub(crate) fn starts_rebalance(kind: &EventKind) -> bool {
 }
 
 /// Returns the node whose request caused `event`, which only a simulation records.
-fn sender(event: &Event) -> Option<NodeId> {
-    event.cause.map(|cause| cause.node()).filter(|node| *node != event.node)
+pub(crate) fn sender(event: &Event, earlier: &[Event]) -> Option<NodeId> {
+    let cause = event.cause?;
+    if cause.node() != event.node {
+        return Some(cause.node());
+    }
+
+    // One request may cause several events, such as a conversion of the group before the join.
+    let index = earlier.iter().rposition(|it| it.id == cause && it.at == event.at)?;
+    sender(&earlier[index], &earlier[..index])
 }

@@ -41,14 +41,15 @@ pub fn chain(
         let until = &history[..history.partition_point(|it| it.at <= event.at)];
         let earlier = &until[..until.iter().rposition(|it| it.id == event.id).unwrap_or(until.len())];
         let recorded = std::iter::successors(event.cause.and_then(find), |it| find(it.cause?));
-        let mut next: Vec<Event> = recorded.take(MAX_HOPS).collect();
+        let inferred = of_commit(event, earlier, partition).or_else(|| indirect_cause(event, earlier));
+        let mut next: Vec<Event> = recorded.take(if inferred.is_some() { MAX_HOPS } else { 1 }).collect();
 
-        match of_commit(event, earlier, partition).or_else(|| indirect_cause(event, earlier)) {
-            None => next.truncate(1),
-            Some(cause) => match next.iter().position(|it| it.id == cause.id) {
+        // The recorded causes are listed only if they lead to the inferred one.
+        if let Some(cause) = inferred {
+            match next.iter().position(|it| it.id == cause.id) {
                 Some(index) => next.truncate(index + 1),
                 None => next = trigger(event, earlier).into_iter().chain([cause]).cloned().collect(),
-            },
+            }
         }
 
         if next.last().is_none_or(|cause| chain.iter().any(|known| known.id == cause.id)) {
@@ -117,7 +118,9 @@ pub(crate) fn is_relevant(kind: &EventKind) -> bool {
         | EventKind::GroupStable { .. }
         | EventKind::PartitionsAssigned { .. }
         | EventKind::PartitionsRevoked { .. }
-        | EventKind::Group(GroupEvent::EpochBumped { .. } | GroupEvent::Stable { .. }) => true,
+        | EventKind::Group(GroupEvent::EpochBumped { .. } | GroupEvent::Stable { .. } | GroupEvent::Converted { .. }) => {
+            true
+        }
         _ => kind.is_action(),
     }
 }

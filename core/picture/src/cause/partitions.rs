@@ -103,8 +103,11 @@ fn of_change<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
         EventKind::AssignmentChanged { .. } => it.kind.partition() == Some(partition) && event.at.ms_since(it.at) == 0,
         _ => false,
     });
-    if let Some(decided) = decided {
-        return Some(decided);
+    match decided.map(|it| &it.kind) {
+        // A new incarnation can register once the old session has expired, just before the controller would fence it.
+        Some(EventKind::BrokerRegistered { broker, .. }) => return faults::last_exit(*broker, earlier).or(decided),
+        Some(_) => return decided,
+        None => {}
     }
 
     match elected.map(|it| it.occasion) {
@@ -131,7 +134,9 @@ fn of_shrink<'a>(event: &Event, earlier: &'a [Event], follower: NodeId, leader: 
             && it.kind.partition() == event.kind.partition()
     });
     let asked = previous.filter(|it| it.node == leader && matches!(it.kind, EventKind::IsrShrinkAsked { .. }));
-    asked.or_else(|| of_lag(event, earlier, follower, leader))
+
+    // The controller itself removes a replica whose disk is full or has failed (KIP-858).
+    asked.or_else(|| faults::disk_fault(follower, earlier)).or_else(|| of_lag(event, earlier, follower, leader))
 }
 
 /// A follower joins the ISR once it is a replica, is unfenced (KIP-841) and has caught up. The last of these decides.

@@ -1,5 +1,6 @@
 //! Adds each effect to the story of its cause.
 
+use lab_common::id::NodeId;
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::ConsumerCommand,
@@ -15,7 +16,7 @@ use super::{
 };
 use crate::cause::{
     self,
-    groups::{client_of, group_of, starts_rebalance},
+    groups::{client_of, group_of, sender, starts_rebalance},
     latest,
 };
 
@@ -31,6 +32,7 @@ const REPEAT_MS: u64 = 20_000;
 
 impl Stories {
     pub(super) fn observe_effect(&mut self, event: &Event) -> Option<Origin> {
+        self.identify_member(event);
         let cause = cause::trigger(event, &self.events).or_else(|| cause::indirect_cause(event, &self.events));
         let origin = cause.and_then(|cause| self.origin_of(cause)).or_else(|| self.noted_origin(event));
         if matches!(event.kind, EventKind::Stopped) && origin.is_none() {
@@ -41,6 +43,9 @@ impl Stories {
         let origin = origin.unwrap_or_else(|| self.unexplained(event));
         if let Some(ballot) = self.failed_ballot(event) {
             self.add(origin, Effect::EpochSkipped, event, ballot);
+        }
+        if let Some(revoked) = self.revocation_before(event).cloned() {
+            self.add(origin, Effect::Revoked, &revoked, Detail::None);
         }
         self.add(origin, effect, event, self.detail(event).unwrap_or(Detail::None));
         Some(origin)
@@ -84,30 +89,47 @@ impl Stories {
 
     /// Tells a stale leader's writes in the story of the election that replaced it.
     pub(super) fn observe_stale_leader(&mut self, event: &Event) -> Option<()> {
-        let (effect, partition, offset) = match &event.kind {
-            EventKind::Appended { partition, base_offset, as_leader: true, .. } => {
-                (Effect::StaleAppended, partition, base_offset)
+        let (effect, broker, offset) = match event.kind {
+            EventKind::Appended { base_offset, as_leader: true, .. } => {
+                (Effect::StaleAppended, event.node, base_offset)
             }
-            EventKind::ProduceAnswered { partition, base_offset, error: 0 } => {
-                (Effect::StaleAcknowledged, partition, base_offset)
+            EventKind::BatchAcked { leader, base_offset, .. } => {
+                (Effect::StaleAcknowledged, NodeId(leader), base_offset)
+            }
+            EventKind::ProduceAnswered { base_offset, error: 0, .. } => {
+                (Effect::StaleAcknowledged, event.node, base_offset)
             }
             _ => return None,
         };
+        let partition = event.kind.partition()?;
         let lineage = self.ledger.partitions.get(partition)?;
-        lineage.epochs.last().filter(|current| current.leader != event.node)?;
+        lineage.epochs.last().filter(|current| current.leader != broker)?;
 
-        let epoch = lineage.epoch_at(event.node, *offset);
-        let successor = lineage.epochs.iter().find(|it| it.number > epoch && it.leader != event.node)?;
+        // A response may never reach its producer, or be for a record that was replicated in time.
+        if effect == Effect::StaleAcknowledged {
+            self.ledger.losses.iter().rfind(|it| it.at == event.at && it.partition == *partition)?;
+        }
+
+        let epoch = lineage.epoch_at(broker, offset);
+        let successor = lineage.epochs.iter().find(|it| it.number > epoch && it.leader != broker)?;
         if event.at.ms_since(successor.began) < PROPAGATION_MS {
             return None;
         }
 
         let replaced = latest(&self.events, &|it| {
             matches!(&it.kind, EventKind::PartitionChanged { partition: changed, leader, previous_leader, .. }
-                if *previous_leader == event.node.0 && leader != previous_leader && changed == partition)
+                if *previous_leader == broker.0 && leader != previous_leader && changed == partition)
         })?;
         self.add(self.origin_of(replaced)?, effect, event, Detail::None);
         Some(())
+    }
+
+    /// Whether a fenced broker changed a group that it no longer coordinates. It cannot commit the change to
+    /// `__consumer_offsets`, so no member ever sees it (`CoordinatorRuntime`).
+    pub(super) fn is_of_stale_coordinator(&self, event: &Event) -> bool {
+        let is_about_it = |it: &Event| matches!(it.kind, EventKind::BrokerFenced { broker, .. } | EventKind::BrokerUnfenced { broker } if broker == event.node);
+        group_of(&event.kind).is_some()
+            && latest(&self.events, &is_about_it).is_some_and(|it| matches!(it.kind, EventKind::BrokerFenced { .. }))
     }
 
     /// Whether `event` is the first write that a partition rejects for its present ISR.
@@ -128,6 +150,35 @@ impl Stories {
         if !repeats && plot.facts.len() < MAX_FACTS {
             plot.facts.push(Fact { effect, event: event.clone(), acted: origin.acted, detail });
         }
+    }
+
+    /// With the eager protocol, the member that starts a rebalance has already revoked its partitions
+    /// (`ConsumerCoordinator.onJoinPrepare`).
+    fn revocation_before(&self, event: &Event) -> Option<&Event> {
+        let EventKind::RebalanceStarted { .. } = event.kind else { return None };
+        let client = sender(event, &self.events)?;
+        let last = self.events.last().filter(|it| it.node == client && event.at.ms_since(it.at) <= TOGETHER_MS);
+        last.filter(|it| matches!(it.kind, EventKind::PartitionsRevoked { lost: false, .. }))
+    }
+
+    /// On a real cluster, only a consumer's first assignment shows which member it is. The story of that member's join
+    /// then becomes part of the story of the consumer's start.
+    fn identify_member(&mut self, event: &Event) -> Option<()> {
+        let EventKind::PartitionsAssigned { member: id, .. } = &event.kind else { return None };
+        let started = latest(&self.events, &|it| it.node == event.node).filter(|it| it.kind == EventKind::Started)?;
+        let joined =
+            latest(&self.events, &|it| matches!(&it.kind, EventKind::MemberJoined { member, .. } if member == id))?;
+        let old = self.origin_of(joined).filter(|it| it.acted.is_none())?;
+        let new = self.origin_of(started)?;
+
+        for fact in std::mem::take(&mut self.plot(old)?.facts) {
+            self.add(new, fact.effect, &fact.event, fact.detail);
+        }
+        let waiting = self.groups.iter_mut().flat_map(|it| &mut it.waiting);
+        for origin in self.origins.iter_mut().flatten().chain(waiting).filter(|it| it.plot == old.plot) {
+            *origin = new;
+        }
+        Some(())
     }
 
     /// Returns the story of the action without an event that explains `event`.
@@ -166,16 +217,21 @@ impl Stories {
     fn failed_ballot(&self, event: &Event) -> Option<Detail> {
         let EventKind::RaftRole { role: QuorumRole::Candidate, epoch: next, .. } = event.kind else { return None };
         let mut candidates = Vec::new();
+        let mut has_resigned = false;
         for earlier in &self.events {
             match earlier.kind {
                 EventKind::QuorumLeaderElected { epoch, .. } if epoch == next - 1 => return None,
+                // A resigned leader moves to the next epoch without standing in it (`KafkaRaftClient.pollResigned`).
+                EventKind::RaftRole { role: QuorumRole::Resigned, epoch, .. } if epoch == next - 2 => {
+                    has_resigned = true
+                }
                 EventKind::RaftRole { role: QuorumRole::Candidate, epoch, .. } if epoch == next - 1 => {
                     candidates.push(earlier.node)
                 }
                 _ => {}
             }
         }
-        (!candidates.is_empty()).then_some(Detail::Ballot { epoch: next - 1, candidates })
+        (has_resigned || !candidates.is_empty()).then_some(Detail::Ballot { epoch: next - 1, candidates })
     }
 
     fn detail(&self, event: &Event) -> Option<Detail> {

@@ -72,7 +72,7 @@ impl Stories {
             EventKind::RecordsLost { partition, .. } => Some(partition),
             kind => kind.partition(),
         };
-        if partition.is_some_and(|it| it.topic.starts_with("__")) {
+        if partition.is_some_and(|it| it.topic.starts_with("__")) || self.is_of_stale_coordinator(event) {
             return;
         }
 

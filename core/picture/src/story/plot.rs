@@ -111,8 +111,8 @@ impl Effect {
         Self::Rejected,
         Self::StaleAppended,
         Self::EpochSkipped,
-        Self::Resigned,
         Self::TimedOut,
+        Self::Resigned,
         Self::Candidacy,
         Self::Reassigning,
         Self::IsrExpanded,
@@ -170,7 +170,6 @@ impl Effect {
             Self::Unfenced => &[Self::Truncated],
             Self::StaleAppended => &[Self::StaleAcknowledged],
             Self::Candidacy => &[Self::QuorumElected],
-            Self::TimedOut => &[Self::Resigned],
             Self::Rebalancing => &[Self::MemberLeft, Self::MemberJoined],
             _ => &[],
         }

@@ -31,7 +31,8 @@ impl Telling<'_> {
 
     pub(super) fn outcome(&self, fact: &Fact) -> Option<Step> {
         let group = group_of(&fact.event.kind)?;
-        if self.all(Effect::Rebalancing).any(|it| it.event.at > fact.event.at) {
+        let latest = self.facts.iter().rfind(|it| matches!(it.effect, Effect::Rebalancing | Effect::Settled))?;
+        if latest.effect == Effect::Rebalancing {
             return None;
         }
 

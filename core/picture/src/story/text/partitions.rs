@@ -101,17 +101,22 @@ pub(super) fn truncation(alike: &[&Fact]) -> Option<Step> {
     let brokers = words::nodes("Broker", &words::distinct(&mut alike.iter().map(|it| it.event.node)));
 
     let text = format!("{brokers} truncated {records} of {}", words::partitions(&partitions_of(alike), 1));
-    Some(last.step(replica(last)?, text, Tone::Plain))
+    Some(last.step(format!("replica:{}@{}", last.event.kind.partition()?, last.event.node), text, Tone::Plain))
 }
 
 pub(super) fn writes(fact: &Fact) -> Option<Step> {
-    let broker = fact.event.node;
+    let partition = fact.event.kind.partition()?;
+    let broker = match fact.event.kind {
+        EventKind::BatchAcked { leader, .. } => NodeId(leader),
+        _ => fact.event.node,
+    };
+
     let text = match fact.effect {
         Effect::StaleAcknowledged => format!("Stale leader {broker} kept acknowledging writes"),
         Effect::StaleAppended => format!("Stale leader {broker} took writes that it could not commit"),
-        _ => format!("Writes to {} failed with NOT_ENOUGH_REPLICAS", fact.event.kind.partition()?),
+        _ => format!("Writes to {partition} failed with NOT_ENOUGH_REPLICAS"),
     };
-    Some(fact.step(replica(fact)?, text, Tone::Bad))
+    Some(fact.step(format!("replica:{partition}@{broker}"), text, Tone::Bad))
 }
 
 pub(super) fn replicas(fact: &Fact) -> Option<Step> {
@@ -120,9 +125,11 @@ pub(super) fn replicas(fact: &Fact) -> Option<Step> {
             let records = words::count(to.abs_diff(*from), "committed record");
             (partition, format!("Broker {leader} lacked {records} of {partition}"), Tone::Bad)
         }
-        EventKind::AssignmentChanged { partition, replicas, .. } if fact.effect == Effect::Reassigned => {
-            (partition, format!("{partition} was on {}{}", words::nodes("broker", replicas), fact.after()), Tone::Good)
-        }
+        EventKind::AssignmentChanged { partition, replicas, .. } if fact.effect == Effect::Reassigned => (
+            partition,
+            format!("{partition} finished its move to {}{}", words::nodes("broker", replicas), fact.after()),
+            Tone::Good,
+        ),
         EventKind::AssignmentChanged { partition, adding, .. } if !adding.is_empty() => (
             partition,
             format!("The controller added {} to the replicas of {partition}", words::nodes("broker", adding)),
@@ -131,10 +138,6 @@ pub(super) fn replicas(fact: &Fact) -> Option<Step> {
         _ => return None,
     };
     Some(fact.step(format!("partition:{partition}"), text, tone))
-}
-
-fn replica(fact: &Fact) -> Option<String> {
-    Some(format!("replica:{}@{}", fact.event.kind.partition()?, fact.event.node))
 }
 
 pub(super) fn partitions_of<'a>(facts: &[&'a Fact]) -> Vec<&'a TopicPartition> {

@@ -14,6 +14,9 @@ impl Telling<'_> {
         let controllers = |ids: &mut dyn Iterator<Item = NodeId>| words::nodes("Controller", &words::distinct(ids));
 
         let text = match (&fact.detail, &fact.event.kind) {
+            (Detail::Ballot { epoch, candidates }, _) if candidates.is_empty() => {
+                format!("Epoch {epoch} had no leader: the old leader began it only to step down")
+            }
             (Detail::Ballot { epoch, candidates }, _) => {
                 let who = controllers(&mut candidates.iter().copied());
                 let what = if candidates.iter().any(|it| *it != candidates[0]) {
@@ -34,7 +37,12 @@ impl Telling<'_> {
                 format!("Controller {node} resigned as quorum leader{}", fact.after())
             }
             _ => {
-                let who = controllers(&mut alike.iter().map(|it| it.event.node));
+                // A leader that resigns notifies the voters, which then need no time-out (KIP-595).
+                let is_unprompted =
+                    |it: &&&Fact| self.all(Effect::Resigned).all(|resigned| it.event.at < resigned.event.at);
+                let mut timed_out = alike.iter().filter(is_unprompted).map(|it| it.event.node).peekable();
+                timed_out.peek()?;
+                let who = controllers(&mut timed_out);
                 format!("{who} timed out waiting for a leader, and asked for pre-votes")
             }
         };

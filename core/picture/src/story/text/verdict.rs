@@ -7,18 +7,34 @@ use lab_runtime::{
 };
 
 use super::{Effect, Fact, Telling, Tone, partitions::partitions_of, words};
-use crate::{cause::faults, story::plot::Detail};
+use crate::{
+    cause::faults,
+    story::{ledger::Loss, lineage::Epoch, plot::Detail},
+};
 
 /// A fault that has led to nothing after this time gets its verdict. It is longer than a default broker session.
 const QUIET_MS: u64 = 15_000;
+
+/// A change of a partition's leader.
+struct Succession<'a> {
+    partition: &'a TopicPartition,
+    /// The first leader epoch that a broker has begun since.
+    next: Option<&'a Epoch>,
+    is_to_blame: bool,
+}
+
+impl Succession<'_> {
+    fn explains(&self, loss: &Loss) -> bool {
+        self.is_to_blame && self.next.is_some_and(|next| next.number == loss.epoch) && *self.partition == loss.partition
+    }
+}
 
 impl Telling<'_> {
     /// Returns nothing while the outcome is open, or if the events cannot tell.
     pub(super) fn verdict(&self) -> Option<(String, Tone)> {
         let elections = self.elections();
         let losses = || self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
-        let own =
-            losses().filter(|it| elections.iter().any(|(name, epoch)| *epoch == it.epoch && **name == it.partition));
+        let own = losses().filter(|loss| elections.iter().any(|it| it.explains(loss)));
         let lost = (own.map(|it| it.records).sum::<i64>().max(0) as u64).max(self.truncated());
         let is_certain = self.is_certain(&elections);
 
@@ -39,15 +55,17 @@ impl Telling<'_> {
         is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
     }
 
-    /// Returns the leader epochs that the story's elections led to. A broker that learns of several changes at once
-    /// begins only the last epoch.
-    fn elections(&self) -> Vec<(&TopicPartition, i32)> {
+    /// Returns the leader epochs that followed the story's changes of leader. An elected broker may fail before it leads.
+    /// Any loss then belongs to the story that removed the last working leader.
+    fn elections(&self) -> Vec<Succession<'_>> {
         let mut elections = Vec::new();
-        for fact in self.all(Effect::Elected) {
-            if let EventKind::PartitionChanged { partition, leader, leader_epoch, .. } = &fact.event.kind {
-                let begun = self.ledger.epochs(partition, self.view.at).find(|it| it.number >= *leader_epoch);
-                elections
-                    .push((partition, begun.filter(|it| it.leader.0 == *leader).map_or(*leader_epoch, |it| it.number)));
+        for fact in self.all(Effect::Elected).chain(self.all(Effect::Offline)) {
+            if let EventKind::PartitionChanged { partition, previous_leader, leader_epoch, .. } = &fact.event.kind {
+                let epochs = || self.ledger.epochs(partition, self.view.at);
+                let next = epochs().find(|it| it.number >= *leader_epoch);
+                let previous = epochs().rfind(|it| it.number < *leader_epoch);
+                let is_to_blame = *previous_leader < 0 || previous.is_none_or(|it| it.leader.0 == *previous_leader);
+                elections.push(Succession { partition, next, is_to_blame });
             }
         }
         elections
@@ -66,14 +84,11 @@ impl Telling<'_> {
         total
     }
 
-    fn is_certain(&self, elections: &[(&TopicPartition, i32)]) -> bool {
-        let epochs = |partition| self.ledger.epochs(partition, self.view.at);
-        let is_decided =
-            |(partition, epoch)| epochs(partition).find(|it| it.number >= epoch).is_some_and(|it| it.is_certain);
+    fn is_certain(&self, elections: &[Succession<'_>]) -> bool {
         let is_counted = |fact: &Fact| matches!(fact.detail, Detail::Truncation { is_certain: true, .. });
         let has_evidence = !elections.is_empty() || self.has(Effect::Truncated);
 
-        elections.iter().copied().all(is_decided)
+        elections.iter().all(|it| it.next.is_some_and(|next| next.is_certain))
             && self.all(Effect::Truncated).all(is_counted)
             && (has_evidence || self.ledger.is_complete(self.view.at))
     }
@@ -98,12 +113,8 @@ impl Telling<'_> {
                     || self.view.node(epoch.leader).is_some_and(|it| it.process == ProcessState::Alive)
             })
         };
-        let is_back = |fact: &Fact| {
-            let partition = fact.event.kind.partition();
-            partition.is_some_and(|it| self.ledger.epochs(it, self.view.at).any(|epoch| epoch.began > fact.event.at))
-        };
+
         (changed_logs || (is_fault && (has_result || is_quiet)))
             && self.plot.led.iter().all(|(partition, _)| is_led(partition))
-            && self.all(Effect::Offline).all(is_back)
     }
 }
