@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
+use lab_picture::cause;
 use lab_runtime::{
     trace::{DirectoryChange, Event, EventKind, Names, TieredChange},
     view::ClusterView,
@@ -23,8 +24,6 @@ use crate::{
 /// The maximum number of events that the inspector's Why tab lists when it explains the causes of an event. The user
 /// can expand the list to see the rest.
 const CLAUSES: usize = 5;
-/// The maximum number of events to collect when tracing an event back to its cause, that event's cause, and so on.
-const MAX_CHAIN_LENGTH: usize = 60;
 
 #[derive(Properties, PartialEq)]
 pub struct WhyProps {
@@ -197,55 +196,7 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
 /// A metadata log commit has no single cause. If `partition` is given, the controller's latest change to that partition
 /// is taken as the commit's cause.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
-    let mut chain = vec![start];
-    while let Some(event) = chain.last()
-        && chain.len() < MAX_CHAIN_LENGTH
-    {
-        let cause = indirect_cause(lab, event, partition).or_else(|| lab.event(event.cause?));
-        match cause {
-            Some(cause) if chain.iter().all(|known| known.id != cause.id) => chain.push(cause),
-            _ => break,
-        }
-    }
-    chain
-}
-
-/// Infers and returns the cause of an `event` that no single protocol message triggered.
-///
-/// A metadata log commit is attributed to the controller's latest change to `partition`, or else to the latest metadata
-/// append. A broker's fencing is attributed to the fault that made the broker unreachable. Lost or truncated records
-/// are attributed to a leader election. Returns `None` for other events, or if no cause is found.
-fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
-    let before = |is_selected: &dyn Fn(&Event) -> bool| {
-        lab.history(|history| {
-            history.until(event.at).iter().rev().find(|e| e.id != event.id && is_selected(e)).cloned()
-        })
-    };
-    match &event.kind {
-        EventKind::MetadataHighWatermark { offset } => {
-            let decision = partition.and_then(|p| {
-                before(&|e| matches!(&e.kind, EventKind::PartitionChanged { partition, .. } if partition == p))
-            });
-            decision.or_else(|| {
-                before(&|e| matches!(&e.kind, EventKind::MetadataAppended { base_offset, .. } if base_offset < offset))
-            })
-        }
-        EventKind::BrokerFenced { broker, .. } => {
-            let befell = lab.history(|history| history.outage_cause(*broker, event.at).cloned());
-            befell.or_else(|| {
-                before(&|e| matches!(&e.kind, EventKind::LinkCut { a, b, .. } if a == broker || b == broker))
-            })
-        }
-        // The cause is the election of a leader that lacked the records.
-        EventKind::RecordsLost { partition: p, leader_epoch: epoch, .. } => before(
-            &|e| matches!(&e.kind, EventKind::PartitionChanged { partition, leader_epoch, .. } if partition == p && leader_epoch == epoch),
-        ),
-        EventKind::Truncated { partition: p, .. } => before(&|e| {
-            matches!(&e.kind, EventKind::PartitionChanged { partition, leader, previous_leader, .. }
-                if partition == p && leader != previous_leader && *leader >= 0 && *leader != event.node.0)
-        }),
-        _ => None,
-    }
+    lab.history(|history| cause::chain(start, partition, history.all(), &|id| lab.event(id)))
 }
 
 /// Whether `event` belongs in the short list of causes that the inspector's Why tab shows by default. Sending a message
