@@ -122,7 +122,10 @@ fn of_rebalance<'a>(event: &Event, earlier: &'a [Event], group: &str) -> Option<
                 if of_group(it) && partitions.iter().any(|it| it.topic == topic))
         })
     };
-    let topics = |it: &Event| matches!(admin_command(&it.kind), Some(AdminCommand::Grow { topic, .. } | AdminCommand::DeleteTopic { topic }) if reads(&topic));
+    let topics = |it: &Event| match admin_command(&it.kind) {
+        Some(AdminCommand::Grow { topic, .. } | AdminCommand::DeleteTopic { topic }) => reads(&topic),
+        _ => false,
+    };
 
     latest(since, &membership).or_else(|| latest(since, &first_round)).or_else(|| latest(since, &topics))
 }

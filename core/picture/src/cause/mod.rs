@@ -118,9 +118,7 @@ pub(crate) fn is_relevant(kind: &EventKind) -> bool {
         | EventKind::GroupStable { .. }
         | EventKind::PartitionsAssigned { .. }
         | EventKind::PartitionsRevoked { .. }
-        | EventKind::Group(GroupEvent::EpochBumped { .. } | GroupEvent::Stable { .. } | GroupEvent::Converted { .. }) => {
-            true
-        }
+        | EventKind::Group(GroupEvent::EpochBumped { .. } | GroupEvent::Stable { .. }) => true,
         _ => kind.is_action(),
     }
 }

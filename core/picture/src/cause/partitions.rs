@@ -71,12 +71,16 @@ fn of_fencing<'a>(event: &Event, earlier: &'a [Event], broker: NodeId, silent_ms
 fn of_unfencing<'a>(event: &Event, earlier: &'a [Event], broker: NodeId) -> Option<&'a Event> {
     let since = latest(earlier, &|it| it.kind == event.kind).map_or(Time(0), |it| it.at);
     let fenced = latest(earlier, &|it| matches!(it.kind, EventKind::BrokerFenced { broker: id, .. } if id == broker));
+    let is_registration =
+        |it: &Event| matches!(it.kind, EventKind::BrokerRegistered { broker: id, .. } if id == broker);
     let fenced_at = fenced.map_or(since, |it| it.at.max(since));
 
     faults::remedy(earlier, broker, &[event.node], fenced_at)
         .or_else(|| faults::remedy(earlier, broker, &[], since))
         .or_else(|| latest_quorum_election(earlier).filter(|it| it.at > fenced_at))
         .or_else(|| faults::remedy(earlier, broker, &[event.node], since))
+        // A delayed heartbeat of the previous incarnation may have unfenced the broker once already.
+        .or_else(|| latest(earlier, &|it| it.at >= since && is_registration(it)))
 }
 
 /// A follower leaves the ISR after `replica.lag.time.max.ms` without catching up (`Partition.maybeShrinkIsr`).

@@ -127,7 +127,10 @@ impl Stories {
     /// Whether a fenced broker changed a group that it no longer coordinates. It cannot commit the change to
     /// `__consumer_offsets`, so no member ever sees it (`CoordinatorRuntime`).
     pub(super) fn is_of_stale_coordinator(&self, event: &Event) -> bool {
-        let is_about_it = |it: &Event| matches!(it.kind, EventKind::BrokerFenced { broker, .. } | EventKind::BrokerUnfenced { broker } if broker == event.node);
+        let is_about_it = |it: &Event| match it.kind {
+            EventKind::BrokerFenced { broker, .. } | EventKind::BrokerUnfenced { broker } => broker == event.node,
+            _ => false,
+        };
         group_of(&event.kind).is_some()
             && latest(&self.events, &is_about_it).is_some_and(|it| matches!(it.kind, EventKind::BrokerFenced { .. }))
     }

@@ -62,6 +62,8 @@ pub struct Stories {
     notes: Vec<(Time, Action)>,
     groups: Vec<Group>,
     ledger: Ledger,
+    /// The latest frame that caused an event on another node, with that node and the time.
+    received: Option<(EventId, NodeId, Time)>,
 }
 
 impl Stories {
@@ -72,6 +74,9 @@ impl Stories {
             EventKind::RecordsLost { partition, .. } => Some(partition),
             kind => kind.partition(),
         };
+        if let Some(frame) = event.cause.filter(|cause| cause.node() != event.node) {
+            self.received = Some((frame, event.node, event.at));
+        }
         if partition.is_some_and(|it| it.topic.starts_with("__")) || self.is_of_stale_coordinator(event) {
             return;
         }
@@ -82,6 +87,7 @@ impl Stories {
             return self.observe_group(event, None);
         }
 
+        let event = &self.linked(event);
         let origin = if event.kind.is_action() { Some(self.observe_action(event)) } else { self.observe_effect(event) };
         self.observe_group(event, origin);
         self.remember(event, origin);
@@ -105,6 +111,13 @@ impl Stories {
     /// Returns `None` if no loss is known, but the events cannot rule one out.
     pub fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
         self.ledger.lost(now, producer)
+    }
+
+    /// Links a join directly to its request, because the write to `__consumer_offsets` between them is not kept.
+    fn linked(&self, event: &Event) -> Event {
+        let is_join = matches!(event.kind, EventKind::MemberJoined { .. } | EventKind::StaticMemberReturned { .. });
+        let request = self.received.filter(|(_, node, at)| is_join && *node == event.node && *at == event.at);
+        Event { cause: request.map(|(frame, ..)| frame).or(event.cause), ..event.clone() }
     }
 
     fn begin(&mut self, began: Time) -> &mut Plot {

@@ -121,19 +121,28 @@ impl<'a> Oracle<'a> {
                 text.starts_with(&subject) && text.contains(&partition.to_string())
             }
             EventKind::PartitionChanged { isr, previous_isr, .. } => {
-                let mut changed = isr.iter().chain(previous_isr).filter(|id| isr.contains(id) != previous_isr.contains(id));
+                let mut changed =
+                    isr.iter().chain(previous_isr).filter(|id| isr.contains(id) != previous_isr.contains(id));
                 text.contains(if isr.len() > previous_isr.len() { "joined" } else { "left" })
                     && (text.contains("brokers") || changed.all(|id| text.contains(&format!("roker {id} "))))
             }
             EventKind::Truncated { from, to, .. } => {
-                let removed = |kind: &EventKind| if let EventKind::Truncated { from, to, .. } = kind { from.abs_diff(*to) } else { 0 };
-                number_before(text, " record").is_some_and(|told| (from.abs_diff(*to)..=trace().map(removed).sum()).contains(&told))
+                let removed = |kind: &EventKind| {
+                    if let EventKind::Truncated { from, to, .. } = kind { from.abs_diff(*to) } else { 0 }
+                };
+                number_before(text, " record")
+                    .is_some_and(|told| (from.abs_diff(*to)..=trace().map(removed).sum()).contains(&told))
             }
-            EventKind::BatchAcked { leader, .. } => text.starts_with(&format!("Stale leader {leader} ")) && !text.contains("No acknowledged"),
-EventKind::QuorumLeaderElected { epoch, .. } => text.contains(&format!("{} won epoch {epoch}", event.node)),
+            EventKind::BatchAcked { leader, .. } => {
+                text.starts_with(&format!("Stale leader {leader} ")) && !text.contains("No acknowledged")
+            }
+            EventKind::QuorumLeaderElected { epoch, .. } => text.contains(&format!("{} won epoch {epoch}", event.node)),
             EventKind::RaftRole { .. } => number_before(text, " had no leader").is_none_or(|skipped| {
                 let with = |wanted| {
-                    let has_role = |it: &&Event| matches!(it.kind, EventKind::RaftRole { role, epoch, .. } if role == wanted && epoch as u64 == skipped);
+                    let has_role = |it: &&Event| match it.kind {
+                        EventKind::RaftRole { role, epoch, .. } => role == wanted && epoch as u64 == skipped,
+                        _ => false,
+                    };
                     self.run.trace.iter().filter(has_role).count()
                 };
                 with(QuorumRole::Leader) == 0 && (!text.contains("split vote") || with(QuorumRole::Candidate) > 1)

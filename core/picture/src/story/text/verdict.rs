@@ -55,8 +55,8 @@ impl Telling<'_> {
         is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
     }
 
-    /// Returns the leader epochs that followed the story's changes of leader. An elected broker may fail before it leads.
-    /// Any loss then belongs to the story that removed the last working leader.
+    /// Returns the leader epochs that followed the story's changes of leader. An elected broker may fail before it
+    /// leads. Any loss then belongs to the story that removed the last working leader.
     fn elections(&self) -> Vec<Succession<'_>> {
         let mut elections = Vec::new();
         for fact in self.all(Effect::Elected).chain(self.all(Effect::Offline)) {
