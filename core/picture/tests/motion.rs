@@ -38,7 +38,7 @@ impl Cinema {
     }
 
     fn act(&mut self, line: &str) {
-        self.perform(&parse_action(line).unwrap());
+        self.perform(&parse_action(&line.replace(' ', ":")).unwrap());
     }
 
     fn perform(&mut self, action: &Action) {

@@ -84,18 +84,38 @@ fn of_departure<'a>(event: &Event, earlier: &'a [Event], member: &str) -> Option
     let blocked = lasting.filter(|it| !matches!(it.kind, EventKind::LinkSlowed { .. }));
 
     let first = ended.into_iter().chain(blocked).chain(of_lost_coordinator(event, earlier)).min_by_key(|it| it.at);
-    first.or_else(|| faults::obstacle(earlier, client, event.node, before(event, REDISCOVERY_MS)))
+    first
+        .or_else(|| faults::obstacle(earlier, client, event.node, before(event, REDISCOVERY_MS)))
+        .or_else(|| of_stale_coordinator(event, earlier))
 }
 
 /// A new coordinator starts every member's session again, and expels those that still wait for the old coordinator
 /// (`GroupMetadataManager.onLoaded`).
 fn of_lost_coordinator<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
-    let coordinated =
-        |broker: NodeId| earlier.iter().any(|it| it.node == broker && group_of(&it.kind) == group_of(&event.kind));
     latest(earlier, &|it| {
         SESSION_MS.contains(&event.at.ms_since(it.at))
-            && matches!(it.kind, EventKind::BrokerFenced { broker, .. } if coordinated(broker))
+            && matches!(it.kind, EventKind::BrokerFenced { broker, .. } if has_coordinated(broker, event, earlier))
     })
+}
+
+/// While a former coordinator is still fenced, a member may keep waiting for it, also after the group has moved again.
+fn of_stale_coordinator<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
+    let is_back = |broker: NodeId, since: Time| {
+        earlier.iter().any(|it| it.at > since && it.kind == EventKind::BrokerUnfenced { broker })
+    };
+    let stale = latest(earlier, &|it| {
+        event.at.ms_since(it.at) >= SESSION_MS.start
+            && matches!(it.kind, EventKind::BrokerFenced { broker, .. } if has_coordinated(broker, event, earlier) && !is_back(broker, it.at))
+    })?;
+
+    let moved_again = |it: &Event| {
+        SESSION_MS.contains(&event.at.ms_since(it.at)) && matches!(it.kind, EventKind::BrokerFenced { .. })
+    };
+    latest(earlier, &moved_again).or(Some(stale))
+}
+
+fn has_coordinated(broker: NodeId, event: &Event, earlier: &[Event]) -> bool {
+    earlier.iter().any(|it| it.node == broker && group_of(&it.kind) == group_of(&event.kind))
 }
 
 fn of_rebalance<'a>(event: &Event, earlier: &'a [Event], group: &str) -> Option<&'a Event> {

@@ -74,14 +74,21 @@ impl Telling<'_> {
         if text.len() < WIDTH { text } else { with_others(format!("You {}", phrases[0]), actions.len() - 1) }
     }
 
-    /// Describes several cuts that all have one node in common.
+    /// Describes several cuts, or several repairs of links, that all have one node in common.
     fn isolation(&self, actions: &[Event]) -> Option<(String, String)> {
+        let is_repair = matches!(actions.first()?.kind, EventKind::LinkHealed { .. });
         let link = |it: &Event| match it.kind {
-            EventKind::LinkCut { a, b, one_way: false } => Some([a, b]),
+            EventKind::LinkCut { a, b, one_way: false } if !is_repair => Some([a, b]),
+            EventKind::LinkHealed { a, b } if is_repair => Some([a, b]),
             _ => None,
         };
         let links: Vec<[NodeId; 2]> = actions.iter().map(link).collect::<Option<_>>()?;
         let node = *links.get(1)?.iter().find(|node| links.iter().all(|link| link.contains(node)))?;
+        if is_repair {
+            let others = self.names(&mut links.iter().flatten().copied().filter(|it| *it != node));
+            let text = format!("You reconnected {} to {others}", self.view.name(node));
+            return self.plot.is_by_user.then(|| (words::part(self.view, node), text));
+        }
 
         let rest = if self.view.nodes.iter().all(|server| links.iter().any(|link| link.contains(&server.id))) {
             self.role(node)
