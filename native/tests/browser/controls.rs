@@ -42,7 +42,7 @@ async fn a_teacher_needs_no_console() {
     page.find("dialog", "Slow a consumer").await;
     page.click_button("Close").await;
 
-    page.click_button("Add topic").await;
+    page.click_button("New topic").await;
     page.find("textbox", "Name").await.focus().await;
     page.paste("orders").await;
     page.click_button("Create topic").await;
@@ -86,13 +86,13 @@ async fn the_drawer_and_the_explanation_leave_the_picture_its_height() {
     }
     assert!(page.is_fully_visible(".lesson h2").await);
 
-    // Escape closes the menu first, and then the drawer.
+    // Escape closes only the menu.
     page.find("button", "Stop broker 1").await.focus().await;
     assert_eq!(page.eval(OPEN_MENUS).await, 1);
     page.press("Escape").await;
     assert_eq!(page.eval(OPEN_MENUS).await, 0);
     page.find("complementary", "Inspector").await;
-    page.press("Escape").await;
+    page.click_button("Close the inspector").await;
     assert!(page.try_find("complementary", "Inspector").await.is_none());
     page.close().await;
 }

@@ -51,6 +51,8 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
             (Some(_), ..) => ui.dispatch(UiAction::Dialog(None)),
             (None, true, _) => ui.dispatch(UiAction::Wide(false)),
             (None, false, Some(_)) => ui.dispatch(UiAction::Dock(None)),
+            // In the Sandbox, Escape also closes menus and definitions, and one press too many must not close the drawer.
+            (None, false, None) if snapshot.course.is_none() => {}
             (None, false, None) => ui.dispatch(UiAction::Inspect(false)),
         };
     }

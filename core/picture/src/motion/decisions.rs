@@ -80,6 +80,11 @@ impl Film {
                     self.shift(partition, Gauge::Leader, leaders, start, LONG_HOP_MS);
                 }
             }
+            // A follower is seen to catch up before it joins the ISR.
+            EventKind::IsrExpandAsked { partition, joining } => {
+                let caught_up = self.latest(partition, &Gauge::LogEnd(*joining)).map(|change| change.end + SLIDE_MS);
+                self.hold(self.now, self.soon(caught_up.unwrap_or_default()));
+            }
             EventKind::BecameLeader { partition, .. } => self.crown(node, partition),
             EventKind::LeaderLearned { partition, leader: leader @ 0.., .. } => {
                 self.aim(node, partition, *leader);

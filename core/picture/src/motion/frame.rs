@@ -9,6 +9,8 @@ use super::{Ballot, Cargo, Film, Flight, Gauge, Journey, MAX_DELAY_MS, NOBODY, P
 const BEFORE_CUT: f64 = 0.4;
 /// The cluster's time for which a former wire, an election's votes and the learner's record stay in the picture.
 const REMEMBERED_MS: u64 = 60_000;
+/// The most records that a row shows.
+const DRAWN_RECORDS: i64 = 8;
 /// Votes that are further apart belong to different elections.
 const ELECTION_GAP_MS: u64 = 5000;
 
@@ -110,6 +112,16 @@ impl<'a> Frame<'a> {
     pub fn log_end(&self, broker: NodeId, replica: &ReplicaView) -> Reading {
         let end = self.shown(&replica.name, &Gauge::LogEnd(broker), replica.log_end_offset);
         Reading { from: end.from.min(replica.log_end_offset), to: end.to.min(replica.log_end_offset), ..end }
+    }
+
+    /// Whether the view lacks some of the last few records that have arrived at a broker, because it has so many newer ones.
+    pub fn is_outrun(&self, broker: NodeId, replica: &ReplicaView) -> bool {
+        let end = self.log_end(broker, replica);
+        end.is_pending
+            && replica
+                .tail
+                .first()
+                .is_some_and(|oldest| oldest.offset > replica.log_start_offset.max(end.from - DRAWN_RECORDS))
     }
 
     /// Returns the node at which a wire ended before it moved to `current`, if that was recently.

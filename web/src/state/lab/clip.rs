@@ -70,8 +70,7 @@ impl Lab {
         }
         let lab = Self::new(Backend::Sim(Box::new(sim)));
         let is_reached = lab.read(|state| start <= state.backend.head());
-        // The slider needs the length of the film.
-        lab.change(|state| state.backend.run_until(end));
+        lab.0.state.borrow_mut().preview(end);
         lab.seek_in_clip(start);
         // Otherwise the clip waits at its start, once it has been simulated that far.
         Ok((lab.ending_at(end, is_reached), (start, end)))

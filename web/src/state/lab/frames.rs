@@ -1,7 +1,7 @@
 //! The work of one animation frame: advancing the cluster, and deciding how much of the page to draw again.
 
 use lab_picture::motion::{PaceLabel, Source};
-use lab_runtime::{trace::Event, view::ClusterView};
+use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
 
 use super::{Lab, State, projector::Projector, run_until};
 use crate::state::model;
@@ -75,6 +75,9 @@ impl State {
         if self.is_real() {
             self.timeline.projector.follow_real(view.at, Some(view));
         } else {
+            if !is_playing {
+                self.timeline.projector.thaw_if_outrun(view);
+            }
             has_jumped = self.timeline.projector.follow(view.at, is_playing);
         }
 
@@ -93,6 +96,16 @@ impl State {
                     .pace()
                     .label(self.playback.waiting_speed(&self.backend, 1.0)),
             ),
+        }
+    }
+
+    /// Extends the film towards `end` without moving the playhead, because the slider needs its length.
+    pub(super) fn preview(&mut self, end: Time) {
+        let now = self.backend.now();
+        if now < end && !self.playback.is_fast_forwarding() {
+            self.backend.run_until(end);
+            self.timeline.projector.feed(&self.backend, &|_| false);
+            self.backend.seek(now);
         }
     }
 

@@ -15,6 +15,7 @@ use lab_runtime::{
 use super::Lab;
 use crate::state::{
     backend::{Backend, playback::FRAME_MS},
+    model,
     settings::less_motion,
 };
 
@@ -142,6 +143,14 @@ impl Projector {
 
     pub fn freeze(&mut self) {
         self.is_frozen = true;
+    }
+
+    /// Lets everything arrive in a paused picture whose records could not be read otherwise.
+    pub fn thaw_if_outrun(&mut self, view: &ClusterView) {
+        let film = self.film.borrow();
+        let frame = film.frame(self.playhead);
+        self.is_frozen &=
+            !model::brokers(view).any(|(node, it)| it.replicas.iter().any(|log| frame.is_outrun(node.id, log)));
     }
 
     /// Plays `screen_ms` of the film. The simulation runs one instant at a time, because any event may hold the clock.

@@ -92,7 +92,9 @@ impl Lab {
             let (session, head) = run::load(address)?;
             let mut sim = Sim::from_link(&session).ok()?;
             sim.restore_head(head);
-            Some(Self::of_run(sim, address))
+            let lab = Self::of_run(sim, address);
+            lab.0.state.borrow_mut().preview(head);
+            Some(lab)
         };
         in_memory.or_else(stored).map_or_else(|| Self::start_run(address), |lab| Ok((lab, None)))
     }

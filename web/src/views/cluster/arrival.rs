@@ -1,6 +1,6 @@
 //! Takes back from the picture's models what the film has not shown yet, so that a change takes effect when it arrives.
 
-use lab_picture::motion::{Frame, Gauge};
+use lab_picture::motion::{Frame, Gauge, NOBODY};
 use lab_runtime::view::Headline;
 
 use crate::state::model::group::{Group, PartitionProgress};
@@ -27,7 +27,18 @@ pub(super) fn hold_group(frame: &Frame<'_>, group: &mut Group) {
             hold(it);
             it.position = frame.shown(&it.partition, &Gauge::Position(member.node), it.position).from;
         }
-        let id = i64::from(member.node.0);
-        group.unread.extend(member.shares.extract_if(.., |it| frame.shown(&it.partition, &reader, id).from != id));
+    }
+
+    // A partition belongs to no member while its wire is moving.
+    let holder = |it: &PartitionProgress| {
+        let wire = frame.read(&it.partition, &reader).filter(|wire| wire.is_pending)?;
+        Some(if wire.from == wire.to { wire.from } else { NOBODY })
+    };
+    let lists = group.members.iter_mut().map(|member| &mut member.shares).chain([&mut group.unread]);
+    let moving: Vec<_> = lists.flat_map(|list| list.extract_if(.., |it| holder(it).is_some())).collect();
+    for it in moving {
+        let member = group.members.iter_mut().find(|member| holder(&it) == Some(member.node.0.into()));
+        let list = member.map_or(&mut group.unread, |member| &mut member.shares);
+        list.insert(list.partition_point(|other| other.partition < it.partition), it);
     }
 }

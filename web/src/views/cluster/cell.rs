@@ -19,6 +19,9 @@ use crate::{
     },
 };
 
+/// The age of an unacknowledged batch from which the records that wait behind it are counted.
+const STALLED_MS: u64 = 300;
+
 /// The standing of a replica in its partition.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Standing {
@@ -39,6 +42,7 @@ impl Cx<'_> {
         let crown = self.frame.shown(&partition.name, &Gauge::Leader, partition.leader.into());
         match self.view.replica(broker, &partition.name) {
             _ if partition.adding.contains(&broker) => Standing::Adding,
+            _ if !partition.replicas.contains(&broker) => Standing::Removing,
             None => Standing::NoLog,
             _ if partition.leader == broker.0 && !(crown.is_pending && crown.progress > 0.0) => Standing::Leader,
             Some(log) if log.is_leader && is_up && log.leader_epoch < partition.leader_epoch => Standing::StaleLeader,
@@ -57,14 +61,23 @@ impl Cx<'_> {
         if (self.frame.log_end(broker, replica).to..replica.log_end_offset).contains(&offset) {
             return None;
         }
+        let high_watermark = self.high_watermark(headline, replica).position() as i64;
+        // Under heavy traffic, the view's newest records are all still on their way, and it no longer has those that have arrived.
+        let oldest = replica.cleaned_to.unwrap_or_default().max(replica.log_start_offset);
+        if self.frame.is_outrun(broker, replica) && (oldest..replica.tail[0].offset).contains(&offset) {
+            let kind = if offset < high_watermark { TileKind::Record } else { TileKind::Uncommitted };
+            return Some(Tile { offset, key: None, value: "…".into(), kind });
+        }
+
         let leader = self.view.replica(NodeId(headline.partition.leader), &replica.name);
-        marks::replicated_tile(replica, leader, self.high_watermark(headline, replica).position() as i64, offset)
+        marks::replicated_tile(replica, leader, high_watermark, offset)
     }
 
     pub(super) fn cell(&self, headline: &Headline, node: &NodeView) -> Html {
         let name = &headline.partition.name;
-        if !headline.partition.replicas.contains(&node.id) {
-            return Html::default();
+        // A replica that has just been removed stays until it has handed over the crown, and wires may still end there.
+        if !headline.partition.replicas.contains(&node.id) && headline.partition.leader != node.id.0 {
+            return html! { <div data-place={places::replica(name, node.id)} /> };
         }
         let replica = self.view.replica(node.id, name);
         let standing = self.standing(headline, node.id);
@@ -168,11 +181,14 @@ impl Cx<'_> {
             let style = format!("--at:{:.2}", at.clamp(0.0, places));
             html! { <i class={classes!("mp-pin", class, (at < -0.01).then_some("is-earlier"))} {style} title={format!("{name} {}", pin.from)} /> }
         });
+        let mut batches =
+            self.view.writers().flat_map(|it| &it.batches).filter(|it| it.in_flight && it.name == replica.name);
+        let is_stalled = batches.any(|batch| self.view.at.ms_since(batch.created) > STALLED_MS);
         let unread = self
             .frame
             .read(&replica.name, &Gauge::Unread(broker))
             .map(|it| it.to)
-            .filter(|count| *count > 0 && standing == Standing::Leader);
+            .filter(|count| *count > 0 && standing == Standing::Leader && is_stalled);
         html! {
             <div class="mp-log" title={unread.map(|count| format!("{count} more arrived, and wait behind an unanswered request"))}>
                 <i class="mp-slot" data-unread={unread.map(|count| format!("+{count}"))} />

@@ -42,7 +42,7 @@ impl Cx<'_> {
         let is_subject = |it: &Headline| subjects.contains(&it.partition.name);
         let folded = all.split_off(self.layout.rows);
         let free = all.iter_mut().rev().filter(|it| !is_subject(it));
-        free.zip(folded.into_iter().filter(|it| is_subject(it))).for_each(|(row, subject)| *row = subject);
+        free.zip(folded.into_iter().rev().filter(|it| is_subject(it))).for_each(|(row, subject)| *row = subject);
         all
     }
 
@@ -110,13 +110,13 @@ impl Cx<'_> {
         let class = classes!("mp-label", problem(partition).map(|_| "is-bad"), self.emphasis(&part));
         html! {
             <div key={name.to_string()} class="mp-row">
-                <button {class} aria-label={open_label(name, problem(partition))} data-part={part} aria-current={(*name == self.props.partition).then_some("true")}
-                    title={format!("Show the replicas of {name} side by side. Leader epoch {}.", model::number_or_unknown(partition.leader_epoch))}
-                    onclick={self.on_select(Some(Scene::Replication), Some(name))}>
+                <div {class} data-part={part} aria-current={(*name == self.props.partition).then_some("true")}>
                     <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
                     <small class="mp-replicas">{ format!("Replicas {}", model::list(&partition.replicas, ", ")) }</small>
                     <small class="mp-isr">{ isr }</small>
-                </button>
+                    <button aria-label={open_label(name, problem(partition))} onclick={self.on_select(Some(Scene::Replication), Some(name))}
+                        title={format!("Show the replicas of {name} side by side. Leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
+                </div>
             </div>
         }
     }

@@ -17,8 +17,10 @@ const TILE_PX: f64 = 31.0;
 const MAX_TILES: usize = 6;
 /// The number of partitions that have a row however low the window is, and however high.
 const ROWS: (usize, usize) = (6, 12);
-/// The number of rows above the list of all partitions, when not all have one.
+/// The fewest rows above the list of all partitions, when not all have one.
 const FOLDED_ROWS: usize = 3;
+/// The width and height of a partition in that list.
+const LIST_PX: f64 = 26.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Layout {
@@ -49,9 +51,15 @@ impl Layout {
 
         // The controllers, the brokers' heads and feet and, without sides, the producers take the rest.
         let others_px = if is_column_wide { 150.0 } else { 180.0 } + if has_sides { 0.0 } else { 110.0 };
-        let most = (((height - others_px) / MIN_ROW_PX) as usize).clamp(ROWS.0, ROWS.1);
-        let (rows, list_px) = if partitions > most { (FOLDED_ROWS + most - ROWS.0, 110.0) } else { (partitions, 0.0) };
-        let least_px = if rows <= 3 && list_px == 0.0 { TALL_ROW_PX } else { MIN_ROW_PX };
+        let fitting = |taken_px: f64| ((height - others_px - taken_px) / MIN_ROW_PX) as usize;
+        let is_folded = partitions > fitting(0.0).clamp(ROWS.0, ROWS.1);
+        let list_px = if is_folded {
+            LIST_PX * (0.5 + ((partitions + 10) as f64 * LIST_PX / board_px).ceil().min(4.0))
+        } else {
+            0.0
+        };
+        let rows = if is_folded { fitting(list_px).clamp(FOLDED_ROWS, ROWS.1) } else { partitions };
+        let least_px = if rows <= 3 && !is_folded { TALL_ROW_PX } else { MIN_ROW_PX };
         let row_px = ((height - others_px - list_px) / rows.max(1) as f64).clamp(least_px, MAX_ROW_PX).floor();
 
         let inset_px = if row_px < TALL_ROW_PX { 40.0 } else { 14.0 };

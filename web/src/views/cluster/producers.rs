@@ -81,7 +81,7 @@ impl Cx<'_> {
         html! {
             <div class="mp-counts">
                 <p><b>{ producer.acked - on_the_way }</b>{ " acknowledged" }</p>
-                <p><b>{ producer.waiting + on_the_way }</b>{ " waiting " }<>{ for waiting }</></p>
+                <p><b>{ producer.waiting }</b>{ " waiting " }<>{ for waiting }</></p>
                 <p>
                     if let Some(lost) = lost { <span class={classes!((lost > 0).then_some("is-bad"))}><b>{ lost }</b>{ " lost " }</span> }
                     if producer.failed > 0 { <span class="is-bad"><b>{ producer.failed }</b>{ " failed " }</span> }

@@ -108,7 +108,7 @@ fn Topic(TopicProps { name, cells, open, more }: &TopicProps) -> Html {
         let part = format!("partition:{partition}");
         let choose = choose.clone();
         let onclick = move |_| choose.dispatch(UiAction::Open(Selection::Partition(partition.clone())));
-        html! { <button key={*number} {class} aria-label={label.clone()} title={label} aria-pressed={is_open.to_string()} {tabindex} data-place={part.clone()} data-part={part} {onclick}>{ number }</button> }
+        html! { <button key={*number} {class} aria-label={label.clone()} title={label} aria-pressed={is_open.to_string()} {tabindex} data-part={part} {onclick}>{ number }</button> }
     };
     html! {
         <div class="cl-topic" role="group" aria-label={format!("Topic {name}")} data-part={format!("topic:{name}")} data-roving="horizontal">

@@ -49,7 +49,7 @@ pub(crate) fn AddTopic() -> Html {
     if !use_controls().can_edit {
         return Html::default();
     }
-    html! { <button class="cl-button" aria-label="Add topic" aria-haspopup="dialog" {onclick}>{ "+ Topic" }</button> }
+    html! { <button class="cl-button" aria-label="New topic" aria-haspopup="dialog" {onclick}>{ "+ Topic" }</button> }
 }
 
 #[component]
