@@ -61,8 +61,7 @@ impl Film {
                 }
             }
             EventKind::HighWatermark { partition, from, to, as_leader: true } => {
-                let stored = self.brokers.iter().map(|broker| self.stored(*broker, partition, *to));
-                let start = stored.fold(0.0, f64::max);
+                let start = self.replicated(partition, *to);
                 self.shift(partition, Gauge::HighWatermark, (*from, *to), start, SLIDE_MS);
             }
             EventKind::RecordsRead { partition, from, to } => {
@@ -136,9 +135,16 @@ impl Film {
         let cargo = Cargo::Records { count: payload.count, offset: Some(payload.base_offset), preview: None };
         let stored = self.stored(frame.from, partition, end);
         if self.brokers.contains(&frame.to) {
-            self.carry(frame, payload, Way::Replicate(partition.clone()), cargo, stored);
-        } else {
-            self.carry(frame, payload, Way::Read(partition.clone()), cargo, stored.max(self.committed(partition, end)));
+            return self.carry(frame, payload, Way::Replicate(partition.clone()), cargo, stored);
+        }
+
+        // A consumer gets only committed records, although a real leader may report its high watermark later.
+        let start = self.committed(partition, end).max(self.replicated(partition, end) + SLIDE_MS);
+        self.carry(frame, payload, Way::Read(partition.clone()), cargo, start);
+        if self.source == Source::Real {
+            // An external consumer's position is the offset of its next fetch.
+            let arrival = self.arrival(frame.to, partition);
+            self.shift(partition, Gauge::Position(frame.to), (payload.base_offset, end), arrival, SLIDE_MS);
         }
     }
 
@@ -148,7 +154,7 @@ impl Film {
         if before != Some(offset) {
             let arrival = self.traffic.commits.get(&coordinator).copied().unwrap_or_default();
             let start = arrival.max(self.committed(partition, offset));
-            self.shift(partition, gauge, (before.unwrap_or(offset), offset), start, SLIDE_MS);
+            self.shift(partition, gauge, (before.unwrap_or(-1), offset), start, SLIDE_MS);
         }
     }
 
@@ -210,6 +216,11 @@ impl Film {
             // The events of a real cluster's nodes are not in order, so its append may be reported later.
             _ => self.arrival(broker, partition),
         }
+    }
+
+    /// Like [`Self::stored`], for the last of the brokers.
+    fn replicated(&self, partition: &TopicPartition, end: i64) -> f64 {
+        self.brokers.iter().map(|broker| self.stored(*broker, partition, end)).fold(0.0, f64::max)
     }
 
     /// Returns the screen time at which the high watermark reaches the offset `end`, or zero if it has not.

@@ -8,7 +8,7 @@ use lab_picture::{
 };
 use lab_runtime::seam::Time;
 
-use super::{Lab, Snapshot};
+use super::{Lab, Snapshot, projector::LATE_MS};
 
 /// A numbered sentence on a part of the picture.
 #[derive(Clone, Debug, PartialEq)]
@@ -55,9 +55,10 @@ impl Lab {
 
         // A result is told once the picture has shown it.
         let undecided = frame.undecided_since().unwrap_or(Time::MAX);
+        let late_ms = if snapshot.live.is_some() { LATE_MS } else { 0 };
         let mut stories = self.stories(|stories| stories.at(&snapshot.view, since, focus));
         for Story { steps } in &mut stories {
-            let early = steps.iter().position(|step| step.at >= undecided && step.tone == Tone::Good);
+            let early = steps.iter().position(|step| step.at.plus_ms(late_ms) >= undecided && step.tone == Tone::Good);
             steps.truncate(early.unwrap_or(steps.len()));
         }
         stories.retain(|story| !story.steps.is_empty());

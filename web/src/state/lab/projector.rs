@@ -8,7 +8,7 @@ use lab_picture::{
 };
 use lab_runtime::{
     seam::Time,
-    trace::Event,
+    trace::{Event, EventKind},
     view::{Action, ClusterView},
 };
 
@@ -18,6 +18,9 @@ use crate::state::{
     model,
     settings::less_motion,
 };
+
+/// The age up to which a real cluster's event is played from its start. Older ones are from before the page connected.
+pub(super) const LATE_MS: u64 = 2000;
 
 /// A film at one moment.
 #[derive(Clone)]
@@ -77,22 +80,9 @@ impl Projector {
 
     /// Passes on the backend's new actions and events, except the events that must stay hidden.
     pub fn feed(&mut self, backend: &Backend, is_hidden: &dyn Fn(&Event) -> bool) {
-        let mut film = self.film.borrow_mut();
-        let Some(world) = backend.world() else {
-            let mut events = backend.events_since(self.events);
-            events.sort_by_key(|event| event.at);
-            for event in &events {
-                // What happened before the page connected is not played.
-                if backend.now().ms_since(event.at) < 2000 {
-                    film.skip_to(backend.now());
-                }
-                film.observe(event);
-                self.stories.observe(event);
-            }
-            self.events = backend.event_count();
-            return;
-        };
+        let Some(world) = backend.world() else { return self.feed_real(backend) };
 
+        let mut film = self.film.borrow_mut();
         let mut events = world.events_since(self.events.min(backend.event_count())).peekable();
         loop {
             let action = world.actions().get(self.actions);
@@ -110,6 +100,27 @@ impl Projector {
             }
         }
         self.events = self.events.max(backend.event_count());
+    }
+
+    fn feed_real(&mut self, backend: &Backend) {
+        // A node reports its frames apart from its other events. In one instant, a request comes first and a response last.
+        let rank = |event: &Event| match &event.kind {
+            EventKind::Sent(frame) => 2 * u8::from(frame.response),
+            _ => 1,
+        };
+        let mut events = backend.events_since(self.events);
+        events.sort_by_key(|event| (event.at, rank(event)));
+        self.events = backend.event_count();
+
+        let now = backend.now();
+        let mut film = self.film.borrow_mut();
+        for event in &events {
+            if now.ms_since(event.at) < LATE_MS {
+                film.skip_to(now);
+            }
+            film.observe(event);
+            self.stories.observe(event);
+        }
     }
 
     /// Notes an action on a real cluster, which keeps no list of them.

@@ -29,7 +29,10 @@ impl Cx<'_> {
         html! {
             <>
                 if let Some(bootstrap) = bootstrap {
-                    <p class="mp-others" data-place={places::OTHER_PRODUCERS}>{ "Any Kafka client may connect to " }<code>{ bootstrap }</code></p>
+                    <p class="mp-others" data-place={places::OTHER_PRODUCERS}>
+                        { "Any Kafka client may connect to " }
+                        <code>{ for bootstrap.split_inclusive(',').map(|address| html! { <>{ address }<wbr /></> }) }</code>
+                    </p>
                 }
                 if !producers.is_empty() {
                     <div class="cl-deck" role="group" aria-label="Producers"><>{ for producers.into_iter().map(|it| self.producer(it)) }</>{ more }</div>
