@@ -4,8 +4,8 @@
 pub mod cause;
 pub mod marks;
 pub mod motion;
+pub mod narrative;
 pub mod rows;
 mod scene;
-pub mod story;
 
 pub use scene::Scene;

@@ -220,8 +220,8 @@ async fn live_page_shows_and_makes_a_real_kill() {
     let node =
         status["nodes"].as_array().and_then(|nodes| nodes.iter().find(|n| n["id"] == 2)).cloned().unwrap_or_default();
     assert_eq!(node["state"], "down", "the process itself is gone: {node}");
-    let told = "document.querySelector('.mp-strip').innerText";
-    page.until("the fencing", told, |text| text.to_string().contains("session of broker 2 expired")).await;
+    let reported = "document.querySelector('.mp-strip').innerText";
+    page.until("the fencing", reported, |text| text.to_string().contains("session of broker 2 expired")).await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

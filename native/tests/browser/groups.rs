@@ -61,7 +61,8 @@ async fn members_come_and_go_by_keyboard() {
     assert!(shared["generation"].as_i64() > before["generation"].as_i64(), "{before} {shared}");
     page.find("listitem", "Consumer C").await;
     page.screenshot("groups-three").await;
-    assert!(page.text("#cluster [role=note]").await.contains("Group billing was stable again"));
+    let callouts = page.text("#cluster [role=note]").await;
+    assert!(callouts.contains("moved from") && callouts.contains(" to C"), "{callouts}");
     // The rendered group matches the coordinator's state.
     let (drawn, held) = (page.eval(RENDERED_GROUP).await, page.eval(COORDINATOR_GROUP).await);
     for key in ["state", "generation", "coordinator", "members"] {

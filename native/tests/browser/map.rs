@@ -92,7 +92,7 @@ async fn the_learners_record_is_followed_to_its_committed_offset() {
 }
 
 #[tokio::test]
-async fn a_stale_leader_diverges_and_its_loss_is_told() {
+async fn a_stale_leader_diverges_and_its_loss_is_reported() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=sandbox,P1.acks=1"), 1440, 900).await;
     page.act("cut 1 2; cut 1 3; cut 1 101; cut 1 102").await;
@@ -161,7 +161,7 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
 
     page.press_button(&format!("Kill broker {leader}")).await;
     page.until("the crown", "seen.has('crown')", |is_seen| is_seen == true).await;
-    page.until("the story's end", "document.querySelector('.mp-story').innerText", |it| {
+    page.until("the narrative's end", "document.querySelector('.mp-narrative').innerText", |it| {
         it.to_string().contains("took over")
     })
     .await;

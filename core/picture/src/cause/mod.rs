@@ -1,4 +1,4 @@
-//! The causal rules that the Why tab and the stories share.
+//! The causal rules that the Why tab and the narratives share.
 //!
 //! An event's recorded cause is the message or timer that triggered it. That is not enough to explain a fault: a
 //! time-out is caused by a message that did not arrive, and on a real cluster no recorded cause crosses processes. Each

@@ -22,7 +22,7 @@ pub(super) fn cause<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event
     match &event.kind {
         EventKind::BrokerFenced { broker, silent_ms, .. } => of_fencing(event, earlier, *broker, *silent_ms),
         EventKind::BrokerShuttingDown { broker } => of_broker(broker, EventKind::StopAsked)
-            .filter(|asked| of_broker(broker, EventKind::Started).is_none_or(|started| started.at <= asked.at)),
+            .filter(|request| of_broker(broker, EventKind::Started).is_none_or(|started| started.at <= request.at)),
         EventKind::BrokerRegistered { broker, .. } => of_broker(broker, EventKind::Started),
         EventKind::BrokerUnfenced { broker } => of_unfencing(event, earlier, *broker),
         EventKind::IsrShrinkAsked { out, .. } => of_lag(event, earlier, *out.first()?, event.node),
@@ -137,10 +137,10 @@ fn of_shrink<'a>(event: &Event, earlier: &'a [Event], follower: NodeId, leader: 
         matches!(it.kind, EventKind::IsrShrinkAsked { .. } | EventKind::PartitionChanged { .. })
             && it.kind.partition() == event.kind.partition()
     });
-    let asked = previous.filter(|it| it.node == leader && matches!(it.kind, EventKind::IsrShrinkAsked { .. }));
+    let request = previous.filter(|it| it.node == leader && matches!(it.kind, EventKind::IsrShrinkAsked { .. }));
 
     // The controller itself removes a replica whose disk is full or has failed (KIP-858).
-    asked.or_else(|| faults::disk_fault(follower, earlier)).or_else(|| of_lag(event, earlier, follower, leader))
+    request.or_else(|| faults::disk_fault(follower, earlier)).or_else(|| of_lag(event, earlier, follower, leader))
 }
 
 /// A follower joins the ISR once it is a replica, is unfenced (KIP-841) and has caught up. The last of these decides.

@@ -48,12 +48,12 @@ fn of_timeout<'a>(event: &Event, earlier: &'a [Event], leader: Option<NodeId>) -
 
 /// Returns the action that brought back a voter whose pre-vote the candidate had been waiting for (KIP-996).
 fn of_regained_majority<'a>(event: &Event, earlier: &'a [Event]) -> Option<&'a Event> {
-    let asked = latest(earlier, &|it| it.node == event.node && has_role(it, QuorumRole::Prospective))?;
+    let request = latest(earlier, &|it| it.node == event.node && has_role(it, QuorumRole::Prospective))?;
     let grants =
-        |it: &&Event| it.at >= asked.at && matches!(it.kind, EventKind::VoteGranted { to, .. } if to == event.node);
+        |it: &&Event| it.at >= request.at && matches!(it.kind, EventKind::VoteGranted { to, .. } if to == event.node);
     let supporters: Vec<NodeId> = earlier.iter().filter(grants).map(|it| it.node).collect();
 
-    faults::remedy(earlier, event.node, &supporters, cause(asked, earlier)?.at)
+    faults::remedy(earlier, event.node, &supporters, cause(request, earlier)?.at)
 }
 
 /// Returns the events since the latest election.

@@ -97,8 +97,8 @@ fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
         actions.map(|event| html! { <i style={format!("left:{}", place(event.at))}></i> }).collect()
     });
     let narration = lab.narration(snapshot, &TopicPartition::default());
-    let is_told = snapshot.course.as_ref().is_none_or(|course| course.active.is_none());
-    let numbers = narration.callouts().zip(1..).filter(|_| is_told).filter_map(|(callout, number)| {
+    let is_reported = snapshot.course.as_ref().is_none_or(|course| course.active.is_none());
+    let numbers = narration.callouts().zip(1..).filter(|_| is_reported).filter_map(|(callout, number)| {
         let at = callout.at.filter(|at| *at >= start)?;
         // A number makes way to the left for those that follow it closely.
         let mut later: Vec<Time> = narration.callouts().zip(1..).filter(|(it, other)| (it.at, *other) >= (Some(at), number)).filter_map(|(it, _)| it.at).collect();

@@ -1,10 +1,10 @@
-//! The choice of what the strip under the picture tells: at most two stories, or one beside the learner's record or the votes.
+//! The choice of what the strip under the picture tells: at most two narratives, or one beside the learner's record or the votes.
 
 use lab_common::id::{EventId, TopicPartition};
 use lab_lessons::Part;
 use lab_picture::{
+    narrative::{Narrative, Step},
     rows::Tone,
-    story::{Step, Story},
 };
 use lab_runtime::seam::Time;
 
@@ -18,7 +18,7 @@ pub(crate) struct Callout {
     pub tone: Tone,
     /// The event whose causes the callout leads to.
     pub event: Option<EventId>,
-    /// Its time in a story. The evidence for an answer has none.
+    /// Its time in a narrative. The evidence for an answer has none.
     pub at: Option<Time>,
 }
 
@@ -30,20 +30,20 @@ pub(crate) enum Aside {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Narration {
-    /// The stories, in the order in which they began.
-    pub stories: Vec<Vec<Callout>>,
+    /// The narratives, in the order in which they began.
+    pub narratives: Vec<Vec<Callout>>,
     pub aside: Option<Aside>,
 }
 
 impl Narration {
     /// Returns the callouts in the order of their numbers.
     pub(crate) fn callouts(&self) -> impl Iterator<Item = &Callout> {
-        self.stories.iter().flatten()
+        self.narratives.iter().flatten()
     }
 }
 
 impl Lab {
-    /// Returns what is told at `snapshot`. Of several partitions that changed alike, `focus` is named.
+    /// Returns what is reported at `snapshot`. Of several partitions that changed alike, `focus` is named.
     pub(crate) fn narration(&self, snapshot: &Snapshot, focus: &TopicPartition) -> Narration {
         // A hidden fault must be found in the cluster's state.
         if snapshot.mystery.as_ref().is_some_and(|it| it.named.is_none()) || snapshot.shows_only_metrics() {
@@ -53,23 +53,24 @@ impl Lab {
         let frame = film.frame(snapshot.motion.playhead);
         let since = snapshot.acts_from.max(snapshot.from);
 
-        // A result is told once the picture has shown it.
+        // A result is reported once the picture has shown it.
         let undecided = frame.undecided_since().unwrap_or(Time::MAX);
         let late_ms = if snapshot.live.is_some() { LATE_MS } else { 0 };
-        let mut stories = self.stories(|stories| stories.at(&snapshot.view, since, focus));
-        for Story { steps } in &mut stories {
+        let mut narratives = self.narratives(|narratives| narratives.at(&snapshot.view, since, focus));
+        for Narrative { steps } in &mut narratives {
             let early = steps.iter().position(|step| step.at.plus_ms(late_ms) >= undecided && step.tone == Tone::Good);
             steps.truncate(early.unwrap_or(steps.len()));
         }
-        stories.retain(|story| !story.steps.is_empty());
+        narratives.retain(|narrative| !narrative.steps.is_empty());
 
         let journey = frame.journey().map(|(journey, _)| (journey.at, Aside::Journey));
         let ballots = frame.ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
-        let rival = stories.iter().nth_back(1).and_then(|story| story.steps.last()).map_or(since, |step| step.at);
+        let rival =
+            narratives.iter().nth_back(1).and_then(|narrative| narrative.steps.last()).map_or(since, |step| step.at);
         let aside = journey.into_iter().chain(ballots).filter(|(at, _)| *at >= rival).max_by_key(|(at, _)| *at);
 
-        stories.drain(..stories.len().saturating_sub(if aside.is_some() { 1 } else { 2 }));
-        stories.sort_by_key(|story| story.steps[0].at);
+        narratives.drain(..narratives.len().saturating_sub(if aside.is_some() { 1 } else { 2 }));
+        narratives.sort_by_key(|narrative| narrative.steps[0].at);
         let callout = |Step { at, event, part, text, tone }| Callout {
             part: Some(Part::parse(&part)),
             text,
@@ -78,7 +79,10 @@ impl Lab {
             at: Some(at),
         };
         Narration {
-            stories: stories.into_iter().map(|story| story.steps.into_iter().map(callout).collect()).collect(),
+            narratives: narratives
+                .into_iter()
+                .map(|narrative| narrative.steps.into_iter().map(callout).collect())
+                .collect(),
             aside: aside.map(|(_, aside)| aside),
         }
     }

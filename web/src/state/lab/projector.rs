@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_picture::{
     motion::{Film, Playhead, Source},
-    story::Stories,
+    narrative::Narratives,
 };
 use lab_runtime::{
     seam::Time,
@@ -49,7 +49,7 @@ impl Projection {
 
 pub(super) struct Projector {
     film: Rc<RefCell<Film>>,
-    pub stories: Stories,
+    pub narratives: Narratives,
     playhead: Playhead,
     /// The numbers of events and of actions that have been passed on.
     events: usize,
@@ -62,7 +62,7 @@ impl Projector {
     pub fn new(source: Source) -> Self {
         Self {
             film: Rc::new(RefCell::new(Film::new(source))),
-            stories: Stories::default(),
+            narratives: Narratives::default(),
             playhead: Playhead::default(),
             events: 0,
             actions: 0,
@@ -89,11 +89,11 @@ impl Projector {
             if let Some(event) = events.next_if(|event| action.is_none_or(|(at, _)| event.at < *at)) {
                 if !is_hidden(event) {
                     film.observe(event);
-                    self.stories.observe(event);
+                    self.narratives.observe(event);
                 }
             } else if let Some((at, action)) = action {
                 film.note(*at, action);
-                self.stories.note(*at, action);
+                self.narratives.note(*at, action);
                 self.actions += 1;
             } else {
                 break;
@@ -119,7 +119,7 @@ impl Projector {
                 film.skip_to(now);
             }
             film.observe(event);
-            self.stories.observe(event);
+            self.narratives.observe(event);
         }
     }
 
@@ -198,8 +198,8 @@ impl Lab {
         self.read(|state| state.timeline.projector.projection())
     }
 
-    pub(crate) fn stories<T>(&self, read: impl FnOnce(&Stories) -> T) -> T {
-        self.read(|state| read(&state.timeline.projector.stories))
+    pub(crate) fn narratives<T>(&self, read: impl FnOnce(&Narratives) -> T) -> T {
+        self.read(|state| read(&state.timeline.projector.narratives))
     }
 
     /// Sets the callback for the animation frames between two snapshots.

@@ -118,7 +118,7 @@ pub(super) fn links(view: &ClusterView, has_space: bool) -> Html {
     }
 }
 
-/// Explains the marks while there is no story to tell.
+/// Explains the marks while there is no narrative to tell.
 pub(super) fn key(can_edit: bool) -> Html {
     let mark = |class: &'static str, text: &'static str| html! { <span><i {class} />{ text }</span> };
     html! {

@@ -37,7 +37,7 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, ca
     use_effect_with((narration.callouts().count(), narration.aside, strip.clone()), |(.., strip)| {
         let panes = strip
             .cast::<Element>()
-            .map(|strip| [select(&strip, ".mp-story"), vec![strip]].concat())
+            .map(|strip| [select(&strip, ".mp-narrative"), vec![strip]].concat())
             .unwrap_or_default();
         panes.iter().for_each(|pane| pane.set_scroll_top(pane.scroll_height()));
     });
@@ -54,17 +54,16 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, ca
         }
     };
     let mut numbers = 1..;
-    let stories = narration
-        .stories
-        .iter()
-        .map(|story| html! { <div class="mp-story">{ for story.iter().zip(&mut numbers).map(note) }</div> });
-    let stories: Vec<Html> = stories.collect();
+    let narratives = narration.narratives.iter().map(
+        |narrative| html! { <div class="mp-narrative">{ for narrative.iter().zip(&mut numbers).map(note) }</div> },
+    );
+    let narratives: Vec<Html> = narratives.collect();
 
-    let has_space = stories.len() < 2 && narration.aside.is_none();
+    let has_space = narratives.len() < 2 && narration.aside.is_none();
     html! {
         <div class={classes!("mp-strip", is_reserved.then_some("is-reserved"))} ref={strip}>
-            if stories.is_empty() && *is_reserved { { asides::key(*can_edit) } }
-            <>{ for stories }</>
+            if narratives.is_empty() && *is_reserved { { asides::key(*can_edit) } }
+            <>{ for narratives }</>
             { narration.aside.map(|aside| asides::draw(aside, snapshot)) }
             if *has_links { { asides::links(&snapshot.view, has_space) } }
         </div>

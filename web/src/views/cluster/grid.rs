@@ -21,7 +21,7 @@ use crate::{
 };
 
 impl Cx<'_> {
-    /// Returns the partitions that have a row. If not all do, those that are open or in a story take the last rows.
+    /// Returns the partitions that have a row. If not all do, those that are open or in a narrative take the last rows.
     pub(super) fn grid_rows(&self) -> Vec<&Headline> {
         let ui = &self.props.ui;
         let open = &self.props.partition;
@@ -48,13 +48,13 @@ impl Cx<'_> {
 
     /// Returns the open partition, that of the learner's record, and those that a callout is about.
     pub(super) fn subjects(&self) -> Vec<TopicPartition> {
-        let told = self.callouts.iter().filter_map(|callout| {
+        let reported = self.callouts.iter().filter_map(|callout| {
             let part = callout.part.as_ref().filter(|part| ["partition", "replica"].contains(&part.kind.as_str()))?;
             let (topic, index) = part.name.as_deref()?.split('@').next()?.rsplit_once('-')?;
             Some(TopicPartition::new(topic, index.parse().ok()?))
         });
         let own = self.frame.journey().map(|(journey, _)| journey.partition.clone());
-        [self.props.partition.clone()].into_iter().chain(own).chain(told).collect()
+        [self.props.partition.clone()].into_iter().chain(own).chain(reported).collect()
     }
 
     pub(super) fn grid(&self) -> Html {

@@ -119,7 +119,7 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
     let ClusterProps { snapshot, partition, .. } = props;
     let is_form = props.highlights.iter().any(|part| part.kind == "calculator" || part.kind == "schema-editor");
     let narration = Rc::new(match &props.callouts {
-        Some(callouts) if !callouts.is_empty() => Narration { stories: vec![callouts.clone()], aside: None },
+        Some(callouts) if !callouts.is_empty() => Narration { narratives: vec![callouts.clone()], aside: None },
         None if !is_form => lab.narration(snapshot, partition),
         _ => Narration::default(),
     });
@@ -139,7 +139,7 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
                 <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, partition.clone())} highlights={props.highlights.clone()}
                     pointed={props.pointed.clone()} verbs={props.controls.verbs.clone()} targets={props.controls.targets.clone()}
                     has_status={props.has_status} theme={props.ui.settings.theme} />
-                if !narration.stories.is_empty() {
+                if !narration.narratives.is_empty() {
                     <Badges narration={narration.clone()} revision={snapshot.history_version} />{ strip(false) }
                 }
             </>
@@ -235,7 +235,7 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
                     { cx.section(&Section::Controllers) }
                     { cx.section(&Section::Producers) }
                     <div class="mp-board" data-place={places::BOARD}>
-                        // In an incident, a faulty link is evidence, which no story may displace.
+                        // In an incident, a faulty link is evidence, which no narrative may displace.
                         if cx.lesson.is_some() { { asides::links(view, true) } }
                         <>{ for cx.shown.iter().filter(|it| !sections::AROUND.contains(it)).map(|it| cx.section(it)) }</>
                     </div>

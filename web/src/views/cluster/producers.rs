@@ -76,7 +76,7 @@ impl Cx<'_> {
 
     fn counts(&self, producer: &ProducerView) -> Html {
         let on_the_way = self.frame.unacknowledged(producer.id).min(producer.acked);
-        let lost = self.lab.stories(|stories| stories.lost(self.view.at, Some(producer.id)));
+        let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
         let lost = lost.filter(|_| self.lesson.is_none());
         let waiting = producer.batches.iter().flat_map(|batch| &batch.records).take(MAX_WAITING);

@@ -66,7 +66,7 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         health.rule = why::PRIMARY_DOWN;
     }
     // The replicas agree again after a loss, which must not look as if nothing had happened.
-    let lost = lab.stories(|stories| stories.lost(snapshot.now, None)).unwrap_or_default();
+    let lost = lab.narratives(|narratives| narratives.lost(snapshot.now, None)).unwrap_or_default();
     if health.level == Level::Healthy && lost > 0 && lab.lesson().is_none() {
         health.level = Level::Degraded;
         health.symptom = format!("The cluster lost {}", count(lost as usize, "acknowledged record"));

@@ -1,4 +1,4 @@
-//! The first step of a story, which names its action.
+//! The first step of a narrative, which names its action.
 
 use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::{

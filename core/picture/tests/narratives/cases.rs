@@ -1,7 +1,7 @@
-//! The words of single stories, in a simulation and with the events that a real cluster reports.
+//! The words of single narratives, in a simulation and with the events that a real cluster reports.
 
 use lab_common::{id::TopicPartition, time::Time};
-use lab_picture::{cause, story::Stories};
+use lab_picture::{cause, narrative::Narratives};
 use lab_runtime::trace::{Event, EventKind};
 use lab_sim::sim::Outcome;
 
@@ -17,40 +17,40 @@ fn run(scenario: &str, script: &str) -> Run {
     run
 }
 
-fn told(scenario: &str, script: &str) -> String {
+fn narrate(scenario: &str, script: &str) -> String {
     let run = run(scenario, script);
-    text(&run.told(&run.world.view()))
+    text(&run.narratives(&run.world.view()))
 }
 
 /// Folds what `report` makes of each event, without causes that cross processes. Returns the text and the loss.
-fn told_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
+fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
     let local = |event: &Event| Event { cause: event.cause.filter(|it| it.node() == event.node), ..event.clone() };
     let mut events: Vec<Event> = run.trace.iter().map(local).filter_map(report).collect();
     // The events of a controller arrive after those of the brokers that act on them.
     events.sort_by_key(|it| it.at.plus_ms(if (101..=103).contains(&it.node.0) { 50 } else { 0 }));
 
-    let mut stories = Stories::default();
+    let mut narratives = Narratives::default();
     for event in &events {
-        stories.observe(event);
+        narratives.observe(event);
     }
     let view = run.world.view();
-    (text(&stories.at(&view, OPENS, &TopicPartition::new("orders", 0))), stories.lost(view.at, None))
+    (text(&narratives.at(&view, OPENS, &TopicPartition::new("orders", 0))), narratives.lost(view.at, None))
 }
 
 fn of_servers(event: Event) -> Option<Event> {
     (event.node.0 <= 103).then_some(event)
 }
 
-/// Asserts that `told` has one line for each of `lines`, in which `*` stands for any text.
+/// Asserts that `reported` has one line for each of `lines`, in which `*` stands for any text.
 #[track_caller]
-fn assert_lines(told: &str, lines: &[&str]) {
+fn assert_lines(reported: &str, lines: &[&str]) {
     let matches = |(line, pattern): (&str, &&str)| {
         let mut pieces = pattern.split('*');
         let rest = line.strip_prefix(pieces.next().unwrap());
         let rest = pieces.fold(rest, |rest, piece| Some(rest?.split_once(piece)?.1));
         rest.is_some_and(|rest| rest.is_empty() || pattern.ends_with('*'))
     };
-    assert!(told.lines().count() == lines.len() && told.lines().zip(lines).all(matches), "\n{told}");
+    assert!(reported.lines().count() == lines.len() && reported.lines().zip(lines).all(matches), "\n{reported}");
 }
 
 const FAILOVER: [&str; 3] = [
@@ -60,24 +60,24 @@ const FAILOVER: [&str; 3] = [
 ];
 
 #[test]
-fn a_failover_is_told_as_it_happens_and_then_expires() {
-    assert_lines(&told("sandbox", "kill:1 1s"), &FAILOVER[..1]);
-    assert_lines(&told("sandbox", "kill:1 11s"), &FAILOVER);
-    assert_lines(&told("sandbox", "kill:1 70s"), &[]);
+fn a_failover_is_reported_as_it_happens_and_then_expires() {
+    assert_lines(&narrate("sandbox", "kill:1 1s"), &FAILOVER[..1]);
+    assert_lines(&narrate("sandbox", "kill:1 11s"), &FAILOVER);
+    assert_lines(&narrate("sandbox", "kill:1 70s"), &[]);
 }
 
 #[test]
 fn a_later_action_is_not_blamed() {
     let lines = [&["You killed controller 103, a standby."], &FAILOVER[..]].concat();
-    assert_lines(&told("sandbox", "kill:1 6s kill:103 5s"), &lines);
+    assert_lines(&narrate("sandbox", "kill:1 6s kill:103 5s"), &lines);
 }
 
 #[test]
 fn a_rebalance_belongs_to_the_consumer_that_timed_out() {
-    let told = told("groups", "kill:A 40s kill:3 20s");
-    let story = told.split("You ").find(|it| it.starts_with("killed consumer A")).unwrap();
-    assert!(story.contains("its session timed out") && story.contains("moved from A to B"), "{told}");
-    assert_eq!(told.matches("moved").count(), 1, "{told}");
+    let reported = narrate("groups", "kill:A 40s kill:3 20s");
+    let narrative = reported.split("You ").find(|it| it.starts_with("killed consumer A")).unwrap();
+    assert!(narrative.contains("its session timed out") && narrative.contains("moved from A to B"), "{reported}");
+    assert_eq!(reported.matches("moved").count(), 1, "{reported}");
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn an_election_is_timed_from_its_reassignment() {
         "  orders-1 finished its move to brokers 4, 2 and 3 after * ms.",
         "  Broker 4 took over orders-1 after * ms.",
     ];
-    assert_lines(&told("sandbox", "add-broker 5s admin:reassign:orders-1:4,2,3 5s"), &lines);
+    assert_lines(&narrate("sandbox", "add-broker 5s admin:reassign:orders-1:4,2,3 5s"), &lines);
 }
 
 #[test]
@@ -106,24 +106,24 @@ fn a_stale_leader_loses_what_it_acknowledges() {
         "  Broker 1 joined the ISR of 3 partitions after * 13 acknowledged records were lost.",
     ];
     let view = run.world.view();
-    assert_lines(&text(&run.told(&view)), &lines);
-    assert_lines(&told_live(&run, of_servers).0, &lines);
+    assert_lines(&text(&run.narratives(&view)), &lines);
+    assert_lines(&narrate_live(&run, of_servers).0, &lines);
 
-    let lost: Vec<_> = view.producers().map(|it| run.stories.lost(view.at, Some(it.id))).collect();
+    let lost: Vec<_> = view.producers().map(|it| run.narratives.lost(view.at, Some(it.id))).collect();
     assert_eq!(lost, [Some(Outcome::of(&run.world).lost), Some(0)]);
-    assert_eq!(run.stories.lost(OPENS, None), Some(0));
+    assert_eq!(run.narratives.lost(OPENS, None), Some(0));
 }
 
 #[test]
 fn a_truncation_is_harmless_with_acks_all_and_unknown_with_acks_0() {
     let script = format!("{} 42s heal 5s", isolate(1));
-    let safe = told("sandbox", &script);
+    let safe = narrate("sandbox", &script);
     assert!(safe.contains("truncated") && safe.ends_with("No acknowledged record was lost."), "{safe}");
 
     let run = run("sandbox,P1.acks=0", &script);
-    assert!(text(&run.told(&run.world.view())).ends_with("With acks=0, any loss is unknown."));
-    assert_eq!(run.stories.lost(run.world.now(), None), None);
-    let (live, lost) = told_live(&run, of_servers);
+    assert!(text(&run.narratives(&run.world.view())).ends_with("With acks=0, any loss is unknown."));
+    assert_eq!(run.narratives.lost(run.world.now(), None), None);
+    let (live, lost) = narrate_live(&run, of_servers);
     assert!(!live.contains("lost") && lost.is_none(), "{live}");
 }
 
@@ -136,7 +136,7 @@ fn each_end_of_a_cut_link_leaves_another_isr() {
         "You healed the link between broker 1 and broker 2.",
         "  Broker 1 joined the ISR of orders-2, and broker 2 that of orders-1.",
     ];
-    assert_lines(&told("sandbox", "cut:1:2 50s heal:1:2 9s"), &lines);
+    assert_lines(&narrate("sandbox", "cut:1:2 50s heal:1:2 9s"), &lines);
 }
 
 #[test]
@@ -147,13 +147,13 @@ fn a_cooperative_rebalance_ends_with_its_second_round() {
         "  A and B revoked orders-4 and orders-5 for the rebalance.",
         "  After * s, orders-4 moved from A to C, and orders-5 from B to C.",
     ];
-    assert_lines(&told("groups", "add-consumer 3s"), &lines[..3]);
+    assert_lines(&narrate("groups", "add-consumer 3s"), &lines[..3]);
 
     let run = run("groups", "add-consumer 10s");
-    assert_lines(&text(&run.told(&run.world.view())), &lines);
-    assert_lines(&told_live(&run, Some).0, &["Consumer C started.", lines[1], lines[3]]);
+    assert_lines(&text(&run.narratives(&run.world.view())), &lines);
+    assert_lines(&narrate_live(&run, Some).0, &["Consumer C started.", lines[1], lines[3]]);
     let external = ["C joined *", "  Group billing got the assignment of generation *"];
-    assert_lines(&told_live(&run, of_servers).0, &external);
+    assert_lines(&narrate_live(&run, of_servers).0, &external);
 }
 
 #[test]
@@ -164,22 +164,22 @@ fn a_split_vote_skips_an_epoch() {
         "  Controllers 102 and 103 voted for themselves: a split vote, so epoch 2 had no leader.",
         "  Controller 102 won epoch 3 after * s. No acknowledged record was lost.",
     ];
-    assert_lines(&told("sandbox", "kill:101 10s"), &lines);
+    assert_lines(&narrate("sandbox", "kill:101 10s"), &lines);
 }
 
 #[test]
-fn each_control_has_one_story() {
+fn each_control_has_one_narrative() {
     let lag = ["You slowed consumer A to 2.0 s per record.", "  Its lag is now * records."];
-    assert_lines(&told("shop", "consumer:A:processing:2000 70s"), &lag);
+    assert_lines(&narrate("shop", "consumer:A:processing:2000 70s"), &lag);
     let acks = ["You set acks=1 on P1, and restarted it."];
-    assert_lines(&told("shop", "configure:P1:acks:1 restart-producer:P1 20s"), &acks);
+    assert_lines(&narrate("shop", "configure:P1:acks:1 restart-producer:P1 20s"), &acks);
     let topic = ["You asked for a new topic, pay.", "  Controller * created topic pay with 2 partitions."];
-    assert_lines(&told("shop", "create-topic:pay:2:3 2s"), &topic);
+    assert_lines(&narrate("shop", "create-topic:pay:2:3 2s"), &topic);
     let grow =
         ["You asked for 4 partitions *", "  * began a rebalance *", "  A and B revoked *", "  * orders-3 moved to B."];
-    assert_lines(&told("shop", "admin:grow:orders:4 12s"), &grow);
+    assert_lines(&narrate("shop", "admin:grow:orders:4 12s"), &grow);
     let rack = ["You cut the power of rack b: broker 2 and controller 102.", "  * fenced it.", "  * took over *"];
-    assert_lines(&told("three-racks", "lose-rack:b 12s"), &rack);
+    assert_lines(&narrate("three-racks", "lose-rack:b 12s"), &rack);
 }
 
 #[test]
@@ -187,18 +187,18 @@ fn a_real_cluster_tells_only_what_it_has_observed() {
     let run = run("sandbox", "kill:1 11s");
     let is_first_write = |it: &&Event| matches!(it.kind, EventKind::BatchAcked { base_offset: 0, leader: 1, .. });
     let watched = run.trace.iter().find(is_first_write).unwrap().at;
-    let (late, lost) = told_live(&run, |it| of_servers(it).filter(|it| it.at > watched));
+    let (late, lost) = narrate_live(&run, |it| of_servers(it).filter(|it| it.at > watched));
     assert_lines(&late, &FAILOVER);
     assert_eq!(lost, None);
 
-    let (too_late, _) = told_live(&run, |it| of_servers(it).filter(|it| it.at > OPENS));
+    let (too_late, _) = narrate_live(&run, |it| of_servers(it).filter(|it| it.at > OPENS));
     assert_lines(&too_late, &[FAILOVER[1].trim(), "  Broker 2 took over orders-1."]);
 
     let exits = |it: Event| if it.kind == EventKind::Killed { Event { kind: EventKind::Stopped, ..it } } else { it };
-    let (from_outside, _) = told_live(&run, |it| of_servers(exits(it)));
+    let (from_outside, _) = narrate_live(&run, |it| of_servers(exits(it)));
     assert_lines(&from_outside, &["Broker 1 stopped.", FAILOVER[1], FAILOVER[2]]);
 
-    let (attached, lost) = told_live(&run, |it| {
+    let (attached, lost) = narrate_live(&run, |it| {
         let kind = match it.kind {
             EventKind::BrokerFenced { broker, .. } => EventKind::BrokerFenced { broker, silent_ms: 0, session_ms: 0 },
             kind @ EventKind::PartitionChanged { .. } => kind,
@@ -211,15 +211,15 @@ fn a_real_cluster_tells_only_what_it_has_observed() {
 }
 
 #[test]
-fn why_leads_from_each_step_to_the_action_of_its_story() {
+fn why_leads_from_each_step_to_the_action_of_its_narrative() {
     let run = run("groups", &format!("{} 5s add-consumer 15s kill:101 10s heal 10s", isolate(1)));
     let find = |id| run.world.event(id).cloned();
-    for story in run.told(&run.world.view()) {
-        for event in story.steps.iter().filter_map(|step| find(step.event?)) {
+    for narrative in run.narratives(&run.world.view()) {
+        for event in narrative.steps.iter().filter_map(|step| find(step.event?)) {
             // A stale leader's write is caused by its producer.
             if !matches!(event.kind, EventKind::Appended { .. }) {
                 let chain = cause::chain(event, None, &run.trace, &find);
-                assert!(chain.iter().any(|it| it.kind.is_action() && it.at == story.steps[0].at), "{chain:#?}");
+                assert!(chain.iter().any(|it| it.kind.is_action() && it.at == narrative.steps[0].at), "{chain:#?}");
             }
         }
     }

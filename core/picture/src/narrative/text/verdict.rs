@@ -1,4 +1,4 @@
-//! The end of a story: its effect on acknowledged records.
+//! The end of a narrative: its effect on acknowledged records.
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{
@@ -9,7 +9,7 @@ use lab_runtime::{
 use super::{Effect, Fact, Telling, Tone, partitions::partitions_of, words};
 use crate::{
     cause::faults,
-    story::{ledger::Loss, lineage::Epoch, plot::Detail},
+    narrative::{ledger::Loss, lineage::Epoch, plot::Detail},
 };
 
 /// A fault that has led to nothing after this time gets its verdict. It is longer than a default broker session.
@@ -50,13 +50,13 @@ impl Telling<'_> {
             return Some(("With acks=0, any loss is unknown.".into(), Tone::Plain));
         }
 
-        // This fault may have contributed to a loss that another story tells.
+        // This fault may have contributed to a loss that another narrative tells.
         let is_harmless = is_certain && losses().all(|it| it.records < 0);
         is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
     }
 
-    /// Returns the leader epochs that followed the story's changes of leader. An elected broker may fail before it
-    /// leads. Any loss then belongs to the story that removed the last working leader.
+    /// Returns the leader epochs that followed the narrative's changes of leader. An elected broker may fail before it
+    /// leads. Any loss then belongs to the narrative that removed the last working leader.
     fn elections(&self) -> Vec<Succession<'_>> {
         let mut elections = Vec::new();
         for fact in self.all(Effect::Elected).chain(self.all(Effect::Offline)) {
@@ -93,7 +93,7 @@ impl Telling<'_> {
             && (has_evidence || self.ledger.is_complete(self.view.at))
     }
 
-    /// Whether the story is one that could lose records, and has come far enough to judge.
+    /// Whether the narrative is one that could lose records, and has come far enough to judge.
     fn is_concluded(&self) -> bool {
         let actions = &self.plot.actions;
         let applies_setting =

@@ -1,4 +1,4 @@
-//! Names, lists and numbers as the stories write them.
+//! Names, lists and numbers as the narratives write them.
 
 use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use lab_runtime::{trace::Names, view::ClusterView};

@@ -9,7 +9,7 @@ use lab_runtime::{
 use super::{Effect, Fact, Plot, Step, Telling, Tone, WIDTH, words};
 use crate::{
     cause::groups::group_of,
-    story::{plot::Detail, rebalance::Move},
+    narrative::{plot::Detail, rebalance::Move},
 };
 
 impl Telling<'_> {

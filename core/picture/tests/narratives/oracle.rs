@@ -1,10 +1,10 @@
-//! Checks the words of stories against the trace, the views, the simulator's history checker and counterfactual runs.
+//! Checks the words of narratives against the trace, the views, the simulator's history checker and counterfactual runs.
 //! It shares no causal rule with the code under test.
 
 use std::collections::BTreeMap;
 
 use lab_common::time::Time;
-use lab_picture::story::{Step, Story};
+use lab_picture::narrative::{Narrative, Step};
 use lab_runtime::{
     trace::{Event, EventKind, QuorumRole},
     view::{ClusterView, GroupState},
@@ -16,11 +16,11 @@ use crate::run::{Run, text};
 /// Removing an action shifts later timers, so the same effect may happen this much earlier or later.
 const JITTER_MS: u64 = 1000;
 
-/// What the stories and the simulator said at one time. There is one just before each action.
+/// What the narratives and the simulator said at one time. There is one just before each action.
 pub struct Moment {
     pub view: ClusterView,
     pub outcome: Outcome,
-    pub stories: Vec<Story>,
+    pub narratives: Vec<Narrative>,
 }
 
 pub struct Oracle<'a> {
@@ -38,45 +38,45 @@ impl<'a> Oracle<'a> {
 
     pub fn check(&mut self) -> Result<(), String> {
         for moment in self.moments {
-            let context = |why| format!("at {} ms, {why}\n{}", moment.view.at.as_ms(), text(&moment.stories));
+            let context = |why| format!("at {} ms, {why}\n{}", moment.view.at.as_ms(), text(&moment.narratives));
             self.check_moment(moment).map_err(context)?;
-            for story in &moment.stories {
-                for step in &story.steps {
-                    self.check_step(moment, story, step).map_err(|why| context(format!("{why}: {}", step.text)))?;
+            for narrative in &moment.narratives {
+                for step in &narrative.steps {
+                    self.check_step(moment, narrative, step).map_err(|why| context(format!("{why}: {}", step.text)))?;
                 }
             }
         }
         Ok(())
     }
 
-    fn check_moment(&self, Moment { view, outcome, stories }: &Moment) -> Result<(), String> {
+    fn check_moment(&self, Moment { view, outcome, narratives }: &Moment) -> Result<(), String> {
         let actions = self.run.world.actions();
         if actions.iter().all(|(at, _)| *at != view.at) {
-            require(self.run.told(view) == *stories, "a rewind tells other stories")?;
+            require(self.run.narratives(view) == *narratives, "a rewind tells other narratives")?;
         }
         for (at, _) in actions.iter().filter(|(at, _)| (1..60_000).contains(&view.at.ms_since(*at))) {
-            let own = stories.iter().filter(|it| it.steps[0].at == *at && it.steps[0].text.starts_with("You "));
-            require(own.count() == 1, "an action has no story of its own")?;
+            let own = narratives.iter().filter(|it| it.steps[0].at == *at && it.steps[0].text.starts_with("You "));
+            require(own.count() == 1, "an action has no narrative of its own")?;
         }
-        require(stories.is_sorted_by_key(|it| it.steps.last().unwrap().at), "the stories are out of order")?;
+        require(narratives.is_sorted_by_key(|it| it.steps.last().unwrap().at), "the narratives are out of order")?;
 
-        for story in stories {
+        for narrative in narratives {
             let index = |step: &Step| self.run.trace.iter().position(|it| Some(it.id) == step.event);
             let is_ordered =
-                story.steps.is_sorted_by_key(|it| it.at) && story.steps.iter().filter_map(index).is_sorted();
-            require(is_ordered && story.steps.len() <= 4, "the steps are out of order, or too many")?;
+                narrative.steps.is_sorted_by_key(|it| it.at) && narrative.steps.iter().filter_map(index).is_sorted();
+            require(is_ordered && narrative.steps.len() <= 4, "the steps are out of order, or too many")?;
         }
 
-        let lost = self.run.stories.lost(view.at, None).ok_or("the loss is unknown")?;
-        let each: Option<u64> = view.producers().map(|it| self.run.stories.lost(view.at, Some(it.id))).sum();
+        let lost = self.run.narratives.lost(view.at, None).ok_or("the loss is unknown")?;
+        let each: Option<u64> = view.producers().map(|it| self.run.narratives.lost(view.at, Some(it.id))).sum();
         require(each == Some(lost), "the producers' losses do not add up")?;
         require(lost == outcome.lost || outcome.unverified > 0, &format!("{lost} lost, but {outcome:?}"))
     }
 
-    fn check_step(&mut self, moment: &Moment, story: &Story, step: &Step) -> Result<(), String> {
-        let began = story.steps[0].at;
+    fn check_step(&mut self, moment: &Moment, narrative: &Narrative, step: &Step) -> Result<(), String> {
+        let began = narrative.steps[0].at;
         require(step.text.len() <= 95 && step.at <= moment.view.at, "too long or too early")?;
-        self.check_loss(moment, story, step)?;
+        self.check_loss(moment, narrative, step)?;
 
         let Some(id) = step.event else { return Ok(()) };
         let event = self.run.trace.iter().find(|it| it.id == id).ok_or("no such event")?;
@@ -84,7 +84,7 @@ impl<'a> Oracle<'a> {
         require(self.agrees(event, began, &step.text), "not what the trace says")?;
         self.check_moves(began, step)?;
 
-        let has_action = story.steps[0].text.starts_with("You ");
+        let has_action = narrative.steps[0].text.starts_with("You ");
         if let Some(ms) = delay_ms(&step.text) {
             require(has_action && ms.abs_diff(event.at.ms_since(began)) <= 100, "wrong delay")?;
         }
@@ -95,24 +95,24 @@ impl<'a> Oracle<'a> {
         }
     }
 
-    fn check_loss(&self, moment: &Moment, story: &Story, step: &Step) -> Result<(), String> {
-        let before = &self.before(story.steps[0].at).outcome;
+    fn check_loss(&self, moment: &Moment, narrative: &Narrative, step: &Step) -> Result<(), String> {
+        let before = &self.before(narrative.steps[0].at).outcome;
         if step.text.contains("No acknowledged record was lost") {
             return require(moment.outcome.lost <= before.lost || before.unverified > 0, "records were lost");
         }
-        let Some(told) = number_before(&step.text, " acknowledged record") else { return Ok(()) };
+        let Some(reported) = number_before(&step.text, " acknowledged record") else { return Ok(()) };
 
         // A truncation reveals records that were lost earlier, and a second unclean election may restore some.
         let most = self.moments.iter().filter(|it| it.view.at <= moment.view.at).map(|it| it.outcome.lost).max();
-        require(Some(told) <= most || moment.outcome.unverified > 0, "fewer were lost")?;
+        require(Some(reported) <= most || moment.outcome.unverified > 0, "fewer were lost")?;
 
         let losses =
-            text(&moment.stories).lines().filter_map(|it| number_before(it, " acknowledged record")).sum::<u64>();
-        let is_recent = moment.view.at.ms_since(story.steps[0].at) < 60_000 && before.unverified == 0;
+            text(&moment.narratives).lines().filter_map(|it| number_before(it, " acknowledged record")).sum::<u64>();
+        let is_recent = moment.view.at.ms_since(narrative.steps[0].at) < 60_000 && before.unverified == 0;
         require(!is_recent || losses + before.lost >= moment.outcome.lost, "more were lost")
     }
 
-    /// Whether the names and numbers in `text` are those of `event`, and of like events since the story `began`.
+    /// Whether the names and numbers in `text` are those of `event`, and of like events since the narrative `began`.
     fn agrees(&self, event: &Event, began: Time, text: &str) -> bool {
         let trace = || self.run.trace.iter().filter(|it| (began..=event.at).contains(&it.at)).map(|it| &it.kind);
         match &event.kind {
@@ -131,7 +131,7 @@ impl<'a> Oracle<'a> {
                     if let EventKind::Truncated { from, to, .. } = kind { from.abs_diff(*to) } else { 0 }
                 };
                 number_before(text, " record")
-                    .is_some_and(|told| (from.abs_diff(*to)..=trace().map(removed).sum()).contains(&told))
+                    .is_some_and(|reported| (from.abs_diff(*to)..=trace().map(removed).sum()).contains(&reported))
             }
             EventKind::BatchAcked { leader, .. } => {
                 text.starts_with(&format!("Stale leader {leader} ")) && !text.contains("No acknowledged")
@@ -172,8 +172,8 @@ impl<'a> Oracle<'a> {
         let words: Vec<&str> = step.text.split(' ').map(|it| it.trim_end_matches([',', '.'])).collect();
         for (index, partition) in words.iter().enumerate().filter(|(_, it)| it.starts_with("orders-")) {
             for (preposition, moment) in [("from", self.before(began)), ("to", after)] {
-                let told = words[index..].iter().skip_while(|it| **it != preposition).nth(1);
-                require(owner(moment, partition).is_none_or(|it| told == Some(&it.as_str())), "wrong owner")?;
+                let reported = words[index..].iter().skip_while(|it| **it != preposition).nth(1);
+                require(owner(moment, partition).is_none_or(|it| reported == Some(&it.as_str())), "wrong owner")?;
             }
         }
         Ok(())

@@ -4,7 +4,7 @@ use lab_common::id::NodeId;
 use lab_runtime::trace::EventKind;
 
 use super::{Effect, Fact, Step, Telling, Tone, words};
-use crate::story::plot::Detail;
+use crate::narrative::plot::Detail;
 
 impl Telling<'_> {
     pub(super) fn quorum(&self, alike: &[&Fact]) -> Option<Step> {

@@ -1,6 +1,6 @@
-//! One story for each action: what it caused, in order, and what became of the acknowledged records.
+//! One narrative for each action: what it caused, in order, and what became of the acknowledged records.
 //!
-//! [`Stories`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a story can
+//! [`Narratives`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a narrative can
 //! be worded for any position of the playhead.
 
 mod plot;
@@ -35,11 +35,11 @@ const MAX_EVENTS: usize = 4096;
 
 /// An action and its effects, or effects without a known action. It has one to four steps, in order of time.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Story {
+pub struct Narrative {
     pub steps: Vec<Step>,
 }
 
-/// One line of a story.
+/// One line of a narrative.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
     pub at: Time,
@@ -53,11 +53,11 @@ pub struct Step {
 
 /// A fold over the events of one cluster, or of one branch of a simulation.
 #[derive(Default)]
-pub struct Stories {
+pub struct Narratives {
     plots: Vec<Plot>,
     /// The events that the causal rules search, oldest first.
     events: Vec<Event>,
-    /// The story of each of `events`.
+    /// The narrative of each of `events`.
     origins: Vec<Option<Origin>>,
     notes: Vec<(Time, Action)>,
     groups: Vec<Group>,
@@ -66,7 +66,7 @@ pub struct Stories {
     received: Option<(EventId, NodeId, Time)>,
 }
 
-impl Stories {
+impl Narratives {
     /// Takes every event once, in order, including background events.
     pub fn observe(&mut self, event: &Event) {
         let partition = match &event.kind {
@@ -93,18 +93,18 @@ impl Stories {
         self.remember(event, origin);
     }
 
-    /// Returns the stories that began at or after `since`, as far as they have come at `view.at`, with the one that has
+    /// Returns the narratives that began at or after `since`, as far as they have come at `view.at`, with the one that has
     /// the latest step last. Those that ended over a minute ago are left out. Of several partitions that changed alike,
     /// `focus` is named.
-    pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Story> {
-        let latest = |story: &Story| story.steps.last().map(|step| step.at);
-        let mut stories: Vec<Story> = Vec::new();
+    pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Narrative> {
+        let latest = |narrative: &Narrative| narrative.steps.last().map(|step| step.at);
+        let mut narratives: Vec<Narrative> = Vec::new();
         for plot in self.plots.iter().filter(|plot| (since..=view.at).contains(&plot.began)) {
-            if let Some(story) = text::tell(plot, &self.ledger, view, focus) {
-                stories.insert(stories.partition_point(|it| latest(it) <= latest(&story)), story);
+            if let Some(narrative) = text::tell(plot, &self.ledger, view, focus) {
+                narratives.insert(narratives.partition_point(|it| latest(it) <= latest(&narrative)), narrative);
             }
         }
-        stories
+        narratives
     }
 
     /// Returns the number of acknowledged records that are known to be lost by `now`, of one producer or of all.

@@ -1,4 +1,4 @@
-//! Adds each effect to the story of its cause.
+//! Adds each effect to the narrative of its cause.
 
 use lab_common::id::NodeId;
 use lab_protocol::wire::error::ErrorCode;
@@ -9,7 +9,7 @@ use lab_runtime::{
 };
 
 use super::{
-    Stories,
+    Narratives,
     plot::{Detail, Effect, Fact, Origin, Plot},
     push_bounded,
     rebalance::Group,
@@ -23,14 +23,14 @@ use crate::cause::{
 const MAX_FACTS: usize = 1024;
 const MAX_GROUPS: usize = 256;
 const MAX_WAITING: usize = 16;
-/// Unexplained effects that are closer together share a story, such as those that one poll of a cluster finds.
+/// Unexplained effects that are closer together share a narrative, such as those that one poll of a cluster finds.
 const TOGETHER_MS: u64 = 500;
 /// The time in which a reachable broker learns of its successor. Until then, it is not called stale.
 const PROPAGATION_MS: u64 = 1000;
-/// The interval at which an effect that continues is recorded again, which keeps its story current.
+/// The interval at which an effect that continues is recorded again, which keeps its narrative current.
 const REPEAT_MS: u64 = 20_000;
 
-impl Stories {
+impl Narratives {
     pub(super) fn observe_effect(&mut self, event: &Event) -> Option<Origin> {
         self.identify_member(event);
         let cause = cause::trigger(event, &self.events).or_else(|| cause::indirect_cause(event, &self.events));
@@ -51,7 +51,7 @@ impl Stories {
         Some(origin)
     }
 
-    /// Tells the outcome of a rebalance in the story of each change that it takes into account.
+    /// Tells the outcome of a rebalance in the narrative of each change that it takes into account.
     pub(super) fn observe_group(&mut self, event: &Event, origin: Option<Origin>) {
         let Some(id) = group_of(&event.kind) else { return };
         if self.groups.iter().all(|it| it.id != id) {
@@ -87,7 +87,7 @@ impl Stories {
         }
     }
 
-    /// Tells a stale leader's writes in the story of the election that replaced it.
+    /// Tells a stale leader's writes in the narrative of the election that replaced it.
     pub(super) fn observe_stale_leader(&mut self, event: &Event) -> Option<()> {
         let (effect, broker, offset) = match event.kind {
             EventKind::Appended { base_offset, as_leader: true, .. } => {
@@ -164,8 +164,8 @@ impl Stories {
         last.filter(|it| matches!(it.kind, EventKind::PartitionsRevoked { lost: false, .. }))
     }
 
-    /// On a real cluster, only a consumer's first assignment shows which member it is. The story of that member's join
-    /// then becomes part of the story of the consumer's start.
+    /// On a real cluster, only a consumer's first assignment shows which member it is. The narrative of that member's join
+    /// then becomes part of the narrative of the consumer's start.
     fn identify_member(&mut self, event: &Event) -> Option<()> {
         let EventKind::PartitionsAssigned { member: id, .. } = &event.kind else { return None };
         let started = latest(&self.events, &|it| it.node == event.node).filter(|it| it.kind == EventKind::Started)?;
@@ -184,7 +184,7 @@ impl Stories {
         Some(())
     }
 
-    /// Returns the story of the action without an event that explains `event`.
+    /// Returns the narrative of the action without an event that explains `event`.
     fn noted_origin(&self, event: &Event) -> Option<Origin> {
         let explains = |plot: &&Plot| match (&plot.note, &event.kind) {
             (Some(Action::CreateTopic { topic, .. }), EventKind::TopicCreated { topic: created, .. }) => {

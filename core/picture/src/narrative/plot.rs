@@ -1,4 +1,4 @@
-//! The facts of one story, before they are put into words.
+//! The facts of one narrative, before they are put into words.
 
 use lab_common::{
     id::{NodeId, TopicPartition},
@@ -29,7 +29,7 @@ pub(super) struct Plot {
     pub facts: Vec<Fact>,
 }
 
-/// The story to which an event belongs.
+/// The narrative to which an event belongs.
 #[derive(Clone, Copy)]
 pub(super) struct Origin {
     pub plot: u64,
@@ -96,7 +96,7 @@ pub(super) enum Detail {
 }
 
 impl Effect {
-    /// All kinds, the most important first. A story with too many leaves out the last.
+    /// All kinds, the most important first. A narrative with too many leaves out the last.
     pub const BY_IMPORTANCE: [Self; 25] = [
         Self::Offline,
         Self::Elected,

@@ -1,7 +1,7 @@
-//! A simulation whose events and actions are folded into stories.
+//! A simulation whose events and actions are folded into narratives.
 
 use lab_common::{id::TopicPartition, time::Time};
-use lab_picture::story::{Stories, Story};
+use lab_picture::narrative::{Narrative, Narratives};
 use lab_runtime::{
     trace::{Event, EventKind},
     view::ClusterView,
@@ -10,7 +10,7 @@ use lab_sim::sim::{Scenario, World, parse_action};
 
 pub struct Run {
     pub world: World,
-    pub stories: Stories,
+    pub narratives: Narratives,
     pub opened: Time,
     /// The events so far, except frames and those in the background.
     pub trace: Vec<Event>,
@@ -21,7 +21,7 @@ impl Run {
     pub fn new(scenario: &str, seed: u64, opened: Time) -> Self {
         let mut world = World::new(Scenario::parse(scenario).unwrap(), seed);
         world.set_tracing(true);
-        let mut run = Self { world, opened, stories: Stories::default(), trace: Vec::new(), taken: 0 };
+        let mut run = Self { world, opened, narratives: Narratives::default(), trace: Vec::new(), taken: 0 };
         run.wait(opened.as_ms());
         run
     }
@@ -40,7 +40,7 @@ impl Run {
             };
             let action = parse_action(&word.split(':').map(id).collect::<Vec<_>>().join(":")).expect(word);
             self.world.act(&action)?;
-            self.stories.note(self.world.now(), &action);
+            self.narratives.note(self.world.now(), &action);
         }
         Ok(())
     }
@@ -49,7 +49,7 @@ impl Run {
         self.world.run_for(ms);
         assert!(self.world.events().first() <= self.taken, "the simulator evicted unread events");
         for event in self.world.events_since(self.taken) {
-            self.stories.observe(event);
+            self.narratives.observe(event);
             if !event.kind.is_background() && !matches!(event.kind, EventKind::Sent(_)) {
                 self.trace.push(event.clone());
             }
@@ -57,8 +57,8 @@ impl Run {
         self.taken = self.world.events().len();
     }
 
-    pub fn told(&self, view: &ClusterView) -> Vec<Story> {
-        self.stories.at(view, self.opened, &TopicPartition::new("orders", 0))
+    pub fn narratives(&self, view: &ClusterView) -> Vec<Narrative> {
+        self.narratives.at(view, self.opened, &TopicPartition::new("orders", 0))
     }
 }
 
@@ -67,8 +67,9 @@ pub fn isolate(node: i32) -> String {
     others.map(|other| format!("cut:{node}:{other}")).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the steps of `stories`, one to a line, with each story's first step unindented.
-pub fn text(stories: &[Story]) -> String {
-    let lines = |story: &Story| story.steps.iter().map(|it| it.text.as_str()).collect::<Vec<_>>().join("\n  ");
-    stories.iter().map(lines).collect::<Vec<_>>().join("\n")
+/// Returns the steps of `narratives`, one to a line, with each narrative's first step unindented.
+pub fn text(narratives: &[Narrative]) -> String {
+    let lines =
+        |narrative: &Narrative| narrative.steps.iter().map(|it| it.text.as_str()).collect::<Vec<_>>().join("\n  ");
+    narratives.iter().map(lines).collect::<Vec<_>>().join("\n")
 }

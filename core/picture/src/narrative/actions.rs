@@ -1,4 +1,4 @@
-//! Begins a story for each action, and joins the actions of one moment.
+//! Begins a narrative for each action, and joins the actions of one moment.
 
 use std::mem::discriminant;
 
@@ -9,7 +9,7 @@ use lab_runtime::{
 };
 
 use super::{
-    MAX_PLOTS, Stories,
+    MAX_PLOTS, Narratives,
     plot::{Origin, Plot},
     push_bounded,
 };
@@ -20,11 +20,11 @@ const TOGETHER_MS: u64 = 500;
 /// A client that restarts within this time after a change of its settings does so to apply them.
 const RESTART_MS: u64 = 5000;
 
-impl Stories {
+impl Narratives {
     /// Takes every user action of a simulation, before the events from `at` on.
     pub fn note(&mut self, at: Time, action: &Action) {
         match action {
-            // Traffic is drawn, and would crowd out the stories.
+            // Traffic is drawn, and would crowd out the narratives.
             Action::Produce { .. } | Action::Wire { .. } | Action::TellProducer { .. } => {}
             // These have no event of their own.
             Action::TellConsumer { .. }

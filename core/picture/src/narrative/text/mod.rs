@@ -13,7 +13,7 @@ use lab_common::id::TopicPartition;
 use lab_runtime::view::ClusterView;
 
 use super::{
-    Step, Story,
+    Narrative, Step,
     ledger::Ledger,
     plot::{Effect, Fact, Plot},
 };
@@ -22,7 +22,7 @@ use crate::rows::Tone;
 const MAX_STEPS: usize = 4;
 /// The number of characters that fit on a line.
 const WIDTH: usize = 92;
-/// How long a story is told after its last fact. It is longer than a consumer's default session timeout.
+/// How long a narrative is reported after its last fact. It is longer than a consumer's default session timeout.
 const LINGER_MS: u64 = 60_000;
 
 /// A plot as far as it has come at the time of `view`.
@@ -34,7 +34,7 @@ struct Telling<'a> {
     focus: &'a TopicPartition,
 }
 
-pub(super) fn tell(plot: &Plot, ledger: &Ledger, view: &ClusterView, focus: &TopicPartition) -> Option<Story> {
+pub(super) fn tell(plot: &Plot, ledger: &Ledger, view: &ClusterView, focus: &TopicPartition) -> Option<Narrative> {
     let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at);
     let ended = facts.clone().next_back().map_or(plot.began, |fact| fact.event.at);
     let lag = groups::lag(plot, view);
@@ -63,18 +63,18 @@ pub(super) fn tell(plot: &Plot, ledger: &Ledger, view: &ClusterView, focus: &Top
     for step in &mut steps {
         words::fit(&mut step.text);
     }
-    (!steps.is_empty()).then_some(Story { steps })
+    (!steps.is_empty()).then_some(Narrative { steps })
 }
 
 impl<'a> Telling<'a> {
     /// Returns `opening` and the most important effects, up to `max` steps in all.
     fn steps(&self, opening: &[Step], max: usize) -> Vec<Step> {
-        let is_told = |effect: &Effect| self.has(*effect) && !effect.implied_by().iter().any(|it| self.has(*it));
-        let told = Effect::BY_IMPORTANCE.into_iter().filter(is_told).filter_map(|effect| self.step(effect));
+        let is_reported = |effect: &Effect| self.has(*effect) && !effect.implied_by().iter().any(|it| self.has(*it));
+        let reported = Effect::BY_IMPORTANCE.into_iter().filter(is_reported).filter_map(|effect| self.step(effect));
         let order = |step: &Step| (step.at, self.facts.iter().position(|it| Some(it.event.id) == step.event));
 
         let mut steps = opening.to_vec();
-        for mut step in told.take(max - opening.len()) {
+        for mut step in reported.take(max - opening.len()) {
             // The clocks of a real cluster's processes differ slightly.
             step.at = step.at.max(self.plot.began);
             steps.insert(steps.partition_point(|it| order(it) <= order(&step)), step);

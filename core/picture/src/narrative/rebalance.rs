@@ -19,7 +19,7 @@ pub(super) struct Move {
 #[derive(Default)]
 pub(super) struct Group {
     pub id: String,
-    /// The stories that wait for the outcome of the current rebalance.
+    /// The narratives that wait for the outcome of the current rebalance.
     pub waiting: Vec<Origin>,
     members: Vec<Member>,
     /// The assignment after the previous rebalance.

@@ -1,4 +1,4 @@
-//! Overlapping random faults. `STORY_SEEDS=FIRST..END` runs other seeds, and `--nocapture` prints their stories.
+//! Overlapping random faults. `NARRATIVE_SEEDS=FIRST..END` runs other seeds, and `--nocapture` prints their narratives.
 
 use fastrand::Rng;
 use lab_common::time::Time;
@@ -20,8 +20,8 @@ const SCENARIOS: [&str; 6] = [
 ];
 
 #[test]
-fn every_story_agrees_with_the_trace_and_the_history_checker() {
-    let seeds = std::env::var("STORY_SEEDS").unwrap_or("0..10".into());
+fn every_narrative_agrees_with_the_trace_and_the_history_checker() {
+    let seeds = std::env::var("NARRATIVE_SEEDS").unwrap_or("0..10".into());
     let (first, end) = seeds.split_once("..").expect("a range, such as 0..100");
 
     let mut failures = Vec::new();
@@ -54,13 +54,13 @@ fn check(seed: u64) -> Result<(), String> {
         }
     }
 
-    println!("\nseed {seed}: {script}\n{}", text(&moments[moments.len() - 2].stories));
+    println!("\nseed {seed}: {script}\n{}", text(&moments[moments.len() - 2].narratives));
     Oracle::new(&run, &start, &moments).check().map_err(|why| format!("{script}\n{why}"))
 }
 
 fn moment(run: &Run) -> Moment {
     let view = run.world.view();
-    Moment { stories: run.told(&view), outcome: Outcome::of(&run.world), view }
+    Moment { narratives: run.narratives(&view), outcome: Outcome::of(&run.world), view }
 }
 
 fn action(rng: &mut Rng, view: &ClusterView) -> String {

@@ -1,0 +1,12 @@
+//! The narratives of faults: scripted cases, and a property over seeded random faults.
+
+#[path = "narratives/run.rs"]
+mod run;
+
+#[path = "narratives/cases.rs"]
+mod cases;
+
+#[path = "narratives/oracle.rs"]
+mod oracle;
+#[path = "narratives/random.rs"]
+mod random;
