@@ -138,7 +138,7 @@ fn describe(frame: Frame<'_>) -> String {
         "{:?} {flights:?} {readings:?} {stages:?} {} {}",
         frame.pace(),
         frame.ballots().len(),
-        frame.unacknowledged(NodeId(1001))
+        frame.undelivered(NodeId(1001))
     )
 }
 
@@ -298,6 +298,48 @@ fn the_learners_record_is_found_deep_in_a_batch_that_waited_for_a_failover() {
         view.replica(cinema.leader(), &orders(0)).unwrap().tail.iter().find(|it| it.value == "no. 19").unwrap();
     assert_eq!(cinema.stages()[2], Stage::Appended { offset: stored.offset, epoch: 1 });
     assert_eq!(cinema.stages().len(), 7);
+}
+
+#[test]
+fn a_record_that_expires_in_the_producer_fails_and_no_other_takes_its_place() {
+    // After 0 s, the record is sent to the dead leader. After 16 s, it never leaves the buffer.
+    for seconds_before in [0.0, 16.0] {
+        let mut cinema = Cinema::open("shop", SIMULATED);
+        BROKERS.iter().for_each(|id| cinema.act(&format!("kill {id}")));
+        cinema.watch(seconds_before, |_, _| ());
+        cinema.produce("expires");
+        assert!(cinema.watch(135.0, |frame, _| frame.journey().is_some()).iter().all(|is_shown| *is_shown));
+
+        BROKERS.iter().for_each(|id| cinema.act(&format!("start {id}")));
+        cinema.watch(20.0, |_, _| ());
+        assert_eq!(cinema.stages().last(), Some(&Stage::Failed));
+        cinema.produce("arrives");
+        cinema.watch(30.0, |_, _| ());
+        assert_eq!(cinema.stages().len(), 7, "{:?}", cinema.stages());
+    }
+}
+
+#[test]
+fn with_acks_0_a_record_is_never_acknowledged_and_may_vanish() {
+    let mut cinema = Cinema::open("shop,P1.acks=0", SIMULATED);
+    cinema.produce("arrives");
+    cinema.watch(20.0, |_, _| ());
+    let has = |stage| cinema.stages().contains(&stage);
+    assert!(has(Stage::Unconfirmed) && has(Stage::Read) && !has(Stage::Acknowledged), "{:?}", cinema.stages());
+
+    cinema.act(&format!("pause {}", cinema.leader()));
+    cinema.produce("vanishes");
+    cinema.watch(20.0, |_, _| ());
+    assert_eq!(cinema.stages().last(), Some(&Stage::Lost));
+}
+
+#[test]
+fn a_group_is_not_read_from_its_fenced_coordinator() {
+    let mut cinema = Cinema::open("shop", SIMULATED);
+    let stale = cinema.world.view().groups()[0].coordinator;
+    cinema.act(&format!("pause {stale}"));
+    cinema.watch(20.0, |_, _| ());
+    assert_ne!(cinema.world.view().groups()[0].coordinator, stale);
 }
 
 #[test]

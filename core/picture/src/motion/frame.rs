@@ -9,6 +9,8 @@ use super::{Ballot, Cargo, Film, Flight, Gauge, Journey, MAX_DELAY_MS, NOBODY, P
 const BEFORE_CUT: f64 = 0.4;
 /// The cluster's time for which a former wire, an election's votes and the learner's record stay in the picture.
 const REMEMBERED_MS: u64 = 60_000;
+/// The default of `delivery.timeout.ms`.
+const DELIVERY_TIMEOUT_MS: u64 = 120_000;
 /// The most records that a row shows.
 const DRAWN_RECORDS: i64 = 8;
 /// Votes that are further apart belong to different elections.
@@ -47,7 +49,7 @@ impl Film {
         Playhead { screen, time: self.clock.time(screen), ..Playhead::default() }
     }
 
-    /// Returns the frame at `playhead`. Events after the playhead's time have no influence on it.
+    /// Returns the frame at `playhead`. Events after the playhead's time change only what has not begun to move.
     pub fn frame(&self, mut playhead: Playhead) -> Frame<'_> {
         let fault = self.faults.iter().rfind(|at| **at <= playhead.time);
         playhead.settled = playhead.settled.max(fault.copied().unwrap_or_default());
@@ -132,10 +134,10 @@ impl<'a> Frame<'a> {
         (is_recent && left.from != current).then_some(NodeId(left.from as i32))
     }
 
-    /// Returns the number of a producer's records whose acknowledgement is still on its way in the picture.
-    pub fn unacknowledged(&self, producer: NodeId) -> u64 {
+    /// Returns the number of records or acknowledgements that `client` has, and that are still on their way in the picture.
+    pub fn undelivered(&self, client: NodeId) -> u64 {
         let receipts = self.recent(&self.film.receipts, |it| it.at).iter();
-        receipts.filter(|it| it.producer == producer && it.lands > self.playhead.screen).map(|it| it.records).sum()
+        receipts.filter(|it| it.client == client && it.lands > self.playhead.screen).map(|it| it.records).sum()
     }
 
     /// Returns a controller's role and epoch, if the picture has not caught up with those in the cluster's view.
@@ -168,6 +170,9 @@ impl<'a> Frame<'a> {
         let known = || journey.stages.iter().filter(|(_, at, _)| *at <= playhead.time);
         let latest = known().next_back().map_or(journey.at, |(_, at, _)| *at);
         let stages = known().filter(|(_, at, screen)| playhead.has_passed(*at, *screen)).map(|(stage, ..)| *stage);
-        (playhead.time.ms_since(latest) < REMEMBERED_MS).then(|| (journey, stages.collect()))
+
+        let is_pending = !known().any(|(stage, ..)| stage.ends_delivery());
+        let shown_ms = REMEMBERED_MS + if is_pending { DELIVERY_TIMEOUT_MS } else { 0 };
+        (playhead.time.ms_since(latest) < shown_ms).then(|| (journey, stages.collect()))
     }
 }

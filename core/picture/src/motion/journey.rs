@@ -1,7 +1,7 @@
 //! The learner's own record, from its key to its committed offset. It travels as a tile of its own, in slow motion.
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::{EventId, NodeId, TopicPartition};
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, FrameFacts, Payload, RecordPreview},
@@ -25,13 +25,22 @@ pub enum Stage {
     /// The high watermark has passed it.
     Replicated,
     Acknowledged,
+    /// With `acks=0`, the producer has sent it, and expects no response.
+    Unconfirmed,
     Read,
     /// A group has committed this offset, which is beyond the record.
     OffsetCommitted(i64),
-    /// The producer reported an error for it.
+    /// The producer reported an error for it, or stopped before its acknowledgement.
     Failed,
     /// A new leader does not have it.
     Lost,
+}
+
+impl Stage {
+    /// Whether the producer will not send the record again.
+    pub(super) fn ends_delivery(self) -> bool {
+        matches!(self, Self::Acknowledged | Self::Unconfirmed | Self::Failed)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -43,10 +52,12 @@ pub struct Journey {
     /// The stages, each with the time of its event and the screen time from which it is shown.
     pub(super) stages: Vec<(Stage, Time, f64)>,
     producer: Option<NodeId>,
-    /// The number of records before it: in the producer's buffer, and later in its batch.
+    /// The event with which the producer buffered it.
+    buffered: Option<EventId>,
+    /// The number of records before it in its batch.
     ahead: u32,
-    /// The first sequence number of its batch, once that has been sent.
-    sequence: Option<i32>,
+    /// The first sequence number and the size of its batch, once that has been sent.
+    batch: Option<(i32, i32)>,
     /// Whether the producer's latest batch for the partition has the record.
     is_in_latest_batch: bool,
     /// The broker that is about to append it, and when it arrives there.
@@ -62,12 +73,17 @@ impl Journey {
         self.stages.iter().any(|(it, ..)| *it == stage)
     }
 
+    fn has_left_producer(&self) -> bool {
+        self.stages.iter().any(|(stage, ..)| stage.ends_delivery())
+    }
+
     fn is_before(&self, end: i64) -> bool {
         self.offset.is_some_and(|offset| offset < end)
     }
 
-    /// Follows the record through the buffer of the producer that reported `event`, which had `unsent` records before.
-    fn follow_producer(&mut self, event: &Event, unsent: u32) -> Option<Stage> {
+    /// Follows the record through the buffer of the producer that reported `event`, which is about the records of `batch`.
+    fn follow_producer(&mut self, event: &Event, batch: &[EventId]) -> Option<Stage> {
+        let index = batch.iter().position(|it| Some(*it) == self.buffered);
         let is_ours = self.producer == Some(event.node) && event.kind.partition() == Some(&self.partition);
         match &event.kind {
             EventKind::RecordBuffered { partition, key, value } if self.producer.is_none() => {
@@ -75,23 +91,22 @@ impl Journey {
                 if is_equal && partition.topic == self.partition.topic {
                     self.producer = Some(event.node);
                     self.partition = partition.clone();
-                    self.ahead = unsent;
+                    self.buffered = Some(event.id);
                     return Some(Stage::Assigned);
                 }
             }
             EventKind::BatchSent { base_sequence, records, attempt, .. } if is_ours => {
-                self.is_in_latest_batch = *attempt > 1 && self.sequence == Some(*base_sequence);
-                if *attempt == 1 && self.sequence.is_none() {
-                    match self.ahead.checked_sub(*records as u32) {
-                        Some(ahead) => self.ahead = ahead,
-                        None => self.sequence = Some(*base_sequence),
-                    }
-                    self.is_in_latest_batch = self.sequence.is_some();
+                let sent = Some((*base_sequence, *records));
+                self.is_in_latest_batch = index.is_some() || (*attempt > 1 && self.batch == sent);
+                if let Some(index) = index {
+                    self.ahead = index as u32;
+                    self.batch = sent;
                 }
             }
-            EventKind::BatchFailed { .. } if is_ours && self.is_in_latest_batch => {
-                return (!self.has(Stage::Acknowledged)).then_some(Stage::Failed);
-            }
+            _ if self.has_left_producer() => {}
+            EventKind::BatchAcked { base_offset: ..0, .. } if index.is_some() => return Some(Stage::Unconfirmed),
+            EventKind::BatchFailed { .. } if index.is_some() => return Some(Stage::Failed),
+            EventKind::Killed | EventKind::Stopped if self.producer == Some(event.node) => return Some(Stage::Failed),
             _ => {}
         }
         None
@@ -99,8 +114,10 @@ impl Journey {
 
     /// Whether a Produce request has the record. A request previews only its first records.
     fn is_written_by(&mut self, frame: &FrameFacts, payload: &Payload) -> bool {
+        // With `acks=0`, the producer is done with the record before its request leaves.
+        let is_over = self.has_left_producer() && (self.has(Stage::Sent) || self.has(Stage::Failed));
         let index = match self.producer {
-            _ if payload.name.topic != self.partition.topic || self.has(Stage::Acknowledged) => None,
+            _ if payload.name.topic != self.partition.topic || is_over => None,
             Some(producer) if producer == frame.from && payload.name == self.partition && self.is_in_latest_batch => {
                 Some(self.ahead)
                     .filter(|ahead| payload.records.get(*ahead as usize).is_none_or(|it| *it == self.record))
@@ -132,41 +149,41 @@ impl Film {
     }
 
     pub(super) fn observe_journey(&mut self, event: &Event) {
-        let unsent = self.count_unsent(event);
+        let batch = self.batch_of(event).unwrap_or_default();
         let Some(journey) = self.journeys.last_mut() else { return };
-        if let Some(stage) = journey.follow_producer(event, unsent) {
+        if let Some(stage) = journey.follow_producer(event, &batch) {
             return self.reach(stage, 0.0);
         }
 
         let Some(partition) = event.kind.partition().filter(|it| **it == journey.partition) else { return };
         let is_holder = journey.holder == Some(event.node);
+        let has_arrived = journey.destination.is_some_and(|(broker, at)| broker == event.node && at <= event.at);
+        let is_replicated = journey.has(Stage::Replicated);
+        let is_consumed = journey.stages.iter().any(|(stage, ..)| matches!(stage, Stage::OffsetCommitted(_)));
         match &event.kind {
-            EventKind::Appended { base_offset, leader_epoch, as_leader: true, .. } => {
-                if journey.destination.take_if(|(broker, at)| *broker == event.node && *at <= event.at).is_some() {
-                    let offset = base_offset + i64::from(journey.ahead);
-                    journey.offset = Some(offset);
-                    journey.holder = Some(event.node);
-                    let stage = Stage::Appended { offset, epoch: *leader_epoch };
-                    self.reach(stage, self.stored(event.node, partition, offset + 1));
-                }
+            EventKind::Appended { base_offset, leader_epoch, as_leader: true, .. } if has_arrived => {
+                let offset = base_offset + i64::from(journey.ahead);
+                journey.destination = None;
+                journey.offset = Some(offset);
+                journey.holder = Some(event.node);
+                let stage = Stage::Appended { offset, epoch: *leader_epoch };
+                self.reach(stage, self.stored(event.node, partition, offset + 1));
             }
-            EventKind::AppendRefused { .. } | EventKind::DuplicateRecognized { .. } => {
-                journey.destination.take_if(|(broker, at)| *broker == event.node && *at <= event.at);
+            EventKind::AppendRefused { .. } | EventKind::DuplicateRecognized { .. } if has_arrived => {
+                journey.destination = None
             }
-            EventKind::HighWatermark { to, as_leader: true, .. } if is_holder && journey.is_before(*to) => {
-                if !journey.has(Stage::Replicated) {
-                    let screen = self.committed(partition, *to);
-                    self.reach(Stage::Replicated, screen);
-                    self.hold(self.now, screen);
-                }
+            EventKind::HighWatermark { to, as_leader: true, .. }
+                if is_holder && !is_replicated && journey.is_before(*to) =>
+            {
+                let screen = self.committed(partition, *to);
+                self.reach(Stage::Replicated, screen);
+                self.hold(self.now, screen);
             }
             EventKind::OffsetCommitted { group, offset, .. }
-                if journey.is_before(*offset) && journey.has(Stage::Replicated) =>
+                if is_replicated && !is_consumed && journey.is_before(*offset) =>
             {
-                if !journey.stages.iter().any(|(stage, ..)| matches!(stage, Stage::OffsetCommitted(_))) {
-                    let slide = self.latest(partition, &Gauge::Committed(group.clone()));
-                    self.reach(Stage::OffsetCommitted(*offset), slide.map_or(0.0, |slide| slide.end));
-                }
+                let slide = self.latest(partition, &Gauge::Committed(group.clone()));
+                self.reach(Stage::OffsetCommitted(*offset), slide.map_or(0.0, |slide| slide.end));
             }
             // A new leader's epoch starts at the end of its log (KIP-101).
             EventKind::BecameLeader { start_offset, .. } if journey.is_before(*start_offset) => {
@@ -178,26 +195,23 @@ impl Film {
         }
     }
 
-    /// Forgets the offset of a record that its log no longer has. Unless it was acknowledged, the producer sends it again.
+    /// Forgets the offset of a record that its log does not have. A producer that still waits for it sends it again.
     fn lose_own(&mut self) {
-        if self.journeys.last_mut().is_some_and(|it| it.offset.take().is_some() && it.has(Stage::Acknowledged)) {
+        let Some(journey) = self.journeys.last_mut() else { return };
+        let was_stored = journey.offset.take().is_some();
+        if (was_stored && journey.has(Stage::Acknowledged)) || journey.has(Stage::Unconfirmed) {
             self.reach(Stage::Lost, 0.0);
         }
     }
 
-    /// Updates the number of unsent records in a producer's buffer. Returns the number before `event`.
-    fn count_unsent(&mut self, event: &Event) -> u32 {
-        let (partition, change) = match &event.kind {
-            EventKind::RecordBuffered { partition, .. } => (partition, 1),
-            EventKind::BatchSent { partition, records, attempt: 1, .. } => (partition, -records),
-            EventKind::Started => {
-                self.traffic.unsent.retain(|(producer, _), _| *producer != event.node);
-                return 0;
-            }
-            _ => return 0,
-        };
-        let unsent = self.traffic.unsent.entry((event.node, partition.clone())).or_default();
-        std::mem::replace(unsent, unsent.saturating_add_signed(change))
+    /// Updates the buffer of the producer that reported `event`, and returns the records that the event is about.
+    fn batch_of(&mut self, event: &Event) -> Option<Vec<EventId>> {
+        let buffers = &mut self.traffic.buffers;
+        if matches!(event.kind, EventKind::Started) {
+            buffers.retain(|(producer, _), _| *producer != event.node);
+        }
+        let partition = event.kind.partition().filter(|_| !self.brokers.contains(&event.node))?;
+        buffers.entry((event.node, partition.clone())).or_default().observe(event)
     }
 
     /// Whether `payload` carries or acknowledges the learner's record.

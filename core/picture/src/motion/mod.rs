@@ -10,6 +10,7 @@
 //!
 //! Waits for a time-out are hurried (`waits.rs`). The [`Clock`] maps the cluster's time to screen time.
 
+mod buffer;
 mod clock;
 mod decisions;
 mod film;

@@ -13,16 +13,19 @@ use lab_runtime::{
     trace::{Event, EventKind, FrameFacts, Payload},
 };
 
-use super::{Cargo, Film, Flight, Gauge, HOP_MS, LONG_HOP_MS, SCROLL_MS, SLIDE_MS, Source, Way, evict, film::is_drawn};
+use super::{
+    Cargo, Film, Flight, Gauge, HOP_MS, LONG_HOP_MS, SCROLL_MS, SLIDE_MS, Source, Way, buffer::Buffer, evict,
+    film::is_drawn,
+};
 use crate::rows::Tone;
 
 const MAX_RECEIPTS: usize = 20_000;
 
-/// Records that a producer counts as acknowledged from `at` on, and the picture from the screen time `lands`.
+/// Records that a client counts as acknowledged or read from `at` on, and the picture from the screen time `lands`.
 pub(super) struct Receipt {
     pub at: Time,
     pub lands: f64,
-    pub producer: NodeId,
+    pub client: NodeId,
     pub records: u64,
 }
 
@@ -34,8 +37,7 @@ pub(super) struct Traffic {
     pub stacks: SortedMap<(NodeId, NodeId, Way), usize>,
     /// The screen time at which a partition's latest flight reaches a node.
     arrivals: SortedMap<(NodeId, TopicPartition), f64>,
-    /// The number of records in a producer's buffer that it has not sent yet.
-    pub unsent: SortedMap<(NodeId, TopicPartition), u32>,
+    pub buffers: SortedMap<(NodeId, TopicPartition), Buffer>,
     /// The screen time at which the latest offset commit reaches a coordinator.
     commits: SortedMap<NodeId, f64>,
 }
@@ -66,16 +68,18 @@ impl Film {
             }
             EventKind::RecordsRead { partition, from, to } => {
                 self.shift(partition, Gauge::Position(node), (*from, to + 1), self.arrival(node, partition), SLIDE_MS);
+                self.receive(node, partition, to.abs_diff(*from) + 1);
             }
             EventKind::OffsetCommitted { group, partition, offset, .. } => self.commit(node, group, partition, *offset),
-            EventKind::BatchAcked { partition, records, .. } => {
-                let lands = self.arrival(node, partition);
-                evict(&mut self.receipts, MAX_RECEIPTS);
-                self.receipts.push(Receipt { at: self.now, lands, producer: node, records: *records as u64 });
-            }
+            EventKind::BatchAcked { partition, records, .. } => self.receive(node, partition, *records as u64),
             _ => {}
         }
         self.observe_journey(event);
+    }
+
+    fn receive(&mut self, client: NodeId, partition: &TopicPartition, records: u64) {
+        evict(&mut self.receipts, MAX_RECEIPTS);
+        self.receipts.push(Receipt { at: self.now, lands: self.arrival(client, partition), client, records });
     }
 
     fn observe_frame(&mut self, frame: &FrameFacts) {

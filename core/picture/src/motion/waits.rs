@@ -74,7 +74,10 @@ impl Film {
             }
             EventKind::IsrShrinkAsked { .. } => pending.retain(|it| it.timeout != Timeout::ReplicaLag),
             EventKind::MemberLeft { .. } | EventKind::StaticMemberReturned { .. } => {
-                pending.retain(|it| it.timeout != Timeout::MemberSession);
+                // Sessions expire in the order in which their members fell silent.
+                if let Some(oldest) = pending.iter().position(|it| it.timeout == Timeout::MemberSession) {
+                    pending.remove(oldest);
+                }
             }
             EventKind::Resumed => pending.retain(|it| it.node != node),
             EventKind::LinksHealed => pending.retain(|it| it.peer.is_none()),

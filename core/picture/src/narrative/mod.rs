@@ -99,8 +99,8 @@ impl Narratives {
     pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Narrative> {
         let latest = |narrative: &Narrative| narrative.steps.last().map(|step| step.at);
         let mut narratives: Vec<Narrative> = Vec::new();
-        for plot in self.plots.iter().filter(|plot| (since..=view.at).contains(&plot.began)) {
-            if let Some(narrative) = text::tell(plot, &self.ledger, view, focus) {
+        for (index, plot) in self.plots.iter().enumerate().filter(|(_, plot)| (since..=view.at).contains(&plot.began)) {
+            if let Some(narrative) = text::tell(plot, &self.plots[index + 1..], &self.ledger, view, focus) {
                 narratives.insert(narratives.partition_point(|it| latest(it) <= latest(&narrative)), narrative);
             }
         }

@@ -29,6 +29,13 @@ pub(super) struct Plot {
     pub facts: Vec<Fact>,
 }
 
+impl Plot {
+    pub fn repeats(&self, earlier: &Self) -> bool {
+        self.note == earlier.note
+            && self.actions.iter().map(|it| &it.kind).eq(earlier.actions.iter().map(|it| &it.kind))
+    }
+}
+
 /// The narrative to which an event belongs.
 #[derive(Clone, Copy)]
 pub(super) struct Origin {
@@ -152,7 +159,11 @@ impl Effect {
             EventKind::MemberJoined { .. } | EventKind::StaticMemberReturned { .. } => Self::MemberJoined,
             EventKind::MemberLeft { .. } => Self::MemberLeft,
             EventKind::RebalanceStarted { .. } | EventKind::Group(GroupEvent::EpochBumped { .. }) => Self::Rebalancing,
-            EventKind::TopicCreated { topic, .. } if topic.starts_with("__") => return None,
+            EventKind::TopicCreated { topic, .. } | EventKind::ConfigChanged { topic: Some(topic), .. }
+                if topic.starts_with("__") =>
+            {
+                return None;
+            }
             EventKind::TopicCreated { .. }
             | EventKind::TopicDeleted { .. }
             | EventKind::ConfigChanged { .. }

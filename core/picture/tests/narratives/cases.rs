@@ -224,3 +224,17 @@ fn why_leads_from_each_step_to_the_action_of_its_narrative() {
         }
     }
 }
+
+#[test]
+fn a_client_that_is_cut_off_is_reported_until_its_link_heals() {
+    let writes = ["You cut *", "  The records of P1 for orders-0 wait*", "  No acknowledged record was lost."];
+    assert_lines(&narrate("shop", "cut:P1:1 160s"), &writes);
+    assert_lines(&narrate("shop", "cut:P1:1 5s heal 5s cut:P1:1 70s"), &writes);
+    assert_lines(&narrate("shop", "cut:A:2 5s"), &["You cut *", "  A cannot fetch orders-1."]);
+    assert_lines(&narrate("shop", "cut:A:2 5s heal 70s"), &[]);
+}
+
+#[test]
+fn the_creation_of_an_internal_topic_is_not_reported() {
+    assert_lines(&narrate("transactions", "10s"), &[]);
+}

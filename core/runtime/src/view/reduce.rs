@@ -114,14 +114,18 @@ impl ClusterView {
     }
 
     /// Returns every consumer group as its coordinator sees it, adding each member's fetch positions and the group's
-    /// total lag. If two brokers claim to coordinate a group, the view with the newer group generation is used.
+    /// total lag. If two brokers claim to coordinate a group, one that is not fenced counts, and then the newer generation.
     pub fn groups(&self) -> Vec<GroupView> {
         let alive = |n: &&NodeView| n.process != ProcessState::Down;
+        let active = self.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+        let is_fenced = |id| active.is_some_and(|it| it.brokers.iter().any(|it| it.id == id && it.fenced));
+        let claim = |group: &GroupView| (!is_fenced(group.coordinator), group.generation);
+
         let mut groups: Vec<GroupView> = Vec::new();
         let brokers = self.nodes.iter().filter(alive).filter_map(|n| n.broker.as_ref());
         for group in brokers.flat_map(|b| &b.groups) {
             match groups.iter_mut().find(|g| g.id == group.id) {
-                Some(known) if known.generation >= group.generation => {}
+                Some(known) if claim(known) >= claim(group) => {}
                 Some(known) => *known = group.clone(),
                 None => groups.push(group.clone()),
             }

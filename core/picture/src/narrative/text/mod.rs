@@ -2,6 +2,7 @@
 
 mod opening;
 
+mod clients;
 mod groups;
 mod partitions;
 mod quorum;
@@ -34,16 +35,24 @@ struct Telling<'a> {
     focus: &'a TopicPartition,
 }
 
-pub(super) fn tell(plot: &Plot, ledger: &Ledger, view: &ClusterView, focus: &TopicPartition) -> Option<Narrative> {
+/// A fault that still holds up a client stays in view, unless one of the `later` plots repeats its action.
+pub(super) fn tell(
+    plot: &Plot,
+    later: &[Plot],
+    ledger: &Ledger,
+    view: &ClusterView,
+    focus: &TopicPartition,
+) -> Option<Narrative> {
     let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at);
     let ended = facts.clone().next_back().map_or(plot.began, |fact| fact.event.at);
-    let lag = groups::lag(plot, view);
-    if view.at.ms_since(ended) > LINGER_MS && lag.as_ref().is_none_or(|it| it.tone != Tone::Bad) {
+    let lasting = groups::lag(plot, view).or_else(|| clients::cut_off(plot, view));
+    let lasting = lasting.filter(|_| !later.iter().any(|it| it.began <= view.at && it.repeats(plot)));
+    if view.at.ms_since(ended) > LINGER_MS && lasting.as_ref().is_none_or(|it| it.tone != Tone::Bad) {
         return None;
     }
 
     let telling = Telling { plot, facts: facts.collect(), ledger, view, focus };
-    let opening: Vec<Step> = telling.opening().into_iter().chain(lag).collect();
+    let opening: Vec<Step> = telling.opening().into_iter().chain(lasting).collect();
     let mut steps = telling.steps(&opening, MAX_STEPS);
 
     if let Some((verdict, tone)) = telling.verdict() {

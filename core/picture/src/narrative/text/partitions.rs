@@ -13,7 +13,8 @@ impl Telling<'_> {
         };
         let others = match partitions_of(alike).len() {
             1 => String::new(),
-            all => format!(" (1 of {all})"),
+            all if fact.effect == Effect::Offline => format!(" and {} more", all - 1),
+            all => format!(" (1 of {all} elections)"),
         };
         let which = format!("{partition}{others}{}", fact.after());
         if fact.effect == Effect::Offline {
