@@ -39,7 +39,7 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     assert!(page.try_find_by_prefix("button", "Start consumer").await.is_none());
     // Below `min.insync.replicas` the partition is marked, and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
-    assert!(page.text(".mp-label").await.contains("ISR 1, min. 2"));
+    assert!(page.text(".mp-label").await.contains("1 in sync, min. 2"));
     page.find("button", "Open orders-1, under min.insync.replicas").await;
     assert_eq!(page.text(".tb.under + text").await, "3, under min 2");
     assert_eq!(page.activity().await, "", "while time stands");

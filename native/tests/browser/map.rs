@@ -116,6 +116,23 @@ async fn a_stale_leader_diverges_and_its_loss_is_reported() {
 }
 
 #[tokio::test]
+async fn pressing_the_mark_of_a_cut_heals_that_link() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=shop"), 1366, 650).await;
+    page.press_button("Close the inspector").await;
+    page.act("wait 10s").await;
+    let press = "(box => document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2))\
+        (document.querySelector('.mo-cross').getBoundingClientRect()).dispatchEvent(new MouseEvent('click', { bubbles: true }))";
+    for link in ["P1 1", "P2 1", "A 1", "1 3", "2 101", "101 103"] {
+        page.act(&format!("cut {link}")).await;
+        page.eval(press).await;
+        page.wait_until_idle().await;
+        assert_eq!(page.eval("lab.view().links.filter(link => link.cut).length").await, 0, "{link}");
+    }
+    page.close().await;
+}
+
+#[tokio::test]
 async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=shop"), 1366, 650).await;

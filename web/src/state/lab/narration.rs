@@ -62,6 +62,10 @@ impl Lab {
             steps.truncate(early.unwrap_or(steps.len()));
         }
         narratives.retain(|narrative| !narrative.steps.is_empty());
+        let hidden_at = snapshot.mystery.as_ref().map(|mystery| mystery.at);
+        for opening in narratives.iter_mut().map(|it| &mut it.steps[0]).filter(|it| Some(it.at) == hidden_at) {
+            opening.text = opening.text.replacen("You ", "The lab ", 1);
+        }
 
         let journey = frame.journey().map(|(journey, _)| (journey.at, Aside::Journey));
         let ballots = frame.ballots().last().map(|ballot| (ballot.at, Aside::Ballots));

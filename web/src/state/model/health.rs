@@ -2,7 +2,7 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
-    trace::Names,
+    trace::{Names, QuorumRole},
     view::{
         ClusterView, GroupState, GroupType, GroupView, LinkView, MemberView, NodeView, PartitionView, ProcessState,
     },
@@ -261,15 +261,23 @@ impl Cluster<'_> {
         let (first, others) = self.affected(|partition| self.silent_follower(partition).is_some())?;
         let follower = self.silent_follower(first)?;
         let symptom = format!("Writes with acks=all are waiting on {}", names(first, others));
-        let cause = format!("broker {follower} is {} but still in the ISR", self.state(follower));
-        let countdown = fenced_in_ms(self.view, follower).map(|ms| ("Fencing", ms));
+        let leader = NodeId(first.leader);
+        let (silent, cause) = match self.runs(follower) && fenced_in_ms(self.view, leader).is_some() {
+            true => (leader, format!("broker {leader} reaches neither broker {follower} nor the controller")),
+            false => (follower, format!("broker {follower} is {} but still in the ISR", self.state(follower))),
+        };
+        let countdown = fenced_in_ms(self.view, silent).map(|ms| ("Fencing", ms));
         Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
     }
 
     fn no_active_controller(&self) -> Option<Health> {
         controllers(self.view).next()?;
         let is_active = self.view.active_controller().is_some_and(runs);
-        let cause = "the quorum has to elect one. Brokers keep serving clients";
+        let leads = |node: &NodeView| node.controller.as_ref().is_some_and(|it| it.role == QuorumRole::Leader);
+        let cause = match controllers(self.view).any(|node| runs(node) && leads(node)) {
+            true => "the quorum's new leader has to commit its first record",
+            false => "the quorum has to elect one. Brokers keep serving clients",
+        };
         (!is_active).then(|| Health::new(Level::Degraded, "No active controller", cause))
     }
 
@@ -462,6 +470,7 @@ mod tests {
             ("sandbox", &["kill 1"], 0, Level::Outage, "is unavailable: its leader, broker 1, is down"),
             ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
             ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
+            ("sandbox", &["cut 1 2", "cut 1 101"], 0, Level::Outage, "broker 1 "),
             ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
             ("tiered", &["remote-storage cut"], 0, Level::Degraded, "Remote storage is unavailable: old offsets"),
             ("disks", &["disk-fail 1 2"], 12_000, Level::Degraded, "offline log directory: /disk2 has failed"),

@@ -34,17 +34,23 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
         ["Sent", "Appended", "Replicated", "Acknowledged", "Read", "Offset committed"].map(|it| (it.to_owned(), ""));
     for stage in stages {
         let (index, text, class) = match stage {
-            Stage::Assigned => continue,
+            Stage::Assigned | Stage::Lost => continue,
             Stage::Sent => (0, None, "is-good"),
             Stage::Appended { offset, .. } => (1, Some(format!("Appended at {offset}")), "is-good"),
             Stage::Replicated => (2, None, "is-good"),
-            Stage::Lost => (2, Some("Lost".into()), "is-bad"),
+            Stage::Unconfirmed => (3, Some("No acknowledgement".into()), "is-skipped"),
             Stage::Acknowledged => (3, None, "is-good"),
             Stage::Failed => (3, Some("Failed".into()), "is-bad"),
             Stage::Read => (4, None, "is-good"),
             Stage::OffsetCommitted(offset) => (5, Some(format!("Offset {offset} committed")), "is-good"),
         };
         steps[index] = (text.unwrap_or_else(|| steps[index].0.clone()), class);
+    }
+
+    let mut steps = steps.to_vec();
+    if stages.contains(&Stage::Lost) {
+        steps.retain(|(_, class)| !class.is_empty());
+        steps.push(("Lost".into(), "is-bad"));
     }
 
     let step = |(text, class): (String, &'static str)| {
@@ -55,7 +61,7 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
     html! {
         <>
             <b>{ format!("Your record {}: {destination}", journey.record.value.as_deref().unwrap_or_default()) }</b>
-            <ol class="mp-stages">{ for steps.map(step) }</ol>
+            <ol class="mp-stages">{ for steps.into_iter().map(step) }</ol>
         </>
     }
 }
@@ -64,10 +70,12 @@ fn ballots(all: &[Ballot]) -> Html {
     let ballot = |it: &Ballot| {
         let kind = if it.is_pre_vote { "pre-vote" } else { "vote" };
         let (answer, class, title) = match &it.rejection {
-            None => ("yes", "is-good", format!("{} granted the {kind} of {}", it.voter, it.candidate)),
-            Some(reason) => ("no", "is-bad", format!("{} rejected the {kind} of {}: {reason}", it.voter, it.candidate)),
+            None => ("for", "is-good", format!("{} granted the {kind} of {}", it.voter, it.candidate)),
+            Some(reason) => {
+                ("against", "is-bad", format!("{} rejected the {kind} of {}: {reason}", it.voter, it.candidate))
+            }
         };
-        html! { <span class={classes!("mp-pill", class)} {title}>{ format!("{}→{} {answer}", it.candidate, it.voter) }</span> }
+        html! { <span class={classes!("mp-pill", class)} {title}>{ format!("{} {answer} {}", it.voter, it.candidate) }</span> }
     };
     let phase = |ballots: &[Ballot]| {
         html! {
@@ -119,7 +127,8 @@ pub(super) fn links(view: &ClusterView, has_space: bool) -> Html {
 }
 
 /// Explains the marks while there is no narrative to tell.
-pub(super) fn key(can_edit: bool) -> Html {
+pub(super) fn key(view: &ClusterView, can_edit: bool) -> Html {
+    let has_transactions = view.nodes.iter().flat_map(|node| &node.broker).any(|it| !it.transactions.is_empty());
     let mark = |class: &'static str, text: &'static str| html! { <span><i {class} />{ text }</span> };
     html! {
         <div class="mp-key">
@@ -127,7 +136,12 @@ pub(super) fn key(can_edit: bool) -> Html {
             <p>
                 { mark("mp-tile key-1", "Record") }{ mark("mp-tile key-1 is-open", "Not committed") }
                 { mark("mp-pin is-watermark", "High watermark") }{ mark("mp-pin is-position", "Position") }
-                { mark("mp-pin is-committed", "Committed offset") }{ mark("mo-ring", "Time-out") }
+                { mark("mp-pin is-committed", "Committed offset") }{ mark("mp-pin is-committed is-earlier", "Further back") }
+                { mark("mo-ring", "Time-out") }
+                if has_transactions {
+                    { mark("mp-tile key-1 is-open is-transactional", "Open transaction") }{ mark("mp-tile is-marker", "Marker") }
+                    { mark("mp-pin is-stable", "Last stable offset") }
+                }
             </p>
         </div>
     }

@@ -33,8 +33,9 @@ pub(super) struct StripProps {
 pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, can_edit }: &StripProps) -> Html {
     let choose = use_choose();
     let strip = use_node_ref();
+    let size = use_size(&strip);
     // In a narrow window, the sentences wrap, and the newest must be in view.
-    use_effect_with((narration.callouts().count(), narration.aside, strip.clone()), |(.., strip)| {
+    use_effect_with((narration.callouts().count(), narration.aside, size, strip.clone()), |(.., strip)| {
         let panes = strip
             .cast::<Element>()
             .map(|strip| [select(&strip, ".mp-narrative"), vec![strip]].concat())
@@ -62,7 +63,7 @@ pub(super) fn Strip(StripProps { snapshot, narration, is_reserved, has_links, ca
     let has_space = narratives.len() < 2 && narration.aside.is_none();
     html! {
         <div class={classes!("mp-strip", is_reserved.then_some("is-reserved"))} ref={strip}>
-            if narratives.is_empty() && *is_reserved { { asides::key(*can_edit) } }
+            if narratives.is_empty() && *is_reserved { { asides::key(&snapshot.view, *can_edit) } }
             <>{ for narratives }</>
             { narration.aside.map(|aside| asides::draw(aside, snapshot)) }
             if *has_links { { asides::links(&snapshot.view, has_space) } }

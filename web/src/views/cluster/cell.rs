@@ -156,6 +156,7 @@ impl Cx<'_> {
                 "mp-tile",
                 KeyStyle::of(tile.key.as_deref()).class,
                 tile_class(tile.kind),
+                (tile.kind == TileKind::Open).then_some("is-transactional"),
                 is_own.then_some("is-own")
             );
             Some(html! {
@@ -168,7 +169,12 @@ impl Cx<'_> {
 
         let mut pins = Vec::new();
         if standing == Standing::Leader {
-            pins.push(("is-watermark", "High watermark", self.high_watermark(headline, replica)));
+            let high_watermark = self.high_watermark(headline, replica);
+            pins.push(("is-watermark", "High watermark", high_watermark));
+            let stable = replica.last_stable_offset;
+            if stable < high_watermark.from.min(replica.high_watermark) {
+                pins.push(("is-stable", "Last stable offset", Reading { from: stable, to: stable, ..high_watermark }));
+            }
             if let Some([position, committed]) = self.group_offsets(&replica.name) {
                 pins.extend([
                     ("is-position", "Consumer's position", position),

@@ -74,7 +74,8 @@ impl Cx<'_> {
         let card = |consumer: &ConsumerView| {
             let label = format!("Consumer {}", consumer.name);
             let lag: i64 = consumer.positions.iter().map(|it| (it.high_watermark - it.position).max(0)).sum();
-            let state = (format!("{} read, lag {lag}", consumer.read), Tone::Plain);
+            let read = consumer.read.saturating_sub(self.frame.undelivered(consumer.id));
+            let state = (format!("{read} read, lag {lag}"), Tone::Plain);
             let isolation = consumer.reads_committed.then(|| "read_committed".to_owned());
             Card {
                 node: Some(consumer.id),

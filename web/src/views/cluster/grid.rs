@@ -105,17 +105,20 @@ impl Cx<'_> {
         let minimum = Some(partition.min_insync_replicas).filter(|it| *it > 0).map(|it| format!(", min. {it}"));
         let isr = match partition.leader {
             ..0 => "No leader".to_owned(),
-            _ => format!("ISR {}{}", partition.isr.len(), minimum.unwrap_or_default()),
+            _ => format!("{} in sync{}", partition.isr.len(), minimum.unwrap_or_default()),
         };
+        let replicas = format!("Replicas {}", model::list(&partition.replicas, ", "));
+        let facts = format!("{replicas}, high watermark {}", row.high_watermark);
+
         let class = classes!("mp-label", problem(partition).map(|_| "is-bad"), self.emphasis(&part));
         html! {
             <div key={name.to_string()} class="mp-row">
                 <div {class} data-part={part} aria-current={(*name == self.props.partition).then_some("true")}>
                     <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
-                    <small class="mp-replicas">{ format!("Replicas {}", model::list(&partition.replicas, ", ")) }</small>
+                    <small class="mp-replicas">{ replicas }</small>
                     <small class="mp-isr">{ isr }</small>
                     <button aria-label={open_label(name, problem(partition))} onclick={self.on_select(Some(Scene::Replication), Some(name))}
-                        title={format!("Show the replicas of {name} side by side. Leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
+                        title={format!("Show the replicas of {name} side by side. {facts}, leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
                 </div>
             </div>
         }

@@ -54,7 +54,7 @@ impl Cx<'_> {
         let tone = if group.step.is_empty() { Tone::Plain } else { Tone::Bad };
         let party = Party { part: format!("group:{}", group.id), name: format!("{noun} {}", group.id), state, tone };
         let class = classes!("dr-part", "cl-group", self.emphasis(&party.part));
-        let lag = model::group::lag(progress(group)).or(group.lag);
+        let lag = model::group::lag(progress(group)).or(group.lag.filter(|_| group.group_type == GroupType::Share));
 
         let mut members: Vec<&Member> = group.members.iter().collect();
         let more = self.fold(&mut members, MAX_MEMBERS, "member");

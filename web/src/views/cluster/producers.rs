@@ -75,7 +75,7 @@ impl Cx<'_> {
     }
 
     fn counts(&self, producer: &ProducerView) -> Html {
-        let on_the_way = self.frame.unacknowledged(producer.id).min(producer.acked);
+        let on_the_way = self.frame.undelivered(producer.id).min(producer.acked);
         let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
         let lost = lost.filter(|_| self.lesson.is_none());
@@ -83,7 +83,7 @@ impl Cx<'_> {
         let waiting = waiting.map(|record| html! { <i class={KeyStyle::of(record.key.as_deref()).class} /> });
         html! {
             <div class="mp-counts">
-                <p><b>{ producer.acked - on_the_way }</b>{ " acknowledged" }</p>
+                <p><b>{ producer.acked - on_the_way }</b>{ if producer.acks == "0" { " sent" } else { " acknowledged" } }</p>
                 <p><b>{ producer.waiting }</b>{ " waiting " }<>{ for waiting }</></p>
                 <p>
                     if let Some(lost) = lost { <span class={classes!((lost > 0).then_some("is-bad"))}><b>{ lost }</b>{ " lost " }</span> }

@@ -55,6 +55,10 @@ impl Cx<'_> {
         let dots = "●".repeat(votes) + &"○".repeat(log.voters.len().saturating_sub(votes));
 
         let (state, tone) = match (role, log.voted_for.filter(|it| *it != node.id)) {
+            // It becomes active once the first record of its epoch is committed (`KafkaRaftClient.maybeFireLeaderChange`).
+            (QuorumRole::Leader, _) if earlier.is_none() && log.active.is_none() => {
+                (format!("Elected, epoch {epoch}"), Tone::Leader)
+            }
             (QuorumRole::Leader, _) => (format!("Active, epoch {epoch}"), Tone::Leader),
             (QuorumRole::Follower, _) => (format!("Standby, epoch {epoch}"), Tone::Plain),
             (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),

@@ -118,7 +118,7 @@ impl Moving {
                 let text = match offset {
                     _ if *count > 1 => format!("×{count}"),
                     Some(offset) => offset.to_string(),
-                    None => record.key.clone().filter(|it| (1..=4).contains(&it.len())).unwrap_or(key.letter),
+                    None => record.key.as_deref().filter(|it| !it.is_empty()).map_or(key.letter, key_label),
                 };
                 let value = record.value.as_deref().filter(|_| *count == 1).map_or(text.clone(), marks::shortened);
                 let class = classes!("is-record", key.class, (*count > 1).then_some("is-stack"));
@@ -153,6 +153,12 @@ impl Moving {
         let record = log.tail.iter().rfind(|record| record.offset == offset)?;
         Some(RecordPreview { key: record.key.clone(), value: Some(record.value.clone()) })
     }
+}
+
+/// Returns the label of a record that has no offset yet. A bare number would look like one.
+fn key_label(key: &str) -> String {
+    let prefix = if key.bytes().all(|byte| byte.is_ascii_digit()) { "key " } else { "" };
+    format!("{prefix}{}", marks::shortened(key))
 }
 
 /// Draws each crown that is between a partition's old leader and its new one.

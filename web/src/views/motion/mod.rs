@@ -58,12 +58,13 @@ pub(crate) fn Motion(props: &MotionProps) -> Html {
     let film = projection.film.borrow();
     let frame = film.frame(projection.playhead);
     let wires = props.wires.iter().map(|wire| wire.draw(&places, &frame, props.onpress.as_ref()));
+    let crosses = props.wires.iter().filter_map(|wire| wire.cross(&places, &frame, props.onpress.as_ref()));
     let flights = flights::on_wires(&places, &frame, props);
     let choose = props.can_inspect.then_some(&choose);
     // The inspector lists the same messages, and each node's menu its links, for the keyboard and for screen readers.
     html! {
         <div class={classes!("mo-layer", (!props.snapshot.is_animated).then_some("is-still"))} style={format!("--width:{}px", size.0)} ref={layer} aria-hidden="true">
-            <svg><g>{ for wires }</g><g>{ for flights.iter().map(flights::Moving::trail) }</g></svg>
+            <svg><g>{ for wires }</g><g>{ for flights.iter().map(flights::Moving::trail) }</g><g>{ for crosses }</g></svg>
             <>{ for flights.iter().map(|flight| flight.draw(&props.snapshot.view, choose)) }</>
             { flights::crowns(&places, &frame) }
         </div>

@@ -11,6 +11,8 @@ use super::places::{self, BOARD, OTHER_PRODUCERS, Place, Places, Point};
 const CLEARANCE: f64 = 7.0;
 /// The distance between the controllers and the wire that collects the heartbeats.
 const BUS: f64 = 8.0;
+/// Logs up to this height stand closer together.
+const LOW_LOG: f64 = 40.0;
 const CURVE_POINTS: u32 = 8;
 
 #[derive(Clone)]
@@ -24,7 +26,7 @@ impl Route {
         let controller = |id: NodeId| places.get(&places::controller(id));
         let points = match way {
             Way::Write(name) => {
-                write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?)
+                write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?, from)
             }
             Way::Acknowledge(name) => return Some(Self::of(places, &Way::Write(name.clone()), to, from)?.reversed()),
             Way::Replicate(name) => replicate(places.log(name, from)?, places.get(&places::replica(name, to))?),
@@ -110,15 +112,17 @@ fn stub(card: Place, x: f64, y: f64) -> [Point; 2] {
     [(x, edge), (x, edge + outwards)]
 }
 
-fn write(board: Place, producer: Place, log: Place) -> Vec<Point> {
-    let y = log.top - CLEARANCE;
+/// Producers alternate between two lanes, so that one wire can be pressed and cut beside the other.
+fn write(board: Place, producer: Place, log: Place, id: NodeId) -> Vec<Point> {
+    let outer = if log.bottom - log.top > LOW_LOG { CLEARANCE + 2.0 } else { CLEARANCE };
+    let (x, y) = if id.0 % 2 == 0 { (log.slot.0 - 9.0, log.top - 3.0) } else { (log.slot.0, log.top - outer) };
     let mut points: Vec<Point> = if producer.right <= board.left {
         curve((producer.right, producer.y()), (board.left, y)).collect()
     } else {
         let [edge, outside] = stub(producer, producer.left + 16.0, y);
         vec![edge, outside, (board.left - 5.0, outside.1), (board.left - 5.0, y)]
     };
-    points.extend([(log.slot.0, y), (log.slot.0, log.top)]);
+    points.extend([(x, y), (x, log.top + 3.0)]);
     points
 }
 
@@ -190,18 +194,22 @@ fn between_voters(from: Place, to: Place, places: &Places) -> Vec<Point> {
     vec![end(from, to), end(to, from)]
 }
 
-/// A consumer beside or below the board reaches its coordinator over the brokers' heads.
+/// A client beside or below the logs reaches a broker over the brokers' heads.
 fn direct(from: Place, to: Place, board: Place) -> Vec<Point> {
-    let is_outside = |it: Place| it.left >= board.right || it.top >= board.bottom;
-    if is_outside(to) && !is_outside(from) {
+    let is_beside = |it: Place| it.left >= board.right || it.right <= board.left;
+    let is_head = |it: Place| !is_beside(it) && (board.top..board.top + 2.0 * LOW_LOG).contains(&it.top);
+    let is_outside = |it: Place, other: Place| {
+        is_beside(it) || it.top >= board.bottom || (is_head(other) && it.top > other.bottom + 2.0 * LOW_LOG)
+    };
+    if is_outside(to, from) && !is_outside(from, to) {
         return direct(to, from, board).into_iter().rev().collect();
     }
-    if !is_outside(from) || is_outside(to) || to.top < board.top {
+    if !is_outside(from, to) || is_outside(to, from) || to.top < board.top {
         return vec![edge(from, to), edge(to, from)];
     }
 
     let start = (if from.left >= board.right { from.left } else { from.right }, from.top + 16.0);
-    let x = board.right + 8.0;
+    let x = if from.right <= board.left { board.left - 8.0 } else { board.right + 8.0 };
     let y = to.top - 22.0;
     vec![start, (x, start.1), (x, y), (to.right - 24.0, y), (to.right - 24.0, to.top)]
 }

@@ -105,25 +105,37 @@ impl Wire {
 
         let path = AttrValue::from(route.path());
         let former = former.and_then(|to| Route::of(places, &self.way, self.from, to));
-        let (x, y) = route.at(if is_loose { 1.0 } else { self.cut_at(&route) });
-        let press = onpress.filter(|_| !is_loose).map(|onpress| {
-            let wire = self.clone();
-            let verb = if matches!(self.state, WireState::Cut | WireState::Slow) { "Heal" } else { "Cut" };
-            html! {
-                <path class="mo-press" d={path.clone()} onclick={onpress.reform(move |_| wire.clone())}>
-                    <title>{ format!("{verb} the link between {}", self.between) }</title>
-                </path>
-            }
-        });
+        let (x, y) = route.at(1.0);
+        let press = onpress.filter(|_| !is_loose).map(|onpress| self.target(path.clone(), onpress));
         html! {
             <g class={classes!("mo-wire", kind, state)} data-wire={format!("{}-{}", self.from, self.to)}>
                 if let Some(former) = former { <path class="mo-former" d={former.path()} /> }
                 <path class="mo-line" d={path} />
                 if is_loose { <circle cx={format!("{x:.0}")} cy={format!("{y:.0}")} r="4" /> }
-                else if self.state == WireState::Cut { <path class="mo-cross" d={format!("M{x:.0} {y:.0}m-5-5l10 10m0-10l-10 10")} /> }
-                else if self.way.partition().is_some() { <path class="mo-arrow" d={route.arrowhead().path()} /> }
+                else if self.way.partition().is_some() && self.state != WireState::Cut { <path class="mo-arrow" d={route.arrowhead().path()} /> }
                 { press }
             </g>
+        }
+    }
+
+    /// Draws the mark of a cut. It belongs above all wires, so that pressing it never cuts another one.
+    pub(super) fn cross(&self, places: &Places, frame: &Frame<'_>, onpress: Option<&Callback<Self>>) -> Option<Html> {
+        let route = (self.state == WireState::Cut).then(|| self.route(places, frame))??;
+        let (x, y) = route.at(self.cut_at(&route));
+        let path = AttrValue::from(format!("M{x:.0} {y:.0}m-5-5l10 10m0-10l-10 10"));
+        Some(
+            html! { <g class="mo-cross"><path d={path.clone()} />{ onpress.map(|onpress| self.target(path, onpress)) }</g> },
+        )
+    }
+
+    /// Draws the invisible area along `path` in which the wire can be pressed.
+    fn target(&self, path: AttrValue, onpress: &Callback<Self>) -> Html {
+        let wire = self.clone();
+        let verb = if matches!(self.state, WireState::Cut | WireState::Slow) { "Heal" } else { "Cut" };
+        html! {
+            <path class="mo-press" d={path} onclick={onpress.reform(move |_| wire.clone())}>
+                <title>{ format!("{verb} the link between {}", self.between) }</title>
+            </path>
         }
     }
 
