@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::{EventId, NodeId, TopicPartition};
 use lab_picture::{
     marks,
-    motion::{Cargo, Film, Flight, Frame, Gauge, HOP_MS, NOBODY, Pace, Playhead, Source, Stage, Way},
+    motion::{Cargo, Film, Flight, Frame, Gauge, HOP_MS, NOBODY, Pace, Playhead, Source, Stage, Way, causal_order},
     rows::TileKind,
 };
 use lab_runtime::{
@@ -372,4 +372,22 @@ fn with_less_motion_a_message_stands_midway_and_no_heart_is_drawn() {
     assert!(
         !flights.is_empty() && flights.iter().all(|(it, progress)| *progress == 0.5 && it.cargo != Cargo::Heartbeat)
     );
+}
+
+#[test]
+fn a_real_followers_append_is_between_the_frames_that_it_reports_with_it() {
+    let cinema = Cinema::open("shop", SIMULATED);
+    let is_copy = |it: &&Event| matches!(it.kind, EventKind::Appended { as_leader: false, .. });
+    let append = cinema.events.iter().find(is_copy).unwrap().clone();
+    let [response, request] = [true, false].map(|is_response| {
+        let is_it = |it: &&Event| {
+            matches!(&it.kind, EventKind::Sent(frame)
+                if frame.response == is_response && append.node == if is_response { frame.to } else { frame.from })
+        };
+        Event { id: EventId::new(append.node, 1), at: append.at, ..cinema.events.iter().find(is_it).unwrap().clone() }
+    });
+
+    let mut reported = [&request, &append, &response];
+    reported.sort_by_key(|event| causal_order(event));
+    assert_eq!(reported, [&response, &append, &request]);
 }

@@ -241,3 +241,14 @@ impl Film {
 pub(super) fn is_drawn(partition: &TopicPartition) -> bool {
     !partition.topic.starts_with("__")
 }
+
+/// Returns the key by which to sort a real cluster's events before a film observes them. One end of a connection reports
+/// its frames in both directions. In one instant, what it receives comes before its other events, and what it sends after.
+pub fn causal_order(event: &Event) -> (Time, u8) {
+    let rank = match &event.kind {
+        EventKind::Sent(frame) if frame.to == event.id.node() => 0,
+        EventKind::Sent(_) => 2,
+        _ => 1,
+    };
+    (event.at, rank)
+}

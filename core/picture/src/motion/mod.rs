@@ -25,7 +25,7 @@ mod waits;
 pub use self::{
     clock::{Clock, Pace, PaceLabel},
     decisions::{Ballot, member_node},
-    film::{Film, Gauge, NOBODY, Source},
+    film::{Film, Gauge, NOBODY, Source, causal_order},
     flight::{Cargo, Flight, Way},
     frame::{Frame, Playhead},
     journey::{Journey, Stage},

@@ -1,7 +1,7 @@
 //! `/api/live`: a WebSocket that sends views and events and receives actions. It can kill processes, so it requires the
 //! run's token.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     extract::{
@@ -13,6 +13,7 @@ use axum::{
 };
 use lab_runtime::{
     live::{Changes, ClientMessage, LiveRequest, ServerMessage},
+    trace::Event,
     view::{Action, TerminalCommand},
 };
 use lab_sim::sim::Scenario;
@@ -79,15 +80,21 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
                     return;
                 }
                 let view = views.borrow_and_update().clone();
+                // Events go before the view that has their effects, or the page would show a record before it travels.
+                if !events.is_empty()
+                    && let Some(message) = events_message(events.recv().await)
+                    && !send(&mut socket, &message).await
+                {
+                    return;
+                }
                 match sent.of(&view) {
                     Some(update) => ServerMessage::Update(Box::new(update)),
                     None => continue,
                 }
             }
-            news = events.recv() => match news {
-                Ok(events) => ServerMessage::Events { events: (*events).clone(), dropped: 0 },
-                Err(RecvError::Lagged(dropped)) => ServerMessage::Events { events: Vec::new(), dropped },
-                Err(RecvError::Closed) => return,
+            news = events.recv() => match events_message(news) {
+                Some(message) => message,
+                None => return,
             },
             Ok(()) = bootstrap.changed() => ServerMessage::Bootstrap { bootstrap: bootstrap.borrow().clone() },
             Some(response) = responses.recv() => response,
@@ -108,6 +115,15 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
         if !send(&mut socket, &message).await {
             return;
         }
+    }
+}
+
+/// Returns `None` once the cluster has stopped.
+fn events_message(news: Result<Arc<Vec<Event>>, RecvError>) -> Option<ServerMessage> {
+    match news {
+        Ok(events) => Some(ServerMessage::Events { events: (*events).clone(), dropped: 0 }),
+        Err(RecvError::Lagged(dropped)) => Some(ServerMessage::Events { events: Vec::new(), dropped }),
+        Err(RecvError::Closed) => None,
     }
 }
 

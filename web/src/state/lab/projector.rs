@@ -3,12 +3,12 @@
 use std::{cell::RefCell, rc::Rc};
 
 use lab_picture::{
-    motion::{Film, Playhead, Source},
+    motion::{Film, Playhead, Source, causal_order},
     narrative::Narratives,
 };
 use lab_runtime::{
     seam::Time,
-    trace::{Event, EventKind},
+    trace::Event,
     view::{Action, ClusterView},
 };
 
@@ -103,16 +103,12 @@ impl Projector {
     }
 
     fn feed_real(&mut self, backend: &Backend) {
-        // A node reports its frames apart from its other events. In one instant, a request comes first and a response last.
-        let rank = |event: &Event| match &event.kind {
-            EventKind::Sent(frame) => 2 * u8::from(frame.response),
-            _ => 1,
-        };
         let mut events = backend.events_since(self.events);
-        events.sort_by_key(|event| (event.at, rank(event)));
+        events.sort_by_key(causal_order);
         self.events = backend.event_count();
 
         let now = backend.now();
+        self.follow_real(now, None);
         let mut film = self.film.borrow_mut();
         for event in &events {
             if now.ms_since(event.at) < LATE_MS {
