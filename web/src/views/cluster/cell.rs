@@ -64,7 +64,10 @@ impl Cx<'_> {
         let high_watermark = self.high_watermark(headline, replica).position() as i64;
         // Under heavy traffic, the view's newest records are all still on their way, and it no longer has those that have arrived.
         let oldest = replica.cleaned_to.unwrap_or_default().max(replica.log_start_offset);
-        if self.frame.is_outrun(broker, replica) && (oldest..replica.tail[0].offset).contains(&offset) {
+        let is_outrun = self.frame.is_outrun(broker, replica) && (oldest..replica.tail[0].offset).contains(&offset);
+        // It also lacks the records that a broker appended while it shut down.
+        let unseen = replica.tail.last().map(|newest| oldest.max(newest.offset + 1)..replica.log_end_offset);
+        if is_outrun || unseen.is_some_and(|offsets| offsets.contains(&offset)) {
             let kind = if offset < high_watermark { TileKind::Record } else { TileKind::Uncommitted };
             return Some(Tile { offset, key: None, value: "…".into(), kind });
         }
@@ -142,7 +145,9 @@ impl Cx<'_> {
     fn newest(&self, headline: &Headline, broker: NodeId, replica: &ReplicaView, standing: Standing) -> Html {
         let end = self.frame.log_end(broker, replica);
         let places = self.layout.tiles as f64;
-        let left = end.position() + 1.0 - places;
+        // Scrolling past several rows of records would only flicker.
+        let is_leap = (end.to - end.from) as f64 > 3.0 * places;
+        let left = if is_leap { end.to as f64 } else { end.position() } + 1.0 - places;
         let own = self.frame.journey().filter(|(journey, _)| journey.partition == replica.name);
         let tile = |offset: i64| {
             let tile = self.tile(headline, broker, replica, offset)?;
