@@ -34,7 +34,7 @@ fn main() {
         writeln!(modules, "({about:?}, &{:?}, &{:?}),", names("after"), names("lessons"))
             .expect("a string accepts writes");
         for name in names("lessons") {
-            let folder = root.join(name);
+            let folder = directory(&root, name);
             let file = |file: &str| {
                 let path = folder.join(file);
                 println!("cargo:rerun-if-changed={}", path.display());
@@ -80,6 +80,11 @@ fn main() {
     let code = code + &step_names(&root, &course) + &merges(&root, &course, with_files);
     let code = code + &chapters(&course) + &assumed_paths(&course);
     fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
+}
+
+/// Returns the directory of the lesson `name`.
+fn directory(root: &Path, name: &str) -> PathBuf {
+    root.join("course").join(name)
 }
 
 /// Estimates the minutes that a lesson takes. `lesson` is its `lesson.toml`, and `words` the content of its `en.md`.
@@ -143,7 +148,7 @@ fn activity_seconds(step: &Value) -> usize {
 fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
     let mut rows = String::new();
     for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
-        let path = root.join(name).join("exercise.toml");
+        let path = directory(root, name).join("exercise.toml");
         if with_files && path.is_file() {
             writeln!(rows, "({name:?}, include_str!({path:?})),").expect("a string accepts writes");
         }
@@ -154,7 +159,7 @@ fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
 /// Returns Rust code that defines the constant `STEP_NAMES`: the names of each lesson's steps, separated by `|`.
 fn step_names(root: &Path, course: &Table) -> String {
     let names = |name: &str| {
-        let lesson = read(&root.join(name).join("lesson.toml"));
+        let lesson = read(&directory(root, name).join("lesson.toml"));
         Vec::from_iter(items(lesson.get("step")).map(|step| text(step, "name"))).join("|")
     };
     let rows = items(course.get("module")).flat_map(|module| strings(module, "lessons")).map(names);
@@ -167,7 +172,8 @@ fn merges(root: &Path, course: &Table, with_files: bool) -> String {
     let (mut rows, mut files) = (String::new(), String::new());
     let listed = Vec::from_iter(items(course.get("module")).flat_map(|module| strings(module, "lessons")));
     for into in &listed {
-        let (path, quizzes) = (root.join(into).join("merged.toml"), read(&root.join(into).join("quiz.toml")));
+        let (path, quizzes) =
+            (directory(root, into).join("merged.toml"), read(&directory(root, into).join("quiz.toml")));
         if with_files && path.is_file() {
             writeln!(files, "({into:?}, include_str!({path:?})),").expect("a string accepts writes");
         }
@@ -286,7 +292,7 @@ fn interview_questions(root: &Path) -> String {
 fn search_data(root: &Path, course: &Table) -> String {
     let (mut keywords, mut covered) = (Vec::new(), Vec::new());
     for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
-        let folder = root.join(name);
+        let folder = directory(root, name);
         // An incident's keywords would reveal its cause.
         if read(&folder.join("lesson.toml")).get("boss").and_then(Value::as_bool) == Some(true) {
             keywords.push(String::new());

@@ -1,6 +1,7 @@
 //! Prints the pictures of a directed lesson on disk as text, and then the mistakes in its steps.
 //!
-//! `cargo run -p lab-lessons --example pictures -- lessons/NAME [--events]`. `--events` also lists each step's events.
+//! `cargo run -p lab-lessons --example pictures -- lessons/course/NAME [--events]`. `--events` also lists each step's
+//! events.
 
 use std::{error::Error, path::Path, process::ExitCode};
 
@@ -12,7 +13,9 @@ use lab_lessons::{
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();
     let directory = Path::new(args.first().ok_or("name a lesson's directory")?);
-    course::open(&directory.join(".."))?;
+    course::open(
+        &course::root_of(directory).ok_or("the directory is not part of a course, as lessons/course/acks is")?,
+    )?;
     let mistakes = match Lesson::read(&LessonFiles::open(directory)?) {
         Ok(lesson) => {
             print_steps(&lesson, args.iter().any(|arg| arg == "--events")).unwrap_or_else(|why| println!("{why}"));

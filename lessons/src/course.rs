@@ -2,7 +2,7 @@
 
 use std::{
     io,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Mutex, PoisonError},
 };
 
@@ -17,6 +17,8 @@ use crate::{
 pub const CORE: &str = "core";
 /// The name of the path that must teach every key point of the most asked interview questions.
 pub const INTERVIEW: &str = "interview";
+/// The directory beside `course.toml` that holds the lessons.
+const DIRECTORY: &str = "course";
 
 /// A group of related lessons.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -160,10 +162,26 @@ pub fn modules() -> Vec<Module> {
 pub fn open(folder: &Path) -> io::Result<()> {
     let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::LessonFiles::open(&folder.join(lesson))?);
+        library::replace(library::LessonFiles::open(&lesson_directory(folder, lesson))?);
     }
     *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())
+}
+
+/// Returns the directory of the lesson `name`, for the `course.toml` in `root`. It is beside that file, as up to release
+/// 0.5.0, or else in `course/`.
+pub fn lesson_directory(root: &Path, name: &str) -> PathBuf {
+    let beside = root.join(name);
+    let nested = root.join(DIRECTORY).join(name);
+    if nested.is_dir() && !beside.join("lesson.toml").is_file() { nested } else { beside }
+}
+
+/// Returns the directory of the `course.toml` to which the lesson in `directory` belongs, if there is one.
+pub fn root_of(directory: &Path) -> Option<PathBuf> {
+    let directory = directory.canonicalize().ok()?;
+    let parent = directory.parent()?;
+    let above = parent.parent().filter(|_| parent.ends_with(DIRECTORY));
+    [parent].into_iter().chain(above).find(|root| root.join("course.toml").is_file()).map(Path::to_owned)
 }
 
 /// Returns (1-based position in the course, name of the course module) for the lesson named `lesson`, or `None` if

@@ -6,7 +6,7 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Error)]
 #[error("lessons/{file}:{line}: {problem}; {cure}")]
 pub struct Diagnostic {
-    /// The path of the lesson file that has the problem, relative to `lessons/`, such as `kill-the-leader/lesson.toml`.
+    /// The lesson and the file that has the problem, such as `kill-the-leader/lesson.toml`.
     pub file: String,
     /// The 1-based line number.
     pub line: usize,

@@ -57,7 +57,7 @@ pub fn check(binary: &Path) -> Result<bool> {
         return Ok(false);
     }
     let Some(jars) = jars()? else { return Ok(false) };
-    let snippets = read_snippets(&crate::root().join("lessons"))?;
+    let snippets = read_snippets(&crate::root().join("lessons/course"))?;
     let plan = Plan::read(&snippets)?;
     let java = Java::with_harness(&jars)?;
 
@@ -89,7 +89,7 @@ pub(crate) fn jars() -> Result<Option<PathBuf>> {
 
 /// Returns the entry `name` of `[code]` in a lesson.
 pub(crate) fn lesson_code(lesson: &str, name: &str) -> Result<String> {
-    let table = read_table(&crate::root().join("lessons").join(lesson).join("lesson.toml"))?;
+    let table = read_table(&crate::root().join("lessons/course").join(lesson).join("lesson.toml"))?;
     let code = table.get("code").and_then(|code| code.get(name)?.as_str());
     Ok(code.with_context(|| format!("the lesson {lesson} has no snippet {name}"))?.to_owned())
 }

@@ -2,7 +2,7 @@
 
 use std::{
     io::ErrorKind,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Mutex, mpsc},
     thread,
     time::Instant,
@@ -193,11 +193,20 @@ fn read_optional(
     let Some(directory) = name.filter(|name| built_in_lesson(name).is_none()) else {
         return Ok(built_in(&lesson.name).map(String::from));
     };
-    match std::fs::read_to_string(Path::new(directory).join(file)) {
+    match std::fs::read_to_string(resolve(directory).join(file)) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(format!("lessons/{}/{file}:1: {error}; save it as a readable UTF-8 file", lesson.name))
         }
         text => Ok(text.ok()),
+    }
+}
+
+/// Returns the directory that `path` names. The former `lessons/NAME` leads to `lessons/course/NAME`.
+fn resolve(path: &str) -> PathBuf {
+    let path = Path::new(path);
+    match (path.parent(), path.file_name().and_then(|name| name.to_str())) {
+        (Some(root), Some(name)) => course::lesson_directory(root, name),
+        _ => path.to_owned(),
     }
 }
 
@@ -303,10 +312,9 @@ fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
         }
         return Ok(vec![folder]);
     }
-    let path = Path::new(name);
+    let path = &resolve(name);
     if path.join("lesson.toml").is_file() {
-        let course = path.canonicalize().ok().and_then(|path| Some(path.parent()?.to_owned()));
-        let read = match course.filter(|course| course.join("course.toml").is_file()) {
+        let read = match course::root_of(path) {
             Some(course) => course::open(&course),
             None => Ok(()),
         };

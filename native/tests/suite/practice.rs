@@ -114,7 +114,8 @@ fn check_exercise(exercise: &str, kafka_home: &Path) -> (Option<i32>, String) {
     let lesson = course.path().join("keys");
     fs::create_dir(&lesson).unwrap();
     for file in ["lesson.toml", "en.md", "quiz.toml"] {
-        fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("../lessons/keys").join(file), lesson.join(file)).unwrap();
+        fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("../lessons/course/keys").join(file), lesson.join(file))
+            .unwrap();
     }
     fs::write(lesson.join("exercise.toml"), exercise).unwrap();
     let mut check = lab(&["lesson", "check", lesson.to_str().unwrap(), "--native", "--exercises"]);

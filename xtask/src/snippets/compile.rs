@@ -145,7 +145,7 @@ fn compare(snippets: &[Snippet], errors: &[CompileError], must_not_compile: &BTr
     let describe = |error: &CompileError| {
         let Snippet { name, code, .. } = &snippets[error.snippet];
         let line = code.lines().nth(error.line - 1).unwrap_or_default().trim();
-        format!("lessons/{name}, line {}: {}\n  in: {line}", error.line, error.text)
+        format!("lessons/course/{name}, line {}: {}\n  in: {line}", error.line, error.text)
     };
     let is_faulty = |error: &CompileError| must_not_compile.contains_key(&snippets[error.snippet].name);
     let mut problems: Vec<String> = errors.iter().filter(|error| !is_faulty(error)).map(describe).collect();
@@ -156,7 +156,8 @@ fn compare(snippets: &[Snippet], errors: &[CompileError], must_not_compile: &BTr
     for (name, expected) in must_not_compile {
         let own = errors.iter().filter(|error| snippets[error.snippet].name == *name);
         if !own.clone().any(|error| error.text.contains(expected)) {
-            problems.push(format!("lessons/{name} must fail with \"{expected}\" (must-not-compile), but does not"));
+            problems
+                .push(format!("lessons/course/{name} must fail with \"{expected}\" (must-not-compile), but does not"));
             problems.extend(own.map(describe));
         }
     }
@@ -177,7 +178,9 @@ mod tests {
             "Snippet0.java:2: error: cannot find symbol\n  lag(2);\n  ^\n  symbol: method lag(int)\n1 error\n";
         assert_eq!(
             compare(&[snippet("keys/lesson.toml: send")], &parse_errors(printed), &BTreeMap::new()),
-            ["lessons/keys/lesson.toml: send, line 2: cannot find symbol\n  symbol: method lag(int)\n  in: lag(2);"]
+            [
+                "lessons/course/keys/lesson.toml: send, line 2: cannot find symbol\n  symbol: method lag(int)\n  in: lag(2);"
+            ]
         );
     }
 

@@ -126,7 +126,7 @@ impl Marks {
     }
 
     fn program(&self, Application { snippets: names, setup, body }: &Application, all: &[Snippet]) -> Result<Program> {
-        let mut program = Program { name: format!("lessons/{}", names.join(" with ")), ..Program::default() };
+        let mut program = Program { name: format!("lessons/course/{}", names.join(" with ")), ..Program::default() };
         let mut statements = String::new();
         for name in names {
             let snippet = find(all, name)?;
@@ -163,9 +163,9 @@ mod tests {
     #[test]
     fn a_snippet_is_run_unless_it_is_marked() {
         let names = |text| plan(text).unwrap().programs.into_iter().map(|program| program.name).collect::<Vec<_>>();
-        assert_eq!(names(""), ["lessons/a", "lessons/b"]);
-        assert_eq!(names("not-run.configuration = ['b']"), ["lessons/a"]);
-        assert_eq!(names("[[application]]\nsnippets = ['b', 'a']"), ["lessons/b with a"]);
+        assert_eq!(names(""), ["lessons/course/a", "lessons/course/b"]);
+        assert_eq!(names("not-run.configuration = ['b']"), ["lessons/course/a"]);
+        assert_eq!(names("[[application]]\nsnippets = ['b', 'a']"), ["lessons/course/b with a"]);
     }
 
     #[test]

@@ -127,9 +127,9 @@ mod tests {
     #[test]
     fn only_first_answers_test_out_of_a_lesson() {
         let files = [
-            include_str!("../../../../lessons/keys/lesson.toml"),
-            include_str!("../../../../lessons/keys/en.md"),
-            include_str!("../../../../lessons/keys/quiz.toml"),
+            include_str!("../../../../lessons/course/keys/lesson.toml"),
+            include_str!("../../../../lessons/course/keys/en.md"),
+            include_str!("../../../../lessons/course/keys/quiz.toml"),
         ];
         lab_lessons::register("keys", files.map(String::from));
         let lesson = lab_lessons::lesson("keys").expect("a lesson");

@@ -11,7 +11,7 @@ use super::hashed_name;
 /// with content-hashed names. Returns the HTML elements that list those file names.
 pub(super) fn write(folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
-    for entry in std::fs::read_dir(crate::root().join("lessons"))? {
+    for entry in std::fs::read_dir(crate::root().join("lessons/course"))? {
         let path = entry?.path();
         if !path.join("lesson.toml").is_file() {
             continue;

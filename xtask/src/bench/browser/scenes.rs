@@ -106,7 +106,7 @@ fn try_times(page: &Chromium) -> Result<()> {
 /// Returns the free steps of all lessons, as (lesson, step).
 fn free_steps() -> Result<Vec<(String, String)>> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(crate::root().join("lessons"))? {
+    for entry in fs::read_dir(crate::root().join("lessons/course"))? {
         let entry = entry?;
         let Ok(text) = fs::read_to_string(entry.path().join("lesson.toml")) else { continue };
         let lesson: Table = toml::from_str(&text)?;
