@@ -1,7 +1,8 @@
 //! `kafka-lab lesson`: lists and validates lessons.
 
 use std::{
-    io::ErrorKind,
+    env,
+    io::{self, ErrorKind},
     path::{Path, PathBuf},
     sync::{Mutex, mpsc},
     thread,
@@ -21,6 +22,9 @@ use crate::{
     base::failure::{Failure, Outcome},
     cluster::lesson::check::Report,
 };
+
+/// The directory of the built-in lessons in a checkout.
+const SOURCES: &str = "lessons/course";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonCommand {
@@ -169,31 +173,31 @@ fn list(json: bool) -> Outcome {
 /// Reads and validates a lesson's `exercise.toml`, the commands to try on a real cluster. Returns `Ok(None)` if the
 /// lesson has none and needs none. An error holds one message per problem.
 ///
-/// `name` is the directory to read from. If it is `None` or a built-in lesson's name, the built-in exercise is used.
-fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
-    let text = read_optional(name, lesson, exercise::FILE, exercise::text).map_err(|problem| vec![problem])?;
+/// Without a `directory` to read from, the built-in exercise is used.
+fn read_exercise(directory: Option<&Path>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
+    let text = read_optional(directory, lesson, exercise::FILE, exercise::text).map_err(|problem| vec![problem])?;
     exercise::check(lesson, text.as_deref()).map_err(|troubles| troubles.iter().map(ToString::to_string).collect())
 }
 
 /// Validates a lesson's `merged.toml`, if it has one, and returns a message for each problem.
-fn check_merged(name: Option<&str>, lesson: &Lesson) -> Vec<String> {
-    match read_optional(name, lesson, merged::FILE, merged::text) {
+fn check_merged(directory: Option<&Path>, lesson: &Lesson) -> Vec<String> {
+    match read_optional(directory, lesson, merged::FILE, merged::text) {
         Ok(text) => text.iter().flat_map(|text| merged::check(lesson, text)).map(|it| it.to_string()).collect(),
         Err(problem) => vec![problem],
     }
 }
 
-/// Returns the content of a lesson's optional `file`, from the directory `name` or else from `built_in`.
+/// Returns the content of a lesson's optional `file`, from `directory` or else from `built_in`.
 fn read_optional(
-    name: Option<&str>,
+    directory: Option<&Path>,
     lesson: &Lesson,
     file: &str,
     built_in: fn(&str) -> Option<&'static str>,
 ) -> Result<Option<String>, String> {
-    let Some(directory) = name.filter(|name| built_in_lesson(name).is_none()) else {
+    let Some(directory) = directory else {
         return Ok(built_in(&lesson.name).map(String::from));
     };
-    match std::fs::read_to_string(resolve(directory).join(file)) {
+    match std::fs::read_to_string(directory.join(file)) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(format!("lessons/{}/{file}:1: {error}; save it as a readable UTF-8 file", lesson.name))
         }
@@ -228,8 +232,8 @@ struct NativeReport {
 
 /// Runs a lesson's solution scripts and hands-on exercise on real clusters, and returns the results. Also prints the
 /// results, unless `--json` is set. Returns `None` if the lesson has nothing to run on a real cluster.
-fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
-    let exercise = read_exercise(args.name.as_deref(), lesson);
+fn check_lesson_natively(args: &CheckArgs, directory: Option<&Path>, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
+    let exercise = read_exercise(directory, lesson);
     let has_scripts = lesson.native && !args.exercises;
     if !has_scripts && exercise == Ok(None) {
         return Ok(None);
@@ -279,10 +283,10 @@ fn missing_software(exercise: &Exercise) -> Option<(String, &'static str)> {
 
 /// Checks each lesson in `chosen` on real clusters, and fails if any lesson does not pass. The checks run in real time,
 /// so one lesson can take a minute or more.
-fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
+fn check_native(args: &CheckArgs, directory: Option<&Path>, chosen: &[Lesson]) -> Outcome {
     let mut reports = Vec::new();
     for lesson in chosen {
-        reports.extend(check_lesson_natively(args, lesson)?);
+        reports.extend(check_lesson_natively(args, directory, lesson)?);
     }
     if let (Some(name), []) = (&args.name, &reports[..]) {
         if args.exercises {
@@ -300,29 +304,60 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     }
 }
 
-/// Returns the files of the lessons that `lesson check` should validate. `name` is a built-in lesson's name or the path
-/// of a lesson directory. `None` selects all built-in lessons.
-///
-/// A lesson directory may belong to a course. If its parent directory has a `course.toml`, that course is loaded too.
-fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
-    let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
-    if let Some(folder) = built_in_lesson(name) {
-        if folder.name != name {
-            eprintln!("{name} is now part of the lesson {}.", folder.name);
-        }
-        return Ok(vec![folder]);
+/// Returns the directory of the lesson with the path or name `name`. A name is also looked up in the checkout that
+/// contains the working directory.
+fn find_directory(name: &str) -> Option<PathBuf> {
+    let mut candidates = vec![resolve(name)];
+    if let Ok(current) = env::current_dir()
+        && !name.contains(std::path::is_separator)
+    {
+        let roots = current.ancestors().map(|ancestor| ancestor.join("lessons"));
+        candidates.extend(roots.map(|root| course::lesson_directory(&root, merged::lesson(name))));
     }
-    let path = &resolve(name);
-    if path.join("lesson.toml").is_file() {
-        let read = match course::root_of(path) {
-            Some(course) => course::open(&course),
-            None => Ok(()),
-        };
-        return read
-            .and_then(|()| LessonFiles::open(path))
-            .map(|folder| vec![folder])
-            .map_err(|error| Failure::new(format!("cannot read {name}: {error}")));
+
+    candidates.into_iter().find(|directory| directory.join("lesson.toml").is_file())
+}
+
+/// Whether `directory` holds the source files of a built-in lesson, rather than a copy or a user's own lesson.
+fn is_built_in_source(directory: &Path) -> bool {
+    directory.canonicalize().is_ok_and(|path| path.parent().is_some_and(|parent| parent.ends_with(SOURCES)))
+}
+
+/// Returns `problem`, which starts with `lessons/NAME/FILE`, with the path that a built-in lesson has in a checkout.
+fn with_source_path(problem: &str) -> String {
+    problem.strip_prefix("lessons/").map_or_else(|| problem.to_owned(), |rest| format!("{SOURCES}/{rest}"))
+}
+
+/// Reads the lesson in `directory`. If it belongs to a course, that course is loaded too.
+fn open(directory: &Path) -> io::Result<LessonFiles> {
+    if let Some(root) = course::root_of(directory) {
+        course::open(&root)?;
     }
+    LessonFiles::open(directory)
+}
+
+/// Returns the files of the lessons that `lesson check` should validate: those in `directory`, or else those of the
+/// built-in lesson `name`. Without a name, it returns all built-in lessons.
+fn chosen(name: Option<&str>, directory: Option<&Path>) -> Result<Vec<LessonFiles>, Failure> {
+    let Some(name) = name else {
+        eprintln!("Checking the built-in lessons. To check edited files, name a lesson.");
+        return Ok(FOLDERS.to_vec());
+    };
+    if merged::lesson(name) != name {
+        eprintln!("{name} is now part of the lesson {}.", merged::lesson(name));
+    }
+
+    if let Some(directory) = directory {
+        eprintln!("Checking the files in {}.", directory.display());
+        let files = open(directory).map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
+        return Ok(vec![files]);
+    }
+    if let Some(files) = built_in_lesson(name) {
+        eprintln!("Checking the built-in lesson {}. To check edited files, name their directory.", files.name);
+        return Ok(vec![files]);
+    }
+
+    let path = Path::new(name);
     if let Some(old) = path.file_name().and_then(|name| name.to_str()).filter(|old| merged::lesson(old) != *old) {
         let merged = path.with_file_name(merged::lesson(old));
         let failure = Failure::new(format!("{name} has no lesson.toml: {old} is now part of {}", merged::lesson(old)));
@@ -358,7 +393,10 @@ fn check_each(folders: &[LessonFiles], effort: check::Effort, mut take: impl FnM
 }
 
 fn run_check(args: &CheckArgs) -> Outcome {
-    let chosen = chosen(args.name.as_deref())?;
+    let directory = args.name.as_deref().and_then(find_directory);
+    let directory = directory.as_deref();
+    let chosen = chosen(args.name.as_deref(), directory)?;
+
     if args.native {
         let read = |folder| {
             Lesson::read(folder).map_err(|troubles| {
@@ -367,15 +405,21 @@ fn run_check(args: &CheckArgs) -> Outcome {
         };
         let mut lessons = chosen.iter().map(read).collect::<Outcome<Vec<Lesson>>>()?;
         lessons.sort_by_key(|lesson| lesson.number);
-        return check_native(args, &lessons);
+        return check_native(args, directory, &lessons);
     }
+
+    let is_built_in = directory.is_none_or(is_built_in_source);
     let mut broken = 0;
     let mut reports = Vec::new();
     check_each(&chosen, check::Effort { seeds: args.seeds, moments: args.moments }, |folder, mut report| {
         if let Ok(lesson) = Lesson::read(folder) {
-            report.troubles.extend(read_exercise(args.name.as_deref(), &lesson).err().unwrap_or_default());
-            report.troubles.extend(check_merged(args.name.as_deref(), &lesson));
+            report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
+            report.troubles.extend(check_merged(directory, &lesson));
         }
+        if is_built_in {
+            report.troubles = report.troubles.iter().map(|problem| with_source_path(problem)).collect();
+        }
+
         broken += usize::from(!report.troubles.is_empty());
         if !args.json {
             let verdict = if report.troubles.is_empty() { "ok" } else { "BROKEN" };

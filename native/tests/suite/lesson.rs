@@ -1,7 +1,12 @@
-//! Tests that lessons can be passed on real processes, by their solution scripts and by their exercises.
+//! Tests which files `lesson check` reads, and that lessons can be passed on real processes, by their solution scripts
+//! and by their exercises.
+
+use std::{fs, path::Path, process::Output};
+
+use tempfile::TempDir;
 
 use crate::{
-    lab::{run, stderr},
+    lab::{lab, run, stderr, stdout},
     skip,
 };
 
@@ -32,4 +37,34 @@ fn a_lesson_for_the_simulator_says_so() {
     let output = run(&["lesson", "check", "incident-disk", "--native"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(stderr(&output).contains("only in the simulator"), "{}", stderr(&output));
+}
+
+/// Runs a short `lesson check NAME` in the working directory `directory`.
+fn check_from(directory: &Path, name: &str) -> Output {
+    lab(&["lesson", "check", name, "--seeds", "1", "--moments", "0"]).current_dir(directory).output().unwrap()
+}
+
+#[test]
+fn a_name_selects_the_edited_files_or_else_the_built_in_lesson() {
+    let checkout = TempDir::new().unwrap();
+    let output = check_from(checkout.path(), "keys");
+    assert!(output.status.success() && stdout(&output).starts_with("keys "), "{output:?}");
+    assert!(stderr(&output).contains("the built-in lesson keys"), "{output:?}");
+
+    let lesson = checkout.path().join("lessons/course/keys");
+    fs::create_dir_all(&lesson).unwrap();
+    fs::write(lesson.join("lesson.toml"), "garbage").unwrap();
+
+    for (directory, name) in [
+        (".", "keys"),
+        (".", "lessons/keys"),
+        (".", "lessons/course/keys"),
+        ("lessons", "keys"),
+        ("lessons/course", "keys"),
+        ("lessons/course/keys", "keys"),
+    ] {
+        let output = check_from(&checkout.path().join(directory), name);
+        assert_eq!(output.status.code(), Some(1), "{name} in {directory}");
+        assert!(stdout(&output).contains("lessons/course/keys/lesson.toml:1: "), "{name} in {directory}: {output:?}");
+    }
 }

@@ -3,14 +3,14 @@
 use std::{
     fs,
     path::Path,
-    process::{Command, Output, Stdio},
+    process::{Command, Stdio},
 };
 
 use tempfile::TempDir;
 
 use crate::{
     kafka::{self, Kafka},
-    lab::{lab, stderr, until},
+    lab::{lab, stderr, stdout, until},
     skip,
 };
 
@@ -42,10 +42,6 @@ impl Drop for Home {
     fn drop(&mut self) {
         let _ = self.practice("down").output();
     }
-}
-
-fn stdout(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 /// Whether a process has this path in its command line.

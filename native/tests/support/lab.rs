@@ -33,6 +33,10 @@ pub fn run(args: &[&str]) -> Output {
     lab(args).output().expect("the binary runs")
 }
 
+pub fn stdout(output: &Output) -> String {
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
 pub fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
