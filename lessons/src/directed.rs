@@ -50,6 +50,8 @@ pub struct Direction {
     pub(crate) callouts: Vec<Callout>,
     /// A prediction's options, or a free step's replies.
     pub(crate) options: Vec<(String, Option<Expr>)>,
+    /// The option that the text of a prediction treats as correct.
+    pub(crate) right: Option<String>,
     pub play: Option<Play>,
 }
 
@@ -201,6 +203,21 @@ pub fn is_directed(lesson: &Lesson) -> bool {
 /// Plays the steps of `lesson`, and returns the mistakes in their pictures and texts. `lesson check` includes these.
 pub fn mistakes(lesson: &Lesson) -> Vec<Diagnostic> {
     crate::check::check_steps(lesson)
+}
+
+/// Returns the claims of `lesson` that no run could contradict. A built-in lesson may not have any.
+pub fn unchecked_claims(lesson: &Lesson) -> Vec<Diagnostic> {
+    let mut found = Vec::new();
+    for (index, step) in lesson.steps.iter().enumerate() {
+        let Some(direction) = of(step) else { continue };
+        let captions = Captions::of(lesson, index);
+
+        if direction.is_prediction() && direction.right.is_none() {
+            let problem = "the prediction does not name its right option";
+            found.push(lesson.diagnostic(&captions.key, problem, "write right = \"NAME\""));
+        }
+    }
+    found
 }
 
 /// Returns the index of the step whose picture `step` shows. That is the step itself, or else the latest step with a

@@ -163,6 +163,7 @@ pub(crate) struct RawStep {
     pub callouts: Vec<RawCallout>,
     #[serde(default, rename = "option")]
     pub options: Vec<RawNamed>,
+    pub right: Option<Text>,
     #[serde(default, rename = "knob")]
     pub knobs: Vec<RawKnob>,
     pub setting: Option<Text>,

@@ -18,18 +18,17 @@ fn deeds(picture: &Picture, row: usize) -> Vec<(i64, DeedKind)> {
     lane.deeds.iter().map(|deed| (deed.offset, deed.kind)).collect()
 }
 
-/// Returns the files of `commit-after` with `from` replaced by `to`.
-fn edited(from: &str, to: &str) -> LessonFiles {
-    let mut files: LessonFiles = *FOLDERS.iter().find(|files| files.name == "commit-after").expect("a lesson");
+/// Returns the files of the lesson `name` with `from` replaced by `to`.
+fn edited(name: &str, from: &str, to: &str) -> LessonFiles {
+    let mut files: LessonFiles = *FOLDERS.iter().find(|files| files.name == name).expect("a lesson");
     let text = [&mut files.lesson, &mut files.words].into_iter().find(|text| text.contains(from)).expect(from);
     *text = text.replacen(from, to, 1).leak();
     files
 }
 
-/// Returns the mistakes that are found in `commit-after` once `from` is replaced by `to`.
-fn mistakes(from: &str, to: &str) -> String {
-    let mistakes =
-        Lesson::read(&edited(from, to)).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
+/// Returns the mistakes that are found in a lesson's `files`.
+fn mistakes(files: &LessonFiles) -> String {
+    let mistakes = Lesson::read(files).map_or_else(|mistakes| mistakes, |lesson| directed::mistakes(&lesson));
     mistakes.iter().map(ToString::to_string).collect()
 }
 
@@ -80,6 +79,8 @@ fn mistakes_in_directed_steps_are_named() {
         ("- callout: waits |", "- callout: wait |", "en.md has no text for this callout"),
         ("- callout: waits |", "- aside: A | B\n- aside: C | D\n- callout: waits |", "several lines `- aside:`"),
         ("at = 'ConsumerStop{}'", "at = 'calm'", "this is not an event"),
+        ("right = \"charged\"", "right = \"paid\"", "\"paid\" is not allowed here; write one of "),
+        ("kind = \"play\"", "kind = \"play\"\nright = \"id\"", "only a prediction with `option` has a right option"),
         ("range = [1, 4]", "range = [4, 1]", "the knob's values are not valid"),
         ("'again == 1'", "'again >= 1'", "exactly one option must hold"),
         ("at = 'ConsumerStop{}'", "at = 'DiskFailed{}'", "the callout died has no event"),
@@ -94,14 +95,24 @@ fn mistakes_in_directed_steps_are_named() {
         ("done = '", "done = '!ever(Killed{node: again}) && ", "`done` cannot use a [live] value"),
         ("solution = \"id\"", "solution = \"off\"", "the solution misses the target"),
     ] {
-        let found = mistakes(from, to);
+        let found = mistakes(&edited("commit-after", from, to));
         assert!(found.contains(expected), "{to}: {found}");
     }
 }
 
 #[test]
+fn a_prediction_fails_if_a_wrong_option_holds() {
+    let mut files = edited("acks", "'survivors == 0'", "'survivors == 1'");
+    files.lesson = files.lesson.replace("'survivors == 1 &&", "'survivors == 0 &&").leak();
+
+    let found = mistakes(&files);
+    assert!(found.contains(r#"the right option is "all", but the run makes "none" hold"#), "{found}");
+}
+
+#[test]
 fn a_pattern_may_name_a_value_that_is_defined_later() {
-    let files = edited("[live]\n", "[live]\na_kills = 'count(Killed{node: z_victim})'\nz_victim = '1101'\n");
+    let files =
+        edited("commit-after", "[live]\n", "[live]\na_kills = 'count(Killed{node: z_victim})'\nz_victim = '1101'\n");
     let lesson = Lesson::read(&files).expect("a lesson");
     let mut takes = Vec::new();
     directed::takes_up_to(&lesson, 0, &mut takes).expect("the step runs");

@@ -95,6 +95,11 @@ impl Check<'_> {
         if direction.is_prediction() && take.outcome.holding.len() != 1 {
             problems.push(format!("exactly one option must hold, but these do: {:?}", take.outcome.holding));
         }
+        if let (Some(right), [holding]) = (&direction.right, &take.outcome.holding[..])
+            && right != holding
+        {
+            problems.push(format!("the right option is {right:?}, but the run makes {holding:?} hold"));
+        }
         let mut options = captions.options(direction, &take.plan.opening.variables);
         options.dedup_by(|(_, a), (_, b)| a == b);
         if direction.is_prediction() && options.len() < direction.options.len() {

@@ -245,8 +245,20 @@ impl Reader<'_> {
             control: step.control.as_ref().map(|control| control.get_ref().clone()),
             callouts: step.callouts.iter().map(|callout| self.callout(callout, names)).collect(),
             options,
+            right: self.right_option(step),
             play: (step.kind.get_ref() == "play").then(|| self.play(step, names)).flatten(),
         }
+    }
+
+    fn right_option(&mut self, step: &RawStep) -> Option<String> {
+        let right = step.right.as_ref()?;
+        if step.options.is_empty() {
+            self.report(self.lesson, right, "only a prediction with `option` has a right option", "remove `right`");
+            return None;
+        }
+
+        let names: Vec<&str> = step.options.iter().map(|option| option.name.get_ref().as_str()).collect();
+        self.one_of(right, &names).map(|index| names[index].to_owned())
     }
 
     /// Checks that the step has the keys that its kind needs, and none that it would ignore.

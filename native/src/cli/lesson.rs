@@ -11,7 +11,7 @@ use std::{
 
 use clap::{Args, Subcommand};
 use lab_lessons::{
-    FOLDERS, Lesson, LessonFiles, check, course, coverage,
+    FOLDERS, Lesson, LessonFiles, check, course, coverage, directed,
     exercise::{self, Exercise},
     merged,
 };
@@ -415,6 +415,9 @@ fn run_check(args: &CheckArgs) -> Outcome {
         if let Ok(lesson) = Lesson::read(folder) {
             report.troubles.extend(read_exercise(directory, &lesson).err().unwrap_or_default());
             report.troubles.extend(check_merged(directory, &lesson));
+            if is_built_in {
+                report.troubles.extend(directed::unchecked_claims(&lesson).iter().map(ToString::to_string));
+            }
         }
         if is_built_in {
             report.troubles = report.troubles.iter().map(|problem| with_source_path(problem)).collect();

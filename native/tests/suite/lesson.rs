@@ -68,3 +68,22 @@ fn a_name_selects_the_edited_files_or_else_the_built_in_lesson() {
         assert!(stdout(&output).contains("lessons/course/keys/lesson.toml:1: "), "{name} in {directory}: {output:?}");
     }
 }
+
+#[test]
+fn only_a_built_in_lesson_must_name_its_right_options() {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../lessons/course/keys");
+    for (path, is_built_in) in [("lessons/course/keys", true), ("lessons/keys", false)] {
+        let checkout = TempDir::new().unwrap();
+        let lesson = checkout.path().join(path);
+        fs::create_dir_all(&lesson).unwrap();
+        for file in ["en.md", "quiz.toml", "exercise.toml"] {
+            fs::copy(source.join(file), lesson.join(file)).unwrap();
+        }
+        let text = fs::read_to_string(source.join("lesson.toml")).unwrap();
+        fs::write(lesson.join("lesson.toml"), text.replace("]\nright = ", "]\n# right = ")).unwrap();
+
+        let output = check_from(checkout.path(), path);
+        assert_eq!(output.status.success(), !is_built_in, "{output:?}");
+        assert_eq!(stdout(&output).contains("does not name its right option"), is_built_in, "{output:?}");
+    }
+}
