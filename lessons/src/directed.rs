@@ -99,6 +99,8 @@ pub(crate) struct Callout {
     pub offset: Option<Expr>,
     /// A condition on the step's ending, without which the callout is left out.
     pub when: Option<Expr>,
+    /// The claim of a result's text, as a condition on the step's ending. The lesson check fails if it is false.
+    pub holds: Option<Expr>,
     /// `Good` or `Bad` for a result.
     pub tone: Tone,
 }
@@ -215,6 +217,15 @@ pub fn unchecked_claims(lesson: &Lesson) -> Vec<Diagnostic> {
         if direction.is_prediction() && direction.right.is_none() {
             let problem = "the prediction does not name its right option";
             found.push(lesson.diagnostic(&captions.key, problem, "write right = \"NAME\""));
+        }
+
+        for callout in direction.callouts.iter().filter(|callout| callout.tone != Tone::Plain) {
+            let has_condition = callout.at.is_some() || callout.when.is_some() || callout.holds.is_some();
+            let has_value = captions.first("callout", &callout.name).contains('{');
+            if !has_condition && !has_value {
+                let problem = format!("the callout {} states a result that nothing checks", callout.name);
+                found.push(lesson.diagnostic(&captions.key, problem, "write its claim as holds = 'CONDITION'"));
+            }
         }
     }
     found

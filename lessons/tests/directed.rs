@@ -81,6 +81,8 @@ fn mistakes_in_directed_steps_are_named() {
         ("at = 'ConsumerStop{}'", "at = 'calm'", "this is not an event"),
         ("right = \"charged\"", "right = \"paid\"", "\"paid\" is not allowed here; write one of "),
         ("kind = \"play\"", "kind = \"play\"\nright = \"id\"", "only a prediction with `option` has a right option"),
+        ("result = \"bad\" }", "result = \"bad\", holds = 'agian == 2' }", "agian"),
+        ("{ name = \"waits\",", "{ name = \"waits\", holds = 'calm',", "only a result callout has `holds`"),
         ("range = [1, 4]", "range = [4, 1]", "the knob's values are not valid"),
         ("'again == 1'", "'again >= 1'", "exactly one option must hold"),
         ("at = 'ConsumerStop{}'", "at = 'DiskFailed{}'", "the callout died has no event"),
@@ -107,6 +109,31 @@ fn a_prediction_fails_if_a_wrong_option_holds() {
 
     let found = mistakes(&files);
     assert!(found.contains(r#"the right option is "all", but the run makes "none" hold"#), "{found}");
+}
+
+#[test]
+fn a_callout_fails_if_the_run_contradicts_it() {
+    for (name, from, to, claim) in [
+        ("send-callbacks", "cut 1001 {now_leader}", "cut {now_leader} 1001 one-way", "Eve's order is not stored"),
+        ("java-clinic", "strategy=cooperative-sticky commit", "strategy=range commit", "A never stopped reading"),
+    ] {
+        let mut files = edited(name, from, to);
+        files.lesson = files.lesson.replace(from, to).leak();
+
+        let found = mistakes(&files);
+        assert!(found.contains(claim) && found.contains("its `holds` is not true"), "{name}: {found}");
+    }
+}
+
+#[test]
+fn a_result_without_an_event_a_value_or_a_condition_is_an_unchecked_claim() {
+    for lesson in lab_lessons::lessons() {
+        assert_eq!(directed::unchecked_claims(&lesson), []);
+    }
+
+    let files = edited("commit-after", "{ name = \"waits\",", "{ name = \"waits\", result = \"good\",");
+    let claims = directed::unchecked_claims(&Lesson::read(&files).expect("a lesson"));
+    assert!(matches!(&claims[..], [claim] if claim.problem.contains("waits states a result")), "{claims:?}");
 }
 
 #[test]

@@ -288,6 +288,14 @@ impl Plan {
             item,
             is_due: false,
         });
+
+        if let Some(holds) = &callout.holds {
+            let value = holds.eval(&variables.scope(evidence));
+            let value = value.map_err(|error| format!("has a `holds` that cannot be evaluated: {error}"))?;
+            if !value.is_true() {
+                return Err(format!("says \"{}\", but its `holds` is not true", variables.fill(text)));
+            }
+        }
         Ok(())
     }
 

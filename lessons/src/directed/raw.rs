@@ -14,6 +14,7 @@ pub(crate) struct RawCallout {
     pub last: bool,
     pub offset: Option<Text>,
     pub when: Option<Text>,
+    pub holds: Option<Text>,
     pub result: Option<Text>,
 }
 

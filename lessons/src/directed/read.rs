@@ -354,6 +354,10 @@ impl Reader<'_> {
         let (at, with_fields) = raw.at.as_ref().and_then(|at| self.pattern(at, names)).unzip();
         let with_fields = with_fields.unwrap_or_else(|| names.to_vec());
         self.check_placeholders(self.lesson, &raw.on, &with_fields);
+        if let (Some(holds), None) = (&raw.holds, &raw.result) {
+            self.report(self.lesson, holds, "only a result callout has `holds`", "add `result`, or remove `holds`");
+        }
+
         Callout {
             name: raw.name.get_ref().clone(),
             on: raw.on.get_ref().clone(),
@@ -361,6 +365,7 @@ impl Reader<'_> {
             is_last: raw.last,
             offset: self.optional(&raw.offset, &with_fields),
             when: self.optional(&raw.when, names),
+            holds: self.optional(&raw.holds, &with_fields),
             tone: self.tone(&raw.result),
         }
     }
