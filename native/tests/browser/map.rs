@@ -118,8 +118,7 @@ async fn a_stale_leader_diverges_and_its_loss_is_reported() {
 #[tokio::test]
 async fn pressing_the_mark_of_a_cut_heals_that_link() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#scenario=shop"), 1366, 650).await;
-    page.press_button("Close the inspector").await;
+    let page = Page::open(&server.url("/#scenario=shop"), 1440, 900).await;
     page.act("wait 10s").await;
     let press = "(box => document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2))\
         (document.querySelector('.mo-cross').getBoundingClientRect()).dispatchEvent(new MouseEvent('click', { bubbles: true }))";
@@ -164,6 +163,8 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
         .observe(document.querySelector('#cluster'), { subtree: true, childList: true, attributes: true })",
     )
     .await;
+    page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |brokers| brokers == 3)
+        .await;
     page.act("topics create orders 1 3").await;
     let leader = "document.querySelector('.mp-cell.is-leader')?.closest('[data-node]').dataset.node";
     let leader = page.until("a leader", leader, Value::is_string).await;
