@@ -69,7 +69,7 @@ fn a_whole_scenario_is_text() {
 #[test]
 fn a_mistake_names_line_and_cure() {
     for (text, line, cure) in [
-        ("sandbx", 1, "no scenario \"sandbx\"; the scenarios are sandbox, three-brokers, one-broker"),
+        ("sandbx", 1, "no scenario \"sandbx\"; the scenarios are sandbox, shop, three-brokers, one-broker"),
         ("", 1, "the scenarios are sandbox"),
         ("groups\ngroup g share.record.lock.duration.ms=2000", 2, "write at least 15000"),
         ("groups\ngroup g share.auto.ofset.reset=earliest", 2, "did you mean \"share.auto.offset.reset\"?"),
