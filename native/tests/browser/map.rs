@@ -172,7 +172,13 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
 
     let produce = "echo tea | \"$0\" produce orders --bootstrap \"$1\"";
     let mut shell = std::process::Command::new("sh");
-    assert!(shell.args(["-c", produce]).arg(binary()).args(&cluster.bootstrap).status().expect("sh runs").success());
+    shell.args(["-c", produce]).arg(binary()).args(&cluster.bootstrap);
+    // A busy machine may draw no frame during one hop, so several records travel.
+    for records in 1..=3 {
+        assert!(shell.status().expect("sh runs").success());
+        let committed = "document.querySelectorAll('.mp-cell .mp-tile:not(.is-open)').length";
+        page.until("the record's three copies", committed, |tiles| *tiles == 3 * records).await;
+    }
     for way in [format!("From a client to broker {leader}"), format!("From broker {leader} to broker")] {
         page.until(&way, "[...seen].join()", |seen| seen.to_string().contains(&way)).await;
     }

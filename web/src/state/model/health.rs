@@ -470,7 +470,7 @@ mod tests {
             ("sandbox", &["kill 1"], 0, Level::Outage, "is unavailable: its leader, broker 1, is down"),
             ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
             ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
-            ("sandbox", &["cut 1 2", "cut 1 101"], 0, Level::Outage, "broker 1 "),
+            ("sandbox", &["cut 1 2", "cut 1 101", "cut 1 102", "cut 1 103"], 0, Level::Outage, "1 reaches neither"),
             ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
             ("tiered", &["remote-storage cut"], 0, Level::Degraded, "Remote storage is unavailable: old offsets"),
             ("disks", &["disk-fail 1 2"], 12_000, Level::Degraded, "offline log directory: /disk2 has failed"),
