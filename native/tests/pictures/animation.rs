@@ -33,7 +33,7 @@ async fn record_the_map() {
         assert!(film.frames.len() < 600, "the failover did not end");
         film.add(&page, FRAME_MS).await;
     }
-    film.record(&page, 5000).await;
+    film.record(&page, 4200).await;
     page.close().await;
 
     film.write(File::create(&file).expect("the file is created")).expect("the animation is written");
