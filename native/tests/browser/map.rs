@@ -165,7 +165,8 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
     .await;
     page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |brokers| brokers == 3)
         .await;
-    page.act("topics create orders 1 3").await;
+    // `Page::act` would wait for a moment without any heartbeat on its way.
+    assert_eq!(page.eval("lab.act('topics create orders 1 3')").await, Value::Null);
     let leader = "document.querySelector('.mp-cell.is-leader')?.closest('[data-node]').dataset.node";
     let leader = page.until("a leader", leader, Value::is_string).await;
     let leader = leader.as_str().expect("an ID");
