@@ -186,7 +186,7 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
 
     page.press_button(&format!("Kill broker {leader}")).await;
     page.until("the crown", "seen.has('crown')", |is_seen| is_seen == true).await;
-    page.until("the narrative's end", "document.querySelector('.mp-narrative').innerText", |it| {
+    page.until("the narrative's end", "document.querySelector('.mp-strip').innerText", |it| {
         it.to_string().contains("took over")
     })
     .await;
