@@ -83,7 +83,7 @@ pub(super) enum Effect {
     Other,
 }
 
-/// What was known when a fact happened, beyond its event.
+/// The context of a fact that its event does not contain.
 #[derive(Clone)]
 pub(super) enum Detail {
     None,

@@ -16,7 +16,7 @@ use crate::run::{Run, text};
 /// Removing an action shifts later timers, so the same effect may happen this much earlier or later.
 const JITTER_MS: u64 = 1000;
 
-/// What the narratives and the simulator said at one time. There is one just before each action.
+/// A snapshot of the narratives and the simulator, taken just before each action.
 pub struct Moment {
     pub view: ClusterView,
     pub outcome: Outcome,

@@ -86,8 +86,8 @@ impl Cx<'_> {
         let mut wires = Vec::new();
         for group in self.groups.iter().filter(|group| group.group_type != GroupType::Share) {
             let owners = group.members.iter().filter(|member| member.shares.iter().any(|it| it.partition == *name));
-            let nobody = group.unread.iter().any(|it| it.partition == *name).then_some(NodeId(NOBODY as i32));
-            let readers = owners.map(|member| member.node).chain(nobody);
+            let unassigned = group.unread.iter().any(|it| it.partition == *name).then_some(NodeId(NOBODY as i32));
+            let readers = owners.map(|member| member.node).chain(unassigned);
             wires.extend(readers.map(|reader| wire(reader).moved_by(Gauge::Reader(group.id.clone()))));
         }
         let others = self.view.consumers().filter(|it| it.group_id.is_none() || it.share.is_some());
