@@ -1,4 +1,5 @@
-//! Builds the page for the binary to embed, so that `cargo install` gives the complete program.
+//! Builds the page for the binary to embed, so that `cargo install` gives the complete program. The page has
+//! the committed WASM module if that matches the sources.
 //!
 //! `KAFKA_LAB_PAGE` names a page that is built separately, as `cargo xtask` does. A debug build reads `target/page` at run
 //! time instead, so that `cargo check` and `cargo test` do not wait for the page.
@@ -12,7 +13,7 @@ use std::{
 
 /// The files and directories from which the web page is built, relative to the workspace root. A change to any of them
 /// rebuilds the page.
-const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/page"];
+const SOURCES: [&str; 8] = [".cargo", "Cargo.lock", "Cargo.toml", "core", "lessons", "static", "web", "xtask"];
 
 fn main() -> ExitCode {
     println!("cargo::rerun-if-env-changed=KAFKA_LAB_PAGE");
@@ -32,8 +33,8 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     let (root, out) = (Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("..").canonicalize()?, env::var("OUT_DIR")?);
     let page = match env::var_os("KAFKA_LAB_PAGE") {
         Some(page) => root.join(page),
-        None if env::var("PROFILE")? == "debug" => root.join("target/page"),
-        None => build_page(&root, &page_target(&root, Path::new(&out)))?,
+        None if env::var("PROFILE")? == "debug" => target_directory(&root)?.join("page"),
+        None => build_page(&root, &page_target(target_directory(&root)?, Path::new(&out)))?,
     };
     // With debug assertions the files are read at run time. Without them, a missing page is a compile error.
     let code = format!(
@@ -42,10 +43,17 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     Ok(fs::write(Path::new(&out).join("page.rs"), code)?)
 }
 
+/// Returns the target directory in which `cargo xtask` builds the workspace `root`.
+fn target_directory(root: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
+    let mut cargo = Command::new(env::var("CARGO")?);
+    let metadata = cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(root).output()?;
+    let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout)?;
+    Ok(metadata["target_directory"].as_str().ok_or("Cargo names no target directory")?.into())
+}
+
 /// Returns the Cargo target directory for the page. A checkout that is used for building shares its page with `cargo
 /// xtask lab`. Any other source, such as that of `cargo install --git`, is not written to.
-fn page_target(root: &Path, out: &Path) -> PathBuf {
-    let shared = root.join("target");
+fn page_target(shared: PathBuf, out: &Path) -> PathBuf {
     if out.starts_with(&shared) || shared.join("page").is_dir() { shared } else { out.join("target") }
 }
 
@@ -57,8 +65,7 @@ fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error:
     }
     // Cargo shows a build script's output only when it has finished.
     if let Ok(mut terminal) = fs::File::options().write(true).open("/dev/tty") {
-        let _ =
-            writeln!(terminal, "\r\x1b[K    Checking the page, and building it if needed, which takes a few minutes");
+        let _ = writeln!(terminal, "\r\x1b[K    Building the page, which takes minutes unless this is a release");
     }
     let mut cargo = Command::new(env::var("CARGO")?);
     cargo.args(["run", "--locked", "--package", "xtask-page", "--", "page", "--target-dir"]).arg(target);

@@ -26,7 +26,7 @@ impl InterviewQuestion {
     ///
     /// Troubleshooting lessons (incidents) are skipped. No lesson files need to be loaded.
     pub fn first_covered_by(&self) -> Option<&'static str> {
-        crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
+        crate::catalog::get().asked.iter().find(|asked| asked.id == self.id)?.covered_by.as_deref()
     }
 }
 
@@ -106,7 +106,7 @@ pub struct Coverage {
 /// Returns all the job interview practice questions, without their answers. They are in the same order as in their
 /// source file, `asked.md`.
 pub fn all() -> impl Iterator<Item = InterviewQuestion> {
-    crate::library::ASKED.iter().map(|&(id, level, text)| InterviewQuestion { id, level, text })
+    crate::catalog::get().asked.iter().map(|it| InterviewQuestion { id: &it.id, level: &it.level, text: &it.text })
 }
 
 pub(crate) fn interview_question(id: &str) -> Option<InterviewQuestion> {

@@ -42,14 +42,14 @@ use serde::Deserialize;
 
 pub use trial::{Report, Trial, Verdict};
 
+pub use crate::catalog::listings;
 use crate::line::{self, Line};
 
 /// The name of the variable that holds the learner's design, written as a simulator scenario. The exercise's
 /// expressions search that text to see which options the learner chose.
 const SCENARIO: &str = "scenario";
 
-/// The catalog entry of a system-design exercise. The entry is compiled in, so the web page can list the exercise
-/// without downloading its file.
+/// The catalog entry of a system-design exercise, with which the web page lists it without downloading its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Listing {
     /// The name of the exercise's file in `designs/`, without `.toml`.
@@ -60,8 +60,8 @@ pub struct Listing {
     pub terms: &'static [&'static str],
 }
 
-/// The catalog entries of all system-design exercises, ordered by the `number` key in each exercise's file.
-pub const LISTINGS: &[Listing] = crate::library::DESIGNS;
+#[deprecated(since = "0.6.0", note = "use `listings`")]
+pub const LISTINGS: &[Listing] = crate::library::RELEASED_LISTINGS;
 
 /// A system-design exercise. The learner designs a Kafka deployment by picking one option for each of the `choices`.
 /// The simulator then runs that design under injected faults, and checks the `requirements`.

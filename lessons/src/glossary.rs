@@ -74,7 +74,7 @@ impl Word {
     /// introduction, or if that lesson or an earlier one introduces it.
     pub fn is_known_in(&self, lesson: u32) -> bool {
         let mut explained =
-            crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
+            crate::course_entries().iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
         !self.needs_introduction || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
     }
 

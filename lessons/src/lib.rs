@@ -4,7 +4,7 @@
 //!
 //! - Loading: `course` (lesson order), `library` (lesson files), `raw` (file formats), `model` (validated lessons),
 //!   `scene` and `what_if` (additions for the scene view), `exercise` (`exercise.toml`, commands for a real cluster),
-//!   `merged` (`merged.toml`, the names of absorbed lessons).
+//!   `merged` (`merged.toml`, the names of absorbed lessons), `catalog` (titles and search terms).
 //! - `directed`: steps that decide what is drawn, and their pictures.
 //! - Running: `progress` (a learner's state in a lesson), `changes` and `outlook` (the reply to a move), `glossary`
 //!   (terms).
@@ -23,6 +23,7 @@
 
 pub mod alert;
 pub mod answers;
+mod catalog;
 pub mod cause;
 mod changes;
 pub mod check;
@@ -59,10 +60,11 @@ pub mod what_if;
 mod words;
 pub mod worked_designs;
 
+pub use catalog::{course_entries, install_catalog};
 pub use changes::{Change, Changes};
 pub use diagnostic::Diagnostic;
 pub use fill::Variables;
-pub use library::{Entry, FOLDERS, LIST, LessonFiles, entry, is_loaded, lesson, lessons, nearest, register};
+pub use library::{Entry, FOLDERS, LessonFiles, entry, is_loaded, lesson, lessons, nearest, register};
 pub use line::{Line, read as read_line, target as line_target};
 pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
 pub use outlook::Outlook;
@@ -75,3 +77,6 @@ pub use words::{Inline, Words, inline};
 pub use crate::deprecated::root::*;
 
 mod deprecated;
+
+#[deprecated(since = "0.6.0", note = "use `course_entries`")]
+pub const LIST: &[Entry] = library::RELEASED_LIST;

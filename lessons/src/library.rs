@@ -9,7 +9,7 @@ use std::{
 
 use lab_picture::Order;
 
-use crate::{Lesson, cluster_quiz, merged};
+use crate::{Lesson, catalog, cluster_quiz, course_entries, merged};
 
 /// The unparsed contents of a lesson's files: `lesson.toml` in `lesson`, `en.md` in `words`, and `quiz.toml` in `quiz`.
 /// `name` is the lesson's directory name.
@@ -57,21 +57,19 @@ impl Entry {
     /// Returns this lesson's search keywords: the concepts in its quiz, and the Kafka settings and errors that it
     /// mentions. A module's final troubleshooting challenge has none, because they would reveal its solution.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let index = LIST.iter().position(|entry| entry.name == self.name);
-        index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())
+        catalog::lesson(self.name).into_iter().flat_map(|lesson| &lesson.keywords).map(String::as_str)
     }
 
     /// Returns the index of the step `name`.
     pub fn step_index(&self, name: &str) -> Option<usize> {
-        let index = LIST.iter().position(|entry| entry.name == self.name)?;
-        STEP_NAMES[index].split('|').position(|step| step == name)
+        catalog::lesson(self.name)?.steps.iter().position(|step| step == name)
     }
 }
 
 /// Returns the entry of the lesson `name`, or of the lesson that absorbed it.
 pub fn entry(name: &str) -> Option<&'static Entry> {
     let name = merged::lesson(name);
-    LIST.iter().find(|entry| entry.name == name)
+    course_entries().iter().find(|entry| entry.name == name)
 }
 
 /// The lessons that were loaded at run time, for example downloaded by the web page or read from disk. Each overrides a
@@ -176,7 +174,7 @@ pub fn nearest(name: &str) -> Option<&'static Entry> {
         described.fold(alike(entry.name), f64::max)
     };
     // Of equally near lessons, `max_by` returns the last, which must be the earliest in the course.
-    let best = LIST.iter().rev().map(|entry| (entry, similarity(entry))).max_by(|a, b| a.1.total_cmp(&b.1));
+    let best = course_entries().iter().rev().map(|entry| (entry, similarity(entry))).max_by(|a, b| a.1.total_cmp(&b.1));
     best.filter(|(_, similarity)| *similarity >= MIN_SIMILARITY).map(|(entry, _)| entry)
 }
 
@@ -205,7 +203,7 @@ mod tests {
     #[test]
     fn the_list_says_what_the_lessons_say() {
         let lessons = lessons();
-        let listed: Vec<Entry> = LIST.to_vec();
+        let listed: Vec<Entry> = course_entries().to_vec();
         assert_eq!(listed.len(), lessons.len());
         for (entry, lesson) in listed.iter().zip(&lessons) {
             let known = (lesson.name.as_str(), lesson.number, lesson.words.title.as_str(), lesson.module.as_str());

@@ -16,7 +16,7 @@ use lab_common::sorted::SortedMap;
 use serde::Deserialize;
 
 use crate::{
-    Diagnostic, Lesson, course,
+    Diagnostic, Lesson, catalog, course,
     diagnostic::Source,
     library::{FORMER_STEPS, MERGED},
     model::toml_of,
@@ -40,8 +40,8 @@ pub struct Merge {
     pub(crate) former: &'static [&'static str],
     /// The steps, as (old name, current name).
     pub(crate) steps: &'static [(&'static str, &'static str)],
-    /// The questions, as (old name, current name, current concept).
-    pub(crate) questions: &'static [(&'static str, &'static str, &'static str)],
+    /// The questions, as (old name, current name).
+    pub(crate) questions: &'static [(&'static str, &'static str)],
 }
 
 fn find(name: &str) -> Option<&'static Merge> {
@@ -80,10 +80,12 @@ pub fn question<'a>(lesson: &str, name: &'a str) -> &'a str {
 
 /// Returns the concept of the question that continues a question of `lesson`, or `None` if that has not moved.
 pub fn concept(lesson: &str, question: &str) -> Option<&'static str> {
-    moved_question(lesson, question).map(|it| it.2)
+    let (_, current) = moved_question(lesson, question)?;
+    let questions = &catalog::lesson(self::lesson(lesson))?.questions;
+    questions.iter().find(|question| question.name == *current).map(|question| question.concept.as_str())
 }
 
-fn moved_question(lesson: &str, name: &str) -> Option<&'static (&'static str, &'static str, &'static str)> {
+fn moved_question(lesson: &str, name: &str) -> Option<&'static (&'static str, &'static str)> {
     find(lesson)?.questions.iter().find(|it| it.0 == name)
 }
 

@@ -1,9 +1,9 @@
 //! The learning paths with their times and chapters, and the names of merged lessons.
 
 use lab_lessons::{
-    Entry, LIST, Lesson,
+    Entry, Lesson,
     course::{self, CORE, INTERVIEW, LearningPath},
-    coverage, entry, interview, lesson, merged,
+    course_entries, coverage, entry, interview, lesson, merged,
 };
 
 fn path(name: &str) -> &'static LearningPath {
@@ -33,7 +33,7 @@ fn paths_name_current_lessons_and_existing_challenges() {
         }
     }
     let core = path(CORE);
-    assert_eq!((core.lessons[0], core.lessons.len(), core.challenges().count()), (LIST[0].name, 20, 4));
+    assert_eq!((core.lessons[0], core.lessons.len(), core.challenges().count()), (course_entries()[0].name, 20, 4));
 }
 
 #[test]

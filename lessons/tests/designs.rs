@@ -3,13 +3,17 @@
 use std::{fs, path::Path};
 
 use lab_core::sim::Scenario;
-use lab_lessons::design::{Exercise, LISTINGS, Report, Trial};
+use lab_lessons::design::{Exercise, Report, Trial, listings};
 
 fn exercises() -> Vec<(&'static str, Exercise)> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("designs");
-    assert_eq!(fs::read_dir(&directory).unwrap().count(), LISTINGS.len(), "each file needs valid TOML and a `number`");
+    assert_eq!(
+        fs::read_dir(&directory).unwrap().count(),
+        listings().len(),
+        "each file needs valid TOML and a `number`"
+    );
     let read = |name| Exercise::parse(&fs::read_to_string(directory.join(format!("{name}.toml"))).unwrap());
-    LISTINGS.iter().map(|it| (it.name, read(it.name).unwrap_or_else(|why| panic!("{}: {why}", it.name)))).collect()
+    listings().iter().map(|it| (it.name, read(it.name).unwrap_or_else(|why| panic!("{}: {why}", it.name)))).collect()
 }
 
 fn run(exercise: &Exercise, design: &[usize], seed: u64) -> Report {

@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use lab_lessons::{
-    LIST, answers,
+    answers, course_entries,
     error_pages::{self, Advice, ErrorPage},
     exercise::{self, Exercise},
     pasted::{Recognizer, near},
@@ -136,7 +136,7 @@ fn a_pasted_script_leaves_the_files_and_the_shell_as_they_were() {
 
 #[test]
 fn exercises_redirect_to_no_relative_path_and_keep_the_directory() {
-    for (name, text) in LIST.iter().filter_map(|lesson| Some((lesson.name, exercise::text(lesson.name)?))) {
+    for (name, text) in course_entries().iter().filter_map(|lesson| Some((lesson.name, exercise::text(lesson.name)?))) {
         for step in Exercise::parse(name, text).unwrap().steps {
             let unquoted = String::from_iter(step.run.split('\'').step_by(2));
             let mut targets = unquoted.split(" >").skip(1).map(|rest| rest.trim_start_matches(['>', ' ']));
@@ -194,7 +194,8 @@ fn an_unknown_message_finds_the_nearest_lesson_or_answer() {
 
     for name in files["_areas.md"].lines().filter_map(|line| line.strip_prefix("- see: ")).flat_map(|it| it.split(", "))
     {
-        let exists = LIST.iter().any(|lesson| lesson.name == name) || answers.iter().any(|answer| answer.id == name);
+        let exists =
+            course_entries().iter().any(|lesson| lesson.name == name) || answers.iter().any(|answer| answer.id == name);
         assert!(exists, "errors/_areas.md names {name}, which is no lesson or answer");
     }
 }

@@ -4,6 +4,8 @@
 //! features. These commands therefore all select the same packages, so that the test binary and the tests share one
 //! optimized build of core.
 
+use std::path::PathBuf;
+
 use xshell::{Cmd, Shell, cmd};
 
 /// The Cargo arguments that select the packages and features for a native (non-WASM) build. The `mutations` feature compiles
@@ -11,9 +13,11 @@ use xshell::{Cmd, Shell, cmd};
 pub const HOST: [&str; 6] =
     ["--workspace", "--exclude", "lab-web", "--exclude", "xtask*", "--features=kafka-lab/mutations"];
 
-/// The environment variable, as (name, value), that tells `native/build.rs` where xtask puts the web page. Every Cargo
-/// command must set the same value, or Cargo recompiles the native package.
-pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
+/// Returns the environment variable, as (name, value), that tells `native/build.rs` where xtask puts the web page. Every
+/// Cargo command must set the same value, or Cargo recompiles the native package.
+pub(crate) fn page() -> (&'static str, PathBuf) {
+    ("KAFKA_LAB_PAGE", xtask_page::page::directory())
+}
 
 /// The flags that make rustdoc fail on a warning.
 pub(crate) const RUSTDOC_LINTS: &str = "-Dwarnings -Arustdoc::private_intra_doc_links";
@@ -42,7 +46,7 @@ fn as_from_a_shell(cargo: Cmd<'_>) -> Cmd<'_> {
     let own = names.filter(|name| {
         name.to_str().is_some_and(|it| it.starts_with("CARGO_PKG_") || it.starts_with("CARGO_MANIFEST_"))
     });
-    own.fold(cargo, Cmd::env_remove).envs([PAGE]).quiet()
+    own.fold(cargo, Cmd::env_remove).envs([page()]).quiet()
 }
 
 /// Returns the `cargo doc` command that builds the documentation of the workspace's libraries, and fails on a

@@ -229,5 +229,5 @@ fn prepare(binary: &Path, programs: Vec<Program>) -> Result<Vec<Job>> {
 
 /// Returns the directory of the compiled programs, the logs and the reports.
 fn place() -> PathBuf {
-    crate::root().join("target/challenges")
+    crate::target().join("challenges")
 }

@@ -52,7 +52,7 @@ fn node(sh: &Shell, binary: &Path) -> Result<()> {
 
 fn python(sh: &Shell, binary: &Path) -> Result<()> {
     // The native tests install the same client here.
-    let venv = crate::root().join("target/tmp/venv");
+    let venv = crate::target().join("tmp/venv");
     let python = venv.join("bin/python3");
     if !python.exists() {
         cmd!(sh, "python3 -m venv {venv}").quiet().run()?;

@@ -32,7 +32,7 @@ pub fn input_fuzz(args: &[String]) -> Result<()> {
     // The code that generates the inputs is optimized too, because there are millions of them.
     let optimized = "--config=profile.checked.package.lab-core.opt-level=1";
     cargo::build_checked(&sh).args(["--quiet", "--example=input_fuzz", optimized]).run()?;
-    let program = crate::root().join("target/checked/examples/input_fuzz");
+    let program = crate::target().join("checked/examples/input_fuzz");
     let mut failed = Vec::new();
     for kind in kinds {
         print_status(&format!("{kind}: {inputs} inputs"));

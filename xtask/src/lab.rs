@@ -39,8 +39,16 @@ impl Build {
         }
     }
 
+    fn page(self) -> Profile {
+        match self {
+            Self::Quick => Profile::Soonest,
+            Self::Checked => Profile::Quick,
+            Self::Dist => Profile::Dist,
+        }
+    }
+
     pub fn binary(self) -> PathBuf {
-        crate::root().join("target").join(self.profile()).join("kafka-lab")
+        crate::target().join(self.profile()).join("kafka-lab")
     }
 
     /// Returns the `cargo build` command for the native `kafka-lab` package in this build's profile. The command does
@@ -48,18 +56,24 @@ impl Build {
     fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
         match (self, self.profile()) {
             (Self::Checked, _) => cargo::build_checked(sh),
-            (_, profile) => cmd!(sh, "cargo build --profile {profile} --package kafka-lab").envs([cargo::PAGE]),
+            (_, profile) => cmd!(sh, "cargo build --profile {profile} --package kafka-lab").envs([cargo::page()]),
         }
     }
 }
 
+/// Runs `cargo xtask lab --check`.
+pub(crate) fn check(args: &[String]) -> Result<()> {
+    let compiles = args.iter().any(|arg| arg == "--build");
+    check_server(&tools::shell()?, if compiles { Profile::Quick } else { Profile::Soonest })
+}
+
 /// Checks that the server of `cargo xtask lab` serves the page.
-pub(crate) fn check_server(sh: &Shell) -> Result<()> {
-    page::build(sh, Profile::Quick)?;
+pub(crate) fn check_server(sh: &Shell, profile: Profile) -> Result<()> {
+    page::build(sh, profile)?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let address = listener.local_addr()?.to_string();
-    std::thread::spawn(move || page::server::serve(&listener));
-    check_assets(&address).map(drop)
+    std::thread::spawn(move || page::server::serve(&listener, profile));
+    check_assets(&address)
 }
 
 pub fn up(args: &[String]) -> Result<()> {
@@ -74,10 +88,7 @@ pub fn build(build: Build) -> Result<PathBuf> {
     // A large crate compiles mostly on one core, so build the library in parallel with the page.
     let library = build.cargo(&sh).args(["--quiet", "--lib"]);
     let mut library = Command::from(library).current_dir(crate::root()).stdin(Stdio::null()).spawn()?;
-    // Tests need compressed files, but not small ones.
-    let quality = if build == Build::Checked { 0 } else { page::QUICK_COMPRESSION };
-    let compress = |()| page::compress(&crate::root().join("target/page"), quality);
-    let page = page::build(&sh, if build == Build::Dist { Profile::Dist } else { Profile::Quick }).and_then(compress);
+    let page = page::build(&sh, build.page());
     let built = library.wait();
     page?;
     ensure!(built?.success(), "failed to build the kafka-lab library");
@@ -87,7 +98,7 @@ pub fn build(build: Build) -> Result<PathBuf> {
 /// Builds the `kafka-lab` binary for tasks that need no browser, and returns its path. The web page is built only if it
 /// is missing; a stale one is reused.
 pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
-    if !crate::root().join("target/page/index.html").exists() {
+    if !crate::target().join("page/index.html").exists() {
         return build(kind);
     }
     build_binary(&tools::shell()?, kind)
@@ -103,14 +114,11 @@ pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
 /// scripts and its WASM files.
 pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
-    let module = check_assets(&address)?;
-    let sent = get_with(&address, &module, "Accept-Encoding: gzip, br\r\n")?;
-    ensure!(sent.len() < get_with(&address, &module, "")?.len(), "{module} is not sent compressed");
-    Ok(())
+    check_assets(&address)
 }
 
-/// Fetches the page at `address` and its program, and returns the path of the WASM module.
-fn check_assets(address: &str) -> Result<String> {
+/// Fetches the page at `address` and its program, which must be sent compressed also to a browser without Brotli.
+fn check_assets(address: &str) -> Result<()> {
     let page = get(address, "/")?;
     let assets: Vec<&str> = page
         .split(['"', '\'', ' '])
@@ -123,9 +131,16 @@ fn check_assets(address: &str) -> Result<String> {
         let body = get(address, asset)?;
         ensure!(!body.is_empty(), "{asset} is empty");
     }
+
+    let plain = get_with(address, module, "")?.len();
+    for accepted in ["gzip, br", "gzip, deflate"] {
+        let sent = get_with(address, module, &format!("Accept-Encoding: {accepted}\r\n"))?.len();
+        ensure!(sent < plain / 2, "{module} is not sent compressed for `Accept-Encoding: {accepted}`");
+    }
+
     ensure!(get(address, "/healthz").is_ok(), "/healthz does not respond");
     println!("lab --check: page served at {address}, {} assets fetched", assets.len());
-    Ok((*module).into())
+    Ok(())
 }
 
 /// Starts `kafka-lab serve` from `binary` on a free port, and waits until it serves the web page. Returns the process

@@ -55,10 +55,11 @@ mod peers {
 use std::{env, process::ExitCode};
 
 use anyhow::{Result, bail};
-use xtask_page::root;
+use xtask_page::{root, target};
 
 const HELP: &str = "\
-cargo xtask lab [--check] [--http HOST:PORT]   build and serve the page; a reload shows your edits
+cargo xtask lab [--build] [--check] [--http HOST:PORT]   serve the page; a reload shows your edits (--build: compile even if the committed module matches)
+cargo xtask module [--verify]                  write a release's module to web/module, or check that it matches the sources
 cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
 cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask dist [--site | --archive] [--url URL]  write the archive and the site to target/dist, or only one (--url: the site's address)
@@ -111,7 +112,7 @@ fn run() -> Result<()> {
     let rest = args.get(1..).unwrap_or_default();
     match args.first().map(String::as_str) {
         // `xtask-page` runs `lab` and `page`, and passes on only this option.
-        Some("lab") if rest.iter().any(|arg| arg == "--check") => lab::check_server(&tools::shell()?),
+        Some("lab") if rest.iter().any(|arg| arg == "--check") => lab::check(rest),
         Some("up") => lab::up(rest),
         Some("dist") => dist::dist(rest),
         Some("site") => site::site(rest),

@@ -16,7 +16,7 @@ use crate::{bench, peer};
 ///
 /// Returns the path of a file with all recordings, each prefixed by its length as a little-endian `u64`.
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
-    let dir = crate::root().join("target/recorded");
+    let dir = crate::target().join("recorded");
     sh.remove_path(&dir)?;
     let port = bench::cluster::free_range()?;
     let bootstrap = format!("127.0.0.1:{port}");

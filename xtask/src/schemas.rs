@@ -50,7 +50,7 @@ pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     let sh = Shell::new()?;
     sh.change_dir(crate::root());
     cargo::build_checked(&sh).arg("--quiet").run()?;
-    let program = crate::root().join("target/checked/examples/schemas");
+    let program = crate::target().join("checked/examples/schemas");
     let ours = cmd!(sh, "{program}").quiet().read()?;
     let ours: Value = serde_json::from_str(&ours)?;
 

@@ -59,6 +59,7 @@ const STAGES: &[Stage] = &[
     // Needs free ports, and the test runner that `web` installs.
     stage("wasm", Extended, Last, stages::wasm),
     stage("lab", Extended, Last, stages::lab),
+    stage("module", Full, Last, stages::module),
 ];
 
 /// The environment variable that `cargo xtask test --full` sets. It makes the stages and their tests cover every

@@ -175,12 +175,14 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::{LIST, answers, interview::modules, lessons};
+    use crate::{answers, course_entries, interview::modules, lessons};
 
     fn module(turn: &Turn) -> &'static str {
         match turn {
             Turn::Open { open } => &answers::get(open).expect("an answer").module,
-            Turn::Computed(round) => LIST.iter().find(|it| it.name == round.first.lesson).expect("a lesson").module,
+            Turn::Computed(round) => {
+                course_entries().iter().find(|it| it.name == round.first.lesson).expect("a lesson").module
+            }
         }
     }
 

@@ -191,7 +191,8 @@ impl<'a> Reader<'a> {
         scripts.extend((has_scenes && !raw.is_incident).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         // An unlisted lesson comes after the course, so that its pictures may use every term.
-        let (number, module) = course::place(name).unwrap_or_else(|| (crate::LIST.len() as u32 + 1, "Course".into()));
+        let (number, module) =
+            course::place(name).unwrap_or_else(|| (crate::course_entries().len() as u32 + 1, "Course".into()));
         Lesson {
             name: name.into(),
             number,

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 
 use lab_common::sorted::SortedSet;
 use lab_lessons::{
-    LIST,
     answers::{self, Answer},
-    cluster_quiz, is_loaded, register,
+    cluster_quiz, course_entries, is_loaded, register,
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::JsCast;
@@ -53,7 +52,8 @@ pub fn missing(address: &str) -> Vec<&'static str> {
         names.extend(attempt.outcomes.last().map(|outcome| outcome.lesson.clone()));
         names.extend(attempt.rounds.into_iter().flat_map(|round| round.into_lessons()));
     }
-    LIST.iter()
+    course_entries()
+        .iter()
         .map(|entry| entry.name)
         .chain([cluster_quiz::NAME])
         .filter(|known| names.contains(*known) && !is_loaded(known))

@@ -1,8 +1,9 @@
 //! The learner's way through the course: the lessons and challenges of a learning path, and which to take next.
 
 use lab_lessons::{
-    Entry, LIST,
+    Entry,
     course::{LearningPath, PathChallenge},
+    course_entries,
 };
 
 use super::{
@@ -56,7 +57,7 @@ impl Stop {
 
 /// Returns the lessons and challenges of `path` in order, or else the lessons of the whole course.
 pub(crate) fn stops(path: Option<&LearningPath>) -> Vec<Stop> {
-    let Some(path) = path else { return LIST.iter().map(Stop::Lesson).collect() };
+    let Some(path) = path else { return course_entries().iter().map(Stop::Lesson).collect() };
     let with_challenges = |lesson: &'static Entry| {
         let challenges = path.challenges().filter(|challenge| challenge.after == lesson.name);
         [Stop::Lesson(lesson)].into_iter().chain(challenges.map(Stop::Challenge))
@@ -82,7 +83,7 @@ pub(crate) fn next(memory: &Memory, path: Option<&LearningPath>) -> Option<Stop>
 /// Returns the most recently used lesson that is in progress but not on `path`, which [`next`] does not offer.
 pub(crate) fn unfinished_outside(memory: &Memory, path: &LearningPath) -> Option<&'static Entry> {
     let used_ms = |lesson: &Entry| memory.places.get(lesson.name).map_or(0.0, |place| place.at_ms);
-    let outside = LIST.iter().filter(|lesson| !path.lessons.contains(&lesson.name));
+    let outside = course_entries().iter().filter(|lesson| !path.lessons.contains(&lesson.name));
     outside
         .filter(|lesson| memory.status(lesson) == Status::InProgress)
         .max_by(|a, b| used_ms(a).total_cmp(&used_ms(b)))
@@ -195,7 +196,7 @@ mod tests {
 
     #[test]
     fn the_next_lesson_is_the_latest_unfinished_one_or_the_first_new_one() {
-        assert_eq!(continues(&Memory::default()), format!("#lesson={}", LIST[0].name));
+        assert_eq!(continues(&Memory::default()), format!("#lesson={}", course_entries()[0].name));
         assert_eq!(continues(&read(r#""lessons": {"incident-order": {"passed": true}}"#)), "#lesson=followers-pull");
         let unfinished = read(
             r#""lessons": {"keys": {"step": 1}, "isr": {"step": 2}, "acks": {"step": 1}},

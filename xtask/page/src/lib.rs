@@ -1,13 +1,26 @@
 //! The part of xtask that builds and serves the page. It is a crate of its own, so that a first build does not wait for
 //! the tests, benchmarks and comparisons.
 
+mod gzip;
+pub mod module;
 pub mod page;
+mod sources;
 pub mod tools;
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    sync::LazyLock,
+};
 
 /// Returns the workspace root, regardless of the current directory.
 pub fn root() -> PathBuf {
     let mut directories = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     directories.nth(2).expect("this crate is in xtask/page").to_path_buf()
+}
+
+/// Returns Cargo's target directory, which `CARGO_TARGET_DIR` or a configuration file may have moved.
+pub fn target() -> PathBuf {
+    static TARGET: LazyLock<PathBuf> =
+        LazyLock::new(|| tools::ask_target_directory().expect("Cargo has just read this workspace"));
+    TARGET.clone()
 }

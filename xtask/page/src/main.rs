@@ -1,15 +1,16 @@
-//! The entry of `cargo xtask NAME`. It runs `lab` and `page` itself, and builds the crate `xtask` for any other task.
+//! The entry of `cargo xtask NAME`. It runs `lab`, `page` and `module` itself, and builds the crate `xtask` for any other
+//! task.
 
 mod listen;
 
 use std::{
     env,
-    os::unix::process::CommandExt,
     process::{Command, ExitCode},
 };
 
 use anyhow::{Context, Result, bail};
 use xtask_page::{
+    module::committed,
     page::{self, Profile},
     tools::{self, print_status},
 };
@@ -22,6 +23,7 @@ fn main() -> ExitCode {
     let result = match args.split_first() {
         Some((task, rest)) if task == "lab" && !rest.iter().any(|arg| arg == "--check") => lab(rest),
         Some((task, rest)) if task == "page" => page::page(rest),
+        Some((task, rest)) if task == "module" => committed::module(rest),
         _ => run_xtask(&args),
     };
     match result {
@@ -36,21 +38,23 @@ fn main() -> ExitCode {
 /// Builds the page, and serves it until the process ends.
 fn lab(args: &[String]) -> Result<()> {
     let mut http = None;
+    let mut profile = Profile::Soonest;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match arg.as_str() {
+            "--build" => profile = Profile::Quick,
             "--http" => http = Some(args.next().context("--http needs HOST:PORT")?.as_str()),
-            other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
+            other => bail!("unknown option {other}; lab takes --build, --check and --http HOST:PORT"),
         }
     }
     // Before the build, so that a wrong address fails immediately.
     let sockets = listen::listen(http)?;
-    page::build(&tools::shell()?, Profile::Quick)?;
+    page::build(&tools::shell()?, profile)?;
     print_status(&format!("the lab is at http://{}/ (press Ctrl-C to stop)", sockets[0].local_addr()?));
 
     std::thread::scope(|scope| {
         for socket in &sockets {
-            scope.spawn(|| page::server::serve(socket));
+            scope.spawn(|| page::server::serve(socket, profile));
         }
     });
     Ok(())
@@ -58,11 +62,23 @@ fn lab(args: &[String]) -> Result<()> {
 
 /// Replaces this process with xtask, which then gets the signals and sets the exit status. Returns only on failure.
 fn run_xtask(args: &[String]) -> Result<()> {
+    tools::ensure_current_rust(&tools::shell()?)?;
+
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(["run", "--package", "xtask"]);
     if args.first().is_some_and(|task| COMPARISONS.contains(&task.as_str())) {
         cargo.arg("--features=comparisons");
     }
     cargo.arg("--").args(args);
-    Err(cargo.exec()).context("cannot run cargo")
+    replace_process(cargo)
+}
+
+#[cfg(unix)]
+fn replace_process(mut cargo: Command) -> Result<()> {
+    Err(std::os::unix::process::CommandExt::exec(&mut cargo)).context("cannot run cargo")
+}
+
+#[cfg(not(unix))]
+fn replace_process(_: Command) -> Result<()> {
+    bail!("on Windows, only `cargo xtask lab` and `cargo xtask page` are available; use WSL for the other tasks")
 }

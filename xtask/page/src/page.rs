@@ -9,52 +9,47 @@ pub mod server;
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
     path::{Path, PathBuf},
-    time::SystemTime,
+    time::Instant,
 };
 
 use anyhow::{Context, Result, bail, ensure};
-use wasm_bindgen_cli_support::Bindgen;
+use flate2::Compression;
 use xshell::{Shell, cmd};
 
-use crate::tools::{self, print_status};
+use crate::{
+    gzip,
+    module::{self, Kind, Module, committed},
+    sources,
+    tools::{self, print_status},
+};
 
-/// The way in which the page's program is compiled.
-#[derive(Clone, Copy, PartialEq)]
+/// The purpose of a page, which decides where its WASM module comes from.
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Profile {
-    /// Quick to build.
+    /// For use: the committed module if it matches the sources, or else as `Quick`.
+    Soonest,
+    /// For tests: always compiled, in the shortest time.
     Quick,
-    /// As small as possible, for distribution.
+    /// For distribution: the committed module if it matches the sources, or else one that is compiled like it.
     Dist,
 }
 
-/// The files and directories from which the page's program is built, relative to the workspace root.
-const CODE: [&str; 11] = [
-    ".cargo",
-    "Cargo.lock",
-    "Cargo.toml",
-    "core",
-    "lessons/Cargo.toml",
-    "lessons/build.rs",
-    "lessons/course.toml",
-    "lessons/glossary.md",
-    "lessons/messages.md",
-    "lessons/src",
-    "web",
-];
-/// The page's other sources.
-const CONTENT: [&str; 3] = ["lessons", "static", "xtask/page"];
-const PROGRAM: &str = "lab-web";
-/// The Brotli quality for a binary that is not a release. The last 10% of compression take ten times as long.
-pub const QUICK_COMPRESSION: i32 = 2;
-
-/// The size limit of a release's WASM module with Brotli. Up to it, the home page runs within 2.5 s at 20 Mbit/s.
+/// The size limit of a distributed module with Brotli. `module::committed` has the limit with gzip.
 const MAX_DIST_BYTES: u64 = 3_800_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
 const MAX_QUICK_BYTES: u64 = 23_000_000;
 
-/// Builds the web page into `target/page`, unless the page there is already up to date with its sources.
+/// The file beside the page that has the hashes of its sources, and then its profile and the kind of its module.
+const STAMP: &str = "page.sources";
+
+/// Returns the directory into which the page is built.
+pub fn directory() -> PathBuf {
+    crate::target().join("page")
+}
+
+/// Builds the page into [`directory`], unless the page there is up to date.
 pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
-    build_in(sh, profile, &crate::root().join("target"))
+    build_in(sh, profile, &crate::target())
 }
 
 /// Runs `cargo xtask page [--target-dir DIR]`, which builds the web page. The native package's build script passes
@@ -62,68 +57,79 @@ pub fn build(sh: &Shell, profile: Profile) -> Result<()> {
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match args {
-        [] => build(&sh, Profile::Quick).and_then(|()| check_size()),
-        [flag, target] if flag == "--target-dir" => {
-            let target = std::path::absolute(target)?;
-            build_in(&sh, Profile::Quick, &target)?;
-            compress(&target.join("page"), QUICK_COMPRESSION)
-        }
+        [] => build(&sh, Profile::Quick).and_then(|()| check_size(Profile::Quick)),
+        [flag, target] if flag == "--target-dir" => build_in(&sh, Profile::Soonest, &std::path::absolute(target)?),
         _ => bail!("page takes only --target-dir DIR"),
     }
 }
 
 fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
-    let directory = target.join("page");
-    // Marks the existing page as a `Dist` build. It is outside the page directory because that is replaced.
-    let stamp = target.join("page.is-small");
-    let (begun, built) = (SystemTime::now(), modified(&directory.join("index.html")));
-    if newest_of(&CODE)?.max(newest_of(&CONTENT)?) < built && (profile != Profile::Dist || stamp.exists()) {
+    let begun = Instant::now();
+    // Hashed before the build, so that an edit during it causes another.
+    let code = sources::code_hash(&crate::root())?;
+    let kind = choose_module(profile, &code);
+    let stamp = format!("{code} {} {profile:?} {}", sources::content_hash(&crate::root())?, kind.name());
+    if read_stamp(target) == stamp {
         print_status("the page is up to date");
         return Ok(());
     }
-    tools::ensure_target(sh, tools::WASM)?;
-    sh.remove_path(&stamp)?;
-    compile(sh, target, if profile == Profile::Dist { "wasm-dist" } else { "wasm-quick" })?;
-    // With the start time, a source that was edited during the build counts as newer.
-    publish(sh, target, begun)?;
+
+    let module = Module::read(&module::provide(sh, kind, target, &code)?)?;
+    // A running server reads the directory and browsers cache its files indefinitely, so no file appears until all are
+    // complete.
+    let new = target.join(format!("page.{}", std::process::id()));
+    if let Err(error) = make(sh, &new, &module).and_then(|()| compress(sh, &new, &module, profile)) {
+        sh.remove_path(new)?;
+        return Err(error);
+    }
+
+    sh.remove_path(target.join(STAMP))?;
+    sh.remove_path(target.join("page"))?;
+    std::fs::rename(new, target.join("page"))?;
     if profile == Profile::Dist {
-        compress(&directory, 11)?;
-        sh.write_file(stamp, "")?;
-        check_size()?;
+        check_size(profile)?;
     }
-    print_status(&format!("built the page in {:.0} s", begun.elapsed().unwrap_or_default().as_secs_f64()));
+    sh.write_file(target.join(STAMP), stamp)?;
+    print_status(&format!("built the page in {:.0} s", begun.elapsed().as_secs_f64()));
     Ok(())
 }
 
-/// Brings `target/page` up to date for a reload. Lessons and styles need no compiler, so the titles and search terms
-/// that are compiled in wait for the next [`build`].
-fn refresh(sh: &Shell) -> Result<()> {
-    let target = crate::root().join("target");
-    let built = modified(&target.join("page/index.html"));
-    if newest_of(&CODE)? >= built {
-        build(sh, Profile::Quick)?;
-    } else if newest_of(&CONTENT)? >= modified(&target.join("page")) {
-        publish(sh, &target, built)?;
+/// Returns the kind of module for a page whose code has the hash `code`, and tells the user why.
+fn choose_module(profile: Profile, code: &str) -> Kind {
+    if profile == Profile::Quick {
+        return Kind::Quick;
     }
-    Ok(())
+
+    match committed::verify(&committed::directory(), code) {
+        Ok(manifest) => {
+            let version = manifest.version;
+            print_status(&format!("using the committed module of release {version}, which matches the sources"));
+            Kind::Committed
+        }
+        Err(reason) => {
+            print_status(&format!("the page is built from source: {reason:#}"));
+            if profile == Profile::Dist { Kind::Small } else { Kind::Quick }
+        }
+    }
 }
 
-/// Replaces the page in `target` with one that counts as built at `time`. A running server reads the directory and
-/// browsers cache its files indefinitely, so no file appears until all are complete.
-fn publish(sh: &Shell, target: &Path, time: SystemTime) -> Result<()> {
-    let (new, directory) = (target.join("page.new"), target.join("page"));
-    make(sh, &new, &target.join("wasm-bindgen"))?;
-    std::fs::File::options().write(true).open(new.join("index.html"))?.set_modified(time)?;
-    sh.remove_path(&directory)?;
-    Ok(std::fs::rename(new, directory)?)
+/// Returns the [`STAMP`] of the page in `target`, or an empty string if there is no page.
+fn read_stamp(target: &Path) -> String {
+    let stamp = std::fs::read_to_string(target.join(STAMP)).ok();
+    stamp.filter(|_| target.join("page/index.html").exists()).unwrap_or_default()
 }
 
-/// Checks that the WASM module in `target/page` is within its size limit.
-pub fn check_size() -> Result<()> {
-    let target = crate::root().join("target");
-    let is_dist = target.join("page.is-small").exists();
+/// Brings the page up to date for a reload. A current page of another profile stays, because tests may be using it.
+fn refresh(sh: &Shell, profile: Profile) -> Result<()> {
+    let hashes = format!("{} {}", sources::code_hash(&crate::root())?, sources::content_hash(&crate::root())?);
+    if read_stamp(&crate::target()).starts_with(&hashes) { Ok(()) } else { build(sh, profile) }
+}
+
+/// Checks that the WASM module of the page, which was built with `profile`, is within its size limit.
+pub fn check_size(profile: Profile) -> Result<()> {
+    let is_dist = profile == Profile::Dist;
     let (ending, limit) = if is_dist { (".wasm.br", MAX_DIST_BYTES) } else { (".wasm", MAX_QUICK_BYTES) };
-    let mut files = std::fs::read_dir(target.join("page"))?.flatten();
+    let mut files = std::fs::read_dir(directory())?.flatten();
     let module = files.find(|file| file.file_name().to_string_lossy().ends_with(ending));
     let bytes = module.context("the page has no WASM module")?.metadata()?.len();
     println!("the WASM module has {bytes} bytes, of at most {limit}");
@@ -134,7 +140,7 @@ pub fn check_size() -> Result<()> {
 /// Writes the page to `folder`, with the compiled `program`.
 /// Each asset that `index.html` names in a `<link data-trunk>` element
 /// is written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
-fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
+fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;
     sh.remove_path(folder)?;
@@ -168,11 +174,10 @@ fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
             "copy-file" => sh.copy_file(web.join(value("href")?), folder)?,
             // This link is the last one. The styles before it become one file, which saves round trips.
             "rust" => {
-                let [script, module] = [".js", "_bg.wasm"].map(|ending| program.join(format!("{PROGRAM}{ending}")));
-                let bytes = std::fs::metadata(&module)?.len();
+                let bytes = program.wasm.len() as u64;
                 let styles = add(Path::new("page.css"), std::mem::take(&mut styles))?;
-                let script = add(&script, sh.read_binary_file(&script)?)?;
-                let module = add(&module, sh.read_binary_file(&module)?)?;
+                let script = add(Path::new(module::BINDINGS), program.bindings.clone().into())?;
+                let module = add(Path::new("lab-web_bg.wasm"), program.wasm.clone())?;
                 page.push_str(&format!(
                     r#"<link rel="stylesheet" href="./{styles}"><script type="module">
       import init from "./{script}";
@@ -193,32 +198,15 @@ fn make(sh: &Shell, folder: &Path, program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Compiles the page's program with the Cargo `profile`, into `wasm-bindgen` in the build directory `target`. wasm-opt
-/// is not run, because it does not reduce the compressed size.
-fn compile(sh: &Shell, target: &Path, profile: &str) -> Result<()> {
-    print_status("compiling the page");
-    let cargo = cmd!(sh, "cargo build --package {PROGRAM} --bin {PROGRAM} --profile {profile} --target-dir {target}");
-    let is_rebuild = profile == "wasm-quick" && target.join("wasm-bindgen").exists();
-    let allows_incremental = std::env::var_os("CARGO_INCREMENTAL").is_none_or(|value| value != "0");
-    let settings = if is_rebuild && allows_incremental { incremental_settings() } else { Vec::new() };
-    cargo.args(["--target", tools::WASM]).args(settings).quiet().run()?;
-    print_status("generating its JavaScript bindings");
-    let mut bindgen = Bindgen::new();
-    bindgen.input_path(target.join(tools::WASM).join(profile).join(format!("{PROGRAM}.wasm")));
-    bindgen.typescript(false).demangle(false).remove_name_section(true).remove_producers_section(true);
-    bindgen.web(true)?.generate(target.join("wasm-bindgen"))
+/// Reads a text file of the checkout, with Unix line ends.
+fn read(path: &Path) -> Result<String> {
+    lab_catalog::files::read_text(path).with_context(|| path.display().to_string())
 }
 
-/// Returns the Cargo arguments that compile the page's own crates incrementally. They make a later edit quick, but
-/// would slow down the first build, which is the only one that most users make.
-fn incremental_settings() -> Vec<String> {
-    let mut arguments = Vec::new();
-    for package in ["lab-web", "lab-lessons", "lab-picture"] {
-        for setting in ["incremental=true", "codegen-units=32"] {
-            arguments.push(format!("--config=profile.wasm-quick.package.{package}.{setting}"));
-        }
-    }
-    arguments
+/// Returns an HTML element with this `id`, from which the page reads `value`.
+fn json_element(id: &str, value: &impl serde::Serialize) -> Result<String> {
+    let json = serde_json::to_string(value)?.replace('<', "\\u003c");
+    Ok(format!(r#"<script type="application/json" id="{id}">{json}</script>"#))
 }
 
 fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
@@ -236,53 +224,23 @@ fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
     Ok(format!("{stem}-{:016x}.{ending}", hash.finish()))
 }
 
-/// Writes a Brotli-compressed copy of each WASM, JS, CSS and JSON file that has none, for the binary to send.
-pub fn compress(directory: &Path, quality: i32) -> Result<()> {
-    print_status("compressing the page");
-    for entry in std::fs::read_dir(directory)? {
-        let path = entry?.path();
-        let copy = path.with_added_extension("br");
-        if ["wasm", "js", "css", "json"].iter().any(|it| path.extension() == Some(it.as_ref())) && !copy.exists() {
-            let mut params = brotli::enc::BrotliEncoderParams { quality, lgwin: 24, ..Default::default() };
-            // The encoder would take the module for UTF-8 text. A release gets the context model for binary data.
-            if quality > QUICK_COMPRESSION && path.extension() == Some("wasm".as_ref()) {
-                params.mode = brotli::enc::backward_references::BrotliEncoderMode::BROTLI_FORCE_LSB_PRIOR;
-            }
+/// Writes a gzip copy of each WASM, JS, CSS and JSON file, for a server to send, and for `Dist` also a Brotli copy.
+fn compress(sh: &Shell, directory: &Path, module: &Module, profile: Profile) -> Result<()> {
+    let mut files = Vec::new();
+    for path in sh.read_dir(directory)? {
+        let extension = path.extension().and_then(|it| it.to_str()).unwrap_or_default();
+        let compressed = match extension {
+            "wasm" => &module.compressed,
+            "js" | "css" | "json" => &gzip::compress(&sh.read_binary_file(&path)?, Compression::default())?,
+            _ => continue,
+        };
+        sh.write_file(path.with_extension(format!("{extension}.gz")), compressed)?;
+        files.push(path);
+    }
 
-            let mut bytes = Vec::new();
-            brotli::BrotliCompress(&mut std::fs::read(&path)?.as_slice(), &mut bytes, &params)?;
-            std::fs::write(copy, bytes)?;
-        }
+    if profile == Profile::Dist {
+        print_status("compressing the page with Brotli, which takes about a minute");
+        cmd!(sh, "cargo run --release --quiet --package xtask-brotli -- {files...}").quiet().run()?;
     }
     Ok(())
-}
-
-/// Returns the modification time of `path`, or the earliest time if it does not exist.
-fn modified(path: &Path) -> SystemTime {
-    std::fs::metadata(path).and_then(|it| it.modified()).unwrap_or(SystemTime::UNIX_EPOCH)
-}
-
-fn newest_of(sources: &[&str]) -> Result<SystemTime> {
-    newest(&sources.iter().map(|source| crate::root().join(source)).collect::<Vec<_>>())
-}
-
-/// Returns the latest modification time of these paths, searching directories recursively.
-fn newest(paths: &[PathBuf]) -> Result<SystemTime> {
-    let mut newest = SystemTime::UNIX_EPOCH;
-    for path in paths {
-        let about = std::fs::metadata(path).with_context(|| path.display().to_string())?;
-        // A directory's own modification time reflects deleted files, but also the installation of the linters, which
-        // are no source of the page.
-        let linters = path.join("node_modules");
-        if !linters.exists() {
-            newest = newest.max(about.modified()?);
-        }
-        if about.is_dir() {
-            let mut below: Vec<PathBuf> =
-                std::fs::read_dir(path)?.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;
-            below.retain(|entry| *entry != linters);
-            newest = newest.max(self::newest(&below)?);
-        }
-    }
-    Ok(newest)
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
 pub const WASM: &str = "wasm32-unknown-unknown";
@@ -14,7 +14,34 @@ pub fn shell() -> Result<Shell> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let dirs = std::iter::once(home().join("bin")).chain(std::env::split_paths(&path));
     sh.set_var("PATH", std::env::join_paths(dirs)?);
+    // Cargo resolves a relative path from the directory in which it starts.
+    if let Some(target) = std::env::var_os("CARGO_TARGET_DIR") {
+        sh.set_var("CARGO_TARGET_DIR", std::path::absolute(target)?);
+    }
     Ok(sh)
+}
+
+pub(crate) fn ask_target_directory() -> Result<PathBuf> {
+    let sh = shell()?;
+    let metadata = cmd!(sh, "cargo metadata --no-deps --format-version=1").quiet().read()?;
+    let metadata: serde_json::Value = serde_json::from_str(&metadata)?;
+    Ok(metadata["target_directory"].as_str().context("Cargo names no target directory")?.into())
+}
+
+/// Fails with advice if the compiler is too old for the workspace. This crate accepts an older one, so that a learner
+/// need not download a toolchain to use the committed module.
+pub fn ensure_current_rust(sh: &Shell) -> Result<()> {
+    let manifest: toml::Table = toml::from_str(&sh.read_file("Cargo.toml")?)?;
+    let needed = manifest["workspace"]["package"]["rust-version"].as_str().context("rust-version is no string")?;
+    let about = cmd!(sh, "rustc --version").quiet().read()?;
+    let installed = about.split([' ', '-']).nth(1).context("rustc names no version")?;
+
+    let numbers = |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u32>().ok()));
+    ensure!(
+        numbers(installed) >= numbers(needed),
+        "this needs Rust {needed} or newer, and you have {installed}. Run `rustup override set {needed}` in the checkout."
+    );
+    Ok(())
 }
 
 pub fn has_target(sh: &Shell, target: &str) -> Result<bool> {
@@ -39,7 +66,10 @@ pub fn home() -> PathBuf {
 
 pub fn cargo_home() -> PathBuf {
     let set = std::env::var_os("CARGO_HOME").map(PathBuf::from);
-    set.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cargo"))).unwrap_or_default()
+    set.or_else(|| {
+        Some(PathBuf::from(std::env::var_os(if cfg!(windows) { "USERPROFILE" } else { "HOME" })?).join(".cargo"))
+    })
+    .unwrap_or_default()
 }
 
 pub fn print_status(what: &str) {

@@ -11,7 +11,7 @@ use crate::tools::print_status;
 /// prints a hint to install librdkafka and returns `None`.
 pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let source = crate::root().join(format!("xtask/bench/{name}.c"));
-    let output = crate::root().join(format!("target/bench-{name}"));
+    let output = crate::target().join(format!("bench-{name}"));
     let sh = Shell::new()?;
     let compiled = cmd!(sh, "cc -O2 -o {output} {source} -lrdkafka -lpthread").quiet().ignore_stderr().run();
     if compiled.is_err() {

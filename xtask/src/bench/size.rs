@@ -19,7 +19,7 @@ const KINDS: [(&str, &[&str]); 5] = [
 /// Prints the size of the page's WASM module: uncompressed, with Brotli and with gzip. Then prints the share
 /// of each kind of generic code.
 pub fn size() -> Result<()> {
-    let page = crate::root().join("target/page");
+    let page = crate::target().join("page");
     for entry in std::fs::read_dir(page)? {
         let path = entry?.path();
         if path.extension().is_some_and(|e| e == "wasm") {
@@ -32,7 +32,7 @@ pub fn size() -> Result<()> {
         }
     }
     // The served module has no function names.
-    let compiled = crate::root().join("target/wasm32-unknown-unknown/wasm-dist/lab-web.wasm");
+    let compiled = crate::target().join("wasm32-unknown-unknown/wasm-dist/lab-web.wasm");
     let module = std::fs::read(&compiled).with_context(|| format!("reading {}", compiled.display()))?;
     print_shares(&functions(&module)?);
     Ok(())

@@ -47,7 +47,7 @@ pub(super) fn compare(libs: &Path, binary: &Path) -> Result<()> {
 /// Runs `script` against `server`. Returns the transcript, and whether every step had its expected outcome.
 fn run(script: &str, server: &str, libs: &Path, binary: &Path) -> Result<(String, bool)> {
     print_status(&format!("running {script}.sh on {server}"));
-    let dir = crate::root().join(format!("target/operations/{script}-{server}"));
+    let dir = crate::target().join(format!("operations/{script}-{server}"));
     if dir.exists() {
         fs::remove_dir_all(&dir)?;
     }

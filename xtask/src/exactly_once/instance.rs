@@ -21,7 +21,7 @@ impl Java {
     pub fn prepare() -> Result<Self> {
         let libs = peer::jars()?.context("this needs Java and Kafka's jars")?;
         ensure!(which("javac").is_some(), "not found: javac; install a JDK 17 or newer");
-        let folder = crate::root().join("target/exactly-once");
+        let folder = crate::target().join("exactly-once");
         let classes = folder.join("classes");
         fs::create_dir_all(&classes)?;
         let jars = libs.join("*").display().to_string();

@@ -17,7 +17,7 @@ const PACKAGE: &str = "@confluentinc/kafka-javascript@1.10.1";
 
 /// Returns librdkafka's test suite, first downloading and building it under `target/librdkafka` if necessary.
 pub fn prepare() -> Result<Suite> {
-    let place = crate::root().join("target/librdkafka");
+    let place = crate::target().join("librdkafka");
     let source = place.join("package/deps/librdkafka");
     fs::create_dir_all(&place)?;
     let sh = Shell::new()?;

@@ -29,10 +29,10 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     // Before the build, which takes minutes.
     let chromedriver = tools::ensure_chromium(sh, checks)?;
     page::build(sh, profile)?;
-    let directory = crate::root().join(if profile == Profile::Dist { "target/dist/site" } else { "target/site" });
+    let directory = crate::target().join(if profile == Profile::Dist { "dist/site" } else { "site" });
     sh.remove_path(&directory)?;
     sh.create_dir(&directory)?;
-    for file in sh.read_dir("target/page")? {
+    for file in sh.read_dir(page::directory())? {
         sh.copy_file(file, &directory)?;
     }
     sh.copy_file("LICENSE", &directory)?;
@@ -67,8 +67,8 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     }
     let styles = STYLES.iter().map(|name| sh.read_file(format!("static/css/{name}.css")));
     sh.write_file(directory.join("plain.css"), styles.collect::<Result<String, _>>()?)?;
-    sh.write_file(directory.join("index.html"), site.home(&sh.read_file("target/page/index.html")?)?)?;
-    sh.write_file(directory.join("embed.html"), site.embed(&sh.read_file("target/page/embed.html")?)?)?;
+    sh.write_file(directory.join("index.html"), site.home(&sh.read_file(directory.join("index.html"))?)?)?;
+    sh.write_file(directory.join("embed.html"), site.embed(&sh.read_file(directory.join("embed.html"))?)?)?;
     match url {
         Some(url) => {
             sh.write_file(directory.join("sitemap.xml"), document::sitemap(url, &pages))?;

@@ -2,6 +2,7 @@
 
 use anyhow::{Result, bail};
 use xshell::{Cmd, Shell, cmd};
+use xtask_page::{module::committed, page::Profile};
 
 use super::{
     FULL,
@@ -38,8 +39,15 @@ pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
 
 pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
     lab::build(Build::Checked)?;
-    xtask_page::page::check_size()?;
+    xtask_page::page::check_size(Profile::Quick)?;
     Ok(Vec::new())
+}
+
+/// Checks that a new build of the committed WASM module has the same bytes.
+pub(super) fn module(sh: &Shell) -> Result<Vec<Skip>> {
+    let empty = tempfile::tempdir_in(crate::target())?;
+    let needed = committed::compare_with_new_build(sh, empty.path())?;
+    Ok(Vec::from_iter(needed.map(|needed| Skip::unavailable(WHOLE_STAGE, &needed))))
 }
 
 /// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
@@ -216,7 +224,7 @@ pub(super) fn site(_: &Shell) -> Result<Vec<Skip>> {
 /// Checks that the binary and `cargo xtask lab` serve the page.
 pub(super) fn lab(sh: &Shell) -> Result<Vec<Skip>> {
     lab::check_page(&Build::Checked.binary())?;
-    lab::check_server(sh)?;
+    lab::check_server(sh, Profile::Quick)?;
     Ok(Vec::new())
 }
 

@@ -12,13 +12,17 @@ use axum::{
 /// file.
 pub type Files = fn(&str) -> Option<Cow<'static, [u8]>>;
 
+/// The content codings with their files' endings, the smallest first. Browsers accept Brotli only over HTTPS and from
+/// `localhost`.
+const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
+
 const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
     <h1>The page is not built into this binary</h1>\
     <p>It was built with <code>--no-default-features</code>, or it is a debug build. Install it with its default features, \
     or run <code>cargo xtask lab</code> in a checkout.";
 
-/// Builds the HTTP response for the static file at the URL `path`, where `/` means `index.html`. Sends the
-/// precompressed Brotli version if the `request` headers accept it.
+/// Builds the HTTP response for the static file at the URL `path`, where `/` means `index.html`. Sends a
+/// precompressed copy if the `request` headers accept it.
 pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response {
     let name = match path.trim_start_matches('/') {
         "" => "index.html",
@@ -31,14 +35,15 @@ pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response
         };
     };
     let accepted = request.get(header::ACCEPT_ENCODING).and_then(|accepted| accepted.to_str().ok()).unwrap_or_default();
-    let takes_brotli = accepted.split(',').any(|coding| coding.trim().split(';').next() == Some("br"));
-    let twin = if takes_brotli { files(&format!("{name}.br")) } else { None };
-    let compressed = twin.is_some();
-    let mut response = twin.unwrap_or(file).into_response();
+    let mut usable = CODINGS.into_iter().filter(|(coding, _)| accepts(accepted, coding));
+    let (coding, copy) =
+        usable.find_map(|(coding, ending)| Some((coding, files(&format!("{name}.{ending}"))?))).unzip();
+
+    let mut response = copy.unwrap_or(file).into_response();
     let headers = response.headers_mut();
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    if compressed {
-        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("br"));
+    if let Some(coding) = coding {
+        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static(coding));
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
     // Asset names contain a content hash, so they can be cached forever. The page itself and the service worker must be
@@ -54,6 +59,14 @@ pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response
     response
 }
 
+/// Returns whether the value of an `Accept-Encoding` header lists `coding` with a weight above zero (RFC 9110, 12.5.3).
+fn accepts(header: &str, coding: &str) -> bool {
+    header.split(',').any(|item| {
+        let (name, weight) = item.split_once(';').unwrap_or((item, "q=1"));
+        name.trim().eq_ignore_ascii_case(coding) && weight.contains(|digit| ('1'..='9').contains(&digit))
+    })
+}
+
 fn content_type(name: &str) -> &'static str {
     match name.rsplit('.').next().unwrap_or_default() {
         "html" => "text/html; charset=utf-8",
@@ -66,5 +79,27 @@ fn content_type(name: &str) -> &'static str {
         "json" | "webmanifest" => "application/json",
         "woff2" => "font/woff2",
         _ => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_smallest_copy_that_the_client_accepts_is_sent() {
+        let files: Files = |name| (name != "b.js.br").then(Cow::default);
+        for (path, accepted, expected) in [
+            ("/a.js", "gzip, deflate, br", Some("br")),
+            ("/b.js", "gzip, deflate, br", Some("gzip")),
+            ("/a.js", "gzip, deflate", Some("gzip")),
+            ("/a.js", "br;q=0.0, GZIP; q=0.5", Some("gzip")),
+            ("/a.js", "identity", None),
+        ] {
+            let request = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(accepted))]);
+            let response = respond(files, path, &request);
+            let coding = response.headers().get(header::CONTENT_ENCODING).map(|value| value.to_str().unwrap());
+            assert_eq!(coding, expected, "{path} with {accepted}");
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use lab_lessons::LIST;
+use lab_lessons::course_entries;
 use yew::prelude::*;
 
 use super::prose::prose;
@@ -44,7 +44,7 @@ pub(super) fn help(content: &Content, newest: &NodeRef) -> Html {
     html! {
         <section class="ch-help" aria-label="Help">
             <>{ for (1..).zip(&challenge.hints).take(revealed).map(hint) }</>
-            if let Some(lesson) = LIST.iter().find(|lesson| lesson.name == challenge.lesson) {
+            if let Some(lesson) = course_entries().iter().find(|lesson| lesson.name == challenge.lesson) {
                 <a class="ui-quiet" href={format!("#lesson={}", lesson.name)}><Glyph name="book" />{ format!("Lesson: {}", lesson.title) }</a>
             }
             <details><summary>{ "Show the solution" }</summary>{ prose(&challenge.solution) }</details>

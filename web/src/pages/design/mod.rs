@@ -7,7 +7,7 @@ mod selection;
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use lab_lessons::design::{Exercise, LISTINGS, Listing};
+use lab_lessons::design::{Exercise, Listing, listings};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
@@ -30,7 +30,7 @@ pub(crate) fn DesignPage(DesignPageProps { name }: &DesignPageProps) -> Html {
     html! {
         <div class="iv-site">
             <main class="ui-page" id="cluster" tabindex="-1" aria-label="System design">
-                if let Some(listing) = LISTINGS.iter().find(|listing| listing.name == name) {
+                if let Some(listing) = listings().iter().find(|listing| listing.name == name) {
                     <Download key={listing.name} listing={*listing} />
                 } else {
                     <Overview key={name.clone()} name={name.clone()} />
@@ -62,7 +62,7 @@ pub(super) fn exercise_links() -> Html {
     html! {
         <div class="sd-list">
             <p>{ "Design a system to meet stated requirements. The simulator runs your design under faults and shows which requirements held." }</p>
-            <ul>{ for LISTINGS.iter().map(link) }</ul>
+            <ul>{ for listings().iter().map(link) }</ul>
         </div>
     }
 }

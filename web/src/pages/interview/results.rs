@@ -1,6 +1,6 @@
 //! Results: the running score beside a question, and the result page with the answers to revise.
 
-use lab_lessons::{Entry, LIST, interview::Turn};
+use lab_lessons::{Entry, course_entries, interview::Turn};
 use lab_picture::Order;
 use yew::prelude::*;
 
@@ -54,7 +54,7 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
     // A confident mistake is the most urgent to correct.
     missed.order_by_key(|outcome| !outcome.was_sure);
     let answered = attempt.outcomes.iter().filter(|it| !it.is_follow_up && !it.is_skipped).count();
-    let tested = LIST.iter().find(|entry| Some(entry.name) == interview.tests.as_deref());
+    let tested = course_entries().iter().find(|entry| Some(entry.name) == interview.tests.as_deref());
     let list = |title: &'static str, outcomes: &[&Outcome]| {
         html! {
             if !outcomes.is_empty() {
@@ -195,7 +195,7 @@ fn verdict(attempt: &InterviewAttempt, outcome: &Outcome) -> String {
 }
 
 fn lesson(outcome: &Outcome) -> Option<&'static Entry> {
-    LIST.iter().find(|entry| entry.name == outcome.lesson)
+    course_entries().iter().find(|entry| entry.name == outcome.lesson)
 }
 
 fn address(outcome: &Outcome) -> String {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use lab_lessons::{
-    LIST,
+    course_entries,
     interview::{InterviewOptions, LEVELS, MINUTES, modules, question_count},
 };
 use yew::prelude::*;
@@ -93,10 +93,10 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
 
 fn topics(options: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
     let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**options).clone() };
-    let started = LIST.iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
+    let started = course_entries().iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
     let started: BTreeSet<String> = started.map(|lesson| lesson.module.into()).collect();
     let topic = |module: &'static str| {
-        let lessons = || LIST.iter().filter(move |lesson| lesson.module == module);
+        let lessons = || course_entries().iter().filter(move |lesson| lesson.module == module);
         let done = lessons().filter(|lesson| memory.has_passed(lesson.name)).count();
         let detail = format!("{done} of {} lessons done", lessons().count());
         let toggled = &options.modules ^ &BTreeSet::from([module.to_owned()]);

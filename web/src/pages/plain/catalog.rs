@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Entry, LIST, Lesson, answers,
+    Entry, Lesson, answers,
     answers::Link,
-    course, directed,
+    course, course_entries, directed,
     error_pages::Origin,
     handbook::{self, slug},
 };
@@ -156,7 +156,7 @@ pub(super) async fn pages() -> Result<Vec<Page>, String> {
 fn lessons(scenes: &Scenes) -> Result<Vec<Page>, String> {
     let about = "Each lesson explains one part of Kafka with pictures of a simulated cluster, which you can also run and break.";
     let mut pages = vec![Page::list("lessons", "#course", "Kafka lessons", about)];
-    for entry in LIST {
+    for entry in course_entries() {
         let summary = &scenes.lesson(entry.name)?.words.summary;
         pages.push(Page {
             kind: "Kafka lesson",
@@ -230,7 +230,7 @@ fn modules(scenes: &Scenes) -> Result<Vec<Page>, String> {
     let about = "One page to revise from for each part of Kafka, and tables that compare the alternatives.";
     let mut pages = vec![Page::list("handbook", "#handbook", "Kafka handbook", about)];
     for handbook::Page { module, summary, comparisons, .. } in &loaded_contents().modules {
-        let lessons = Vec::from_iter(LIST.iter().filter(|lesson| lesson.module == module));
+        let lessons = Vec::from_iter(course_entries().iter().filter(|lesson| lesson.module == module));
         let overview = Page {
             kind: "Kafka handbook",
             scene: scenes.of_first(&lessons)?,

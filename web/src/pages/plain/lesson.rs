@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_lessons::{
-    Inline, LIST, Lesson, Progress, StepKind, Variables,
+    Inline, Lesson, Progress, StepKind, Variables, course_entries,
     directed::{self, Captions, Direction, Take},
     glossary::{self, Piece},
     inline,
@@ -27,10 +27,11 @@ pub(super) fn article(name: &str) -> Result<Html, String> {
     let lesson = lab_lessons::lesson(name)?;
     let mut writer = Writer { lesson: &lesson, linked: Vec::new() };
     let steps = if directed::is_directed(&lesson) { writer.directed_steps()? } else { writer.incident()? };
-    let position = LIST.iter().position(|entry| entry.name == name).ok_or("the course does not list the lesson")?;
-    let label = format!("{} · {} min", lesson.module, LIST[position].minutes);
+    let position =
+        course_entries().iter().position(|entry| entry.name == name).ok_or("the course does not list the lesson")?;
+    let label = format!("{} · {} min", lesson.module, course_entries()[position].minutes);
     let neighbour = |text: &str, index: Option<usize>| {
-        let entry = LIST.get(index?)?;
+        let entry = course_entries().get(index?)?;
         Some(
             html! { <p class="hb-see"><span>{ text }</span><a href={format!("#lesson={}", entry.name)}>{ entry.title }</a></p> },
         )

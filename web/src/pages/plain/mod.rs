@@ -10,7 +10,7 @@ mod lesson;
 
 use std::rc::Rc;
 
-use lab_lessons::LIST;
+use lab_lessons::course_entries;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
@@ -32,7 +32,7 @@ pub(crate) fn PlainPage(PlainProps { path }: &PlainProps) -> Html {
         spawn_local(async move {
             fetch_contents().await;
             library::fetch_answers().await;
-            library::fetch(LIST.iter().map(|lesson| lesson.name)).await;
+            library::fetch(course_entries().iter().map(|lesson| lesson.name)).await;
             catalog.set(Some(catalog::pages().await.map(Rc::new)));
         });
     });

@@ -4,8 +4,9 @@ mod chapters;
 mod thumbnail;
 
 use lab_lessons::{
-    Entry, LIST,
+    Entry,
     course::{self, CORE, LearningPath, PathChallenge, paths},
+    course_entries,
 };
 use web_sys::Element;
 use yew::prelude::*;
@@ -100,7 +101,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
 /// Renders how far the learner is on `path`, or the size of the whole course.
 fn standing(path: Option<&LearningPath>, memory: &Memory) -> Html {
     let Some(path) = path else {
-        return html! { <small>{ format!("{} in {}", counted(LIST.len(), "lesson"), counted(modules().count(), "module")) }</small> };
+        return html! { <small>{ format!("{} in {}", counted(course_entries().len(), "lesson"), counted(modules().count(), "module")) }</small> };
     };
     let left = Vec::from_iter(path.entries().into_iter().filter(|lesson| !is_finished(memory.status(lesson))));
     html! {
@@ -134,8 +135,8 @@ fn other_paths(shown: &LearningPath) -> Html {
             <span class="co-wide">{ "Other paths" }</span>
             { for paths().iter().filter(|path| path.name != shown.name).map(link) }
             <a class="ui-button" href={format!("#course={INDEX}")}>
-                <span class="co-wide">{ format!("All {} lessons", LIST.len()) }</span>
-                <span class="co-narrow">{ format!("Other paths, and all {} lessons", LIST.len()) }</span>
+                <span class="co-wide">{ format!("All {} lessons", course_entries().len()) }</span>
+                <span class="co-narrow">{ format!("Other paths, and all {} lessons", course_entries().len()) }</span>
                 <Glyph name="right" />
             </a>
         </nav>
@@ -159,7 +160,7 @@ fn index(next: Option<Stop>, memory: &Memory) -> Html {
 
 /// Returns the course's lessons in order, as one slice per module.
 fn modules() -> impl Iterator<Item = &'static [Entry]> {
-    LIST.chunk_by(|a, b| a.module == b.module)
+    course_entries().chunk_by(|a, b| a.module == b.module)
 }
 
 fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory) -> Html {
@@ -178,7 +179,7 @@ fn resume_card(next: Option<Stop>, path: Option<&LearningPath>, memory: &Memory)
         Some(Stop::Challenge(challenge)) => (format!("Challenge · about {} min", challenge.minutes), vec![None]),
         None => {
             let finished = |path: &LearningPath| format!("You have finished “{}”", path.title);
-            (path.map_or_else(|| progress(&Vec::from_iter(LIST), memory), finished), vec![Some("is-done")])
+            (path.map_or_else(|| progress(&Vec::from_iter(course_entries()), memory), finished), vec![Some("is-done")])
         }
     };
     let (title, action, href) = match next {

@@ -8,7 +8,7 @@ mod reference;
 mod search;
 
 use lab_common::text::count as counted;
-use lab_lessons::{Entry, design::LISTINGS};
+use lab_lessons::{Entry, design::listings};
 use yew::prelude::*;
 
 pub(crate) use self::course::path_place;
@@ -52,7 +52,7 @@ pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
         Document::Challenge(name) => Some(challenge::listing(name).map_or("Challenges", |it| &it.title)),
         Document::Report => Some("Report"),
         Document::Design(name) => {
-            Some(LISTINGS.iter().find(|it| it.name == name).map_or("System design", |it| it.title))
+            Some(listings().iter().find(|it| it.name == name).map_or("System design", |it| it.title))
         }
         // Each sheet sets its own.
         Document::Handbook(_) => None,

@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
 use lab_lessons::{
-    Kind, LIST, Lesson, Part, Scene, SceneStep, StepKind, Template,
+    Kind, Lesson, Part, Scene, SceneStep, StepKind, Template,
     answers::{self, Answer as ModelAnswer},
-    cluster_quiz, directed,
+    cluster_quiz, course_entries, directed,
     interview::{self, InterviewOptions, Item, Turn},
     lessons,
 };
@@ -95,7 +95,7 @@ impl Interview {
     /// Creates a practice interview with questions from the course modules listed in `options`, which are downloaded
     /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
     pub async fn select(options: InterviewOptions, has_clock: bool) -> Option<Self> {
-        let selected = LIST.iter().filter(|entry| options.modules.contains(entry.module));
+        let selected = course_entries().iter().filter(|entry| options.modules.contains(entry.module));
         library::fetch(selected.map(|entry| entry.name).chain([cluster_quiz::NAME])).await;
         library::fetch_answers().await;
         let options = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..options };

@@ -1,8 +1,9 @@
 //! The learner's place in the course, derived from stored progress: each lesson's state, and the chosen learning path.
 
 use lab_lessons::{
-    Entry, LIST, Lesson,
+    Entry, Lesson,
     course::{self, CORE, LearningPath},
+    course_entries,
     interview::test_questions,
     merged,
 };
@@ -32,7 +33,7 @@ impl Memory {
             Some(taken) if taken.passed => Status::Done,
             _ if self.tested_out.contains(lesson.name) => Status::TestedOut,
             Some(taken) if taken.step > 0 => Status::InProgress,
-            _ if LIST.iter().any(credits_module) => Status::TestedOut,
+            _ if course_entries().iter().any(credits_module) => Status::TestedOut,
             Some(_) => Status::InProgress,
             None => Status::NotStarted,
         }
@@ -104,7 +105,7 @@ mod tests {
     use crate::state::memory::LessonProgress;
 
     fn status(memory: &Memory, name: &str) -> Status {
-        memory.status(LIST.iter().find(|entry| entry.name == name).expect("the lesson exists"))
+        memory.status(course_entries().iter().find(|entry| entry.name == name).expect("the lesson exists"))
     }
 
     #[test]

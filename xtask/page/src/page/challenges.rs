@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::hashed_name;
+use super::{hashed_name, json_element, read};
 
 /// The self-contained modules in `static/challenge`, which the page imports on demand.
 const SCRIPTS: [&str; 2] = ["editor.js", "runtime.js"];
@@ -53,12 +53,7 @@ pub(super) fn write(folder: &Path, names: &mut Map<String, Value>) -> Result<Str
     }
     write_scripts(folder, names)?;
     list.sort_by_key(|listing| listing.number);
-    let list = serde_json::to_string(&list)?.replace('<', "\\u003c");
-    Ok(format!("<script type=\"application/json\" id=\"challenge-list\">{list}</script>"))
-}
-
-fn read(path: &Path) -> Result<String> {
-    std::fs::read_to_string(path).with_context(|| path.display().to_string())
+    json_element("challenge-list", &list)
 }
 
 fn listing(name: &str, definition: &str, words: &str) -> Result<Listing> {

@@ -1,9 +1,9 @@
 //! A module's printable page: summary, diagram, terms, settings, comparisons, model answers and lessons.
 
 use lab_lessons::{
-    Entry, LIST,
+    Entry,
     answers::Answer,
-    course,
+    course, course_entries,
     glossary::Word,
     handbook::{Comparison, Setting},
 };
@@ -45,7 +45,7 @@ pub(super) fn ModulePage(props: &ModulePageProps) -> Html {
     let number = course::modules().iter().take_while(|module| module.name != props.module).count() + 1;
     let content = page.map(|page| {
         let table = |table: &Comparison| comparison(table, (table.name == props.target).then(|| target.clone()));
-        let lessons = LIST.iter().filter(|lesson| lesson.module == page.module);
+        let lessons = course_entries().iter().filter(|lesson| lesson.module == page.module);
         html! {
             <>
                 <div class="hb-summary"><p class="hb-lead">{ rich(&page.summary) }</p>{ diagram(&page.diagram, &page.diagram_text) }</div>

@@ -6,7 +6,7 @@ mod terms;
 
 use std::sync::LazyLock;
 
-use lab_lessons::{Entry, LIST};
+use lab_lessons::{Entry, course_entries};
 
 pub(super) use settings::short_default;
 pub(crate) use terms::aliases;
@@ -120,12 +120,16 @@ fn sorted(mut articles: Vec<Article>) -> Vec<Article> {
 /// Returns up to `MAX_LESSONS` lessons that mention any of `names`. A mention in a lesson's title or key terms ranks
 /// first.
 fn lessons_naming(names: &[&str]) -> Vec<&'static Entry> {
-    static KEYWORDS: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| LIST.iter().map(|l| l.keywords().collect()).collect());
+    static KEYWORDS: LazyLock<Vec<Vec<&str>>> =
+        LazyLock::new(|| course_entries().iter().map(|l| l.keywords().collect()).collect());
     let is_subject = |lesson: &Entry| {
         lesson.title.split([' ', '=']).chain(lesson.terms.iter().copied()).any(|word| names.contains(&word))
     };
-    let naming = LIST.iter().zip(&*KEYWORDS).filter(|(_, keywords)| keywords.iter().any(|word| names.contains(word)));
-    first_distinct(LIST.iter().filter(|lesson| is_subject(lesson)).chain(naming.map(|(lesson, _)| lesson)))
+    let naming = course_entries()
+        .iter()
+        .zip(&*KEYWORDS)
+        .filter(|(_, keywords)| keywords.iter().any(|word| names.contains(word)));
+    first_distinct(course_entries().iter().filter(|lesson| is_subject(lesson)).chain(naming.map(|(lesson, _)| lesson)))
 }
 
 fn first_distinct(candidates: impl Iterator<Item = &'static Entry>) -> Vec<&'static Entry> {

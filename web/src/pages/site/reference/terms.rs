@@ -1,7 +1,7 @@
 //! The glossary's articles, each with the lessons that teach its term.
 
 use lab_lessons::{
-    Entry, LIST,
+    Entry, course_entries,
     glossary::{self, Piece, Word},
 };
 use lab_protocol::wire::api::ApiKey;
@@ -13,8 +13,10 @@ pub(super) fn articles() -> Vec<Article> {
     // The strongest evidence first: a lesson's title, the words that its steps introduce, and its terms.
     let sources: [fn(&Entry) -> String; 3] =
         [|lesson| lesson.title.into(), |lesson| lesson.introduces.join(", "), |lesson| lesson.terms.join(", ")];
-    let taught: Vec<(&Entry, Vec<&str>)> =
-        sources.iter().flat_map(|text| LIST.iter().map(move |lesson| (lesson, terms_in(&text(lesson))))).collect();
+    let taught: Vec<(&Entry, Vec<&str>)> = sources
+        .iter()
+        .flat_map(|text| course_entries().iter().map(move |lesson| (lesson, terms_in(&text(lesson)))))
+        .collect();
     let article = |word: &Word| {
         let label = match word.is_message {
             true => format!("Protocol request · “{}” on the stage", aliases(word).concat()),

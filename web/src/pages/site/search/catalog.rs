@@ -4,7 +4,7 @@ use lab_lessons::{
     Entry,
     answers::Answer,
     coverage,
-    design::{LISTINGS, Listing},
+    design::{Listing, listings},
     error_pages::ErrorPage,
     handbook::{Comparison, Page},
     merged,
@@ -151,7 +151,7 @@ pub(super) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
         .chain(articles)
         .chain(questions)
         .chain(contents.designs.iter().map(worked_design))
-        .chain(LISTINGS.iter().map(design))
+        .chain(listings().iter().map(design))
         .chain(challenge::listings().iter().map(challenge))
         .collect()
 }

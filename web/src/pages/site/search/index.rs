@@ -249,7 +249,7 @@ fn similarity(token: &Token, phrase: &Phrase) -> u32 {
 mod tests {
     use std::sync::LazyLock;
 
-    use lab_lessons::{LIST, answers, error_pages, handbook, worked_designs};
+    use lab_lessons::{answers, course_entries, error_pages, handbook, worked_designs};
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
@@ -262,7 +262,7 @@ mod tests {
             areas: near::areas(&error_pages::compiled_files()),
             designs: worked_designs::parse(&worked_designs::compiled_files()).unwrap(),
         };
-        Index::new(LIST, Box::leak(Box::new(contents)), answers.leak())
+        Index::new(course_entries(), Box::leak(Box::new(contents)), answers.leak())
     });
 
     fn addresses(query: &str) -> Vec<&'static str> {

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use lab_lessons::{LIST, answers};
+use lab_lessons::{answers, course_entries};
 use yew::prelude::*;
 
 use super::{
@@ -21,8 +21,9 @@ use crate::{
 
 /// The search index used until the browser has downloaded the handbook and the model answers. It has everything that
 /// is compiled in.
-static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, Box::leak(Box::<Contents>::default()), &[]));
-static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_contents(), answers::all()));
+static BASIC_INDEX: LazyLock<Index> =
+    LazyLock::new(|| Index::new(course_entries(), Box::leak(Box::<Contents>::default()), &[]));
+static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(course_entries(), loaded_contents(), answers::all()));
 
 #[derive(Properties, PartialEq)]
 pub(super) struct ResultsProps {

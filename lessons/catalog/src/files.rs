@@ -1,0 +1,49 @@
+//! Lenient readers of the course's files. A missing or invalid value is read as empty, because the lesson check reports
+//! it with its position and a hint.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use toml::{Table, Value};
+
+/// The extensions of the files in the handbook's directories.
+const EXTENSIONS: [&str; 4] = ["jsh", "md", "svg", "toml"];
+
+/// Returns the course's files in `directory`, in order, without those that editors and file managers leave there.
+pub fn list(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let path = entry.path();
+        let is_hidden = entry.file_name().to_string_lossy().starts_with('.');
+        if !is_hidden && EXTENSIONS.iter().any(|extension| path.extension() == Some(extension.as_ref())) {
+            paths.push(path);
+        }
+    }
+
+    paths.sort();
+    Ok(paths)
+}
+
+/// Reads a text file, and removes the byte order mark and the carriage returns that Windows may have added.
+pub fn read_text(path: &Path) -> io::Result<String> {
+    Ok(fs::read_to_string(path)?.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+}
+
+pub fn read(path: &Path) -> Table {
+    toml::from_str(&read_text(path).unwrap_or_default()).unwrap_or_default()
+}
+
+pub fn items(array: Option<&Value>) -> impl Iterator<Item = &Value> {
+    array.and_then(Value::as_array).into_iter().flatten()
+}
+
+pub fn strings<'a>(table: &'a Value, key: &str) -> Vec<&'a str> {
+    items(table.get(key)).filter_map(Value::as_str).collect()
+}
+
+pub fn text<'a>(table: &'a Value, key: &str) -> &'a str {
+    table.get(key).and_then(Value::as_str).unwrap_or_default()
+}

@@ -1,0 +1,166 @@
+//! The catalog of the course: everything that the page lists or searches before it downloads a lesson.
+//!
+//! A native program has the catalog compiled in. The page gets it in its HTML, so that its WASM module does not depend
+//! on any lesson's files.
+#![forbid(unsafe_code)]
+#![doc(hidden)]
+
+mod duration;
+pub mod files;
+mod terms;
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use toml::Value;
+
+use crate::files::{items, read, read_text, strings, text};
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Catalog {
+    /// In course order.
+    pub lessons: Vec<Lesson>,
+    pub asked: Vec<Asked>,
+    /// In the order of their numbers.
+    pub designs: Vec<Design>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Lesson {
+    pub name: String,
+    pub title: String,
+    pub module: String,
+    pub minutes: u32,
+    pub is_incident: bool,
+    /// The steps' names.
+    pub steps: Vec<String>,
+    pub terms: Vec<String>,
+    pub introduces: Vec<String>,
+    pub problems: Vec<String>,
+    /// The concepts, settings and errors that search finds the lesson by.
+    pub keywords: Vec<String>,
+    pub questions: Vec<Question>,
+}
+
+/// A question of a lesson's `quiz.toml`.
+#[derive(Serialize, Deserialize)]
+pub struct Question {
+    pub name: String,
+    pub concept: String,
+    /// The IDs of the interview questions that it covers.
+    #[serde(skip)]
+    covers: Vec<String>,
+}
+
+/// An interview question of `asked.md`.
+#[derive(Serialize, Deserialize)]
+pub struct Asked {
+    pub id: String,
+    pub level: String,
+    pub text: String,
+    /// The first question outside an incident that covers it, as `LESSON/NAME`.
+    pub covered_by: Option<String>,
+}
+
+/// A system-design exercise of `designs`.
+#[derive(Serialize, Deserialize)]
+pub struct Design {
+    pub number: i64,
+    pub name: String,
+    pub title: String,
+    pub summary: String,
+    pub terms: Vec<String>,
+}
+
+impl Catalog {
+    /// Reads the catalog from `root`, the directory of `course.toml`.
+    pub fn read(root: &Path) -> Self {
+        let mut lessons = Vec::new();
+        for module in items(read(&root.join("course.toml")).get("module")) {
+            for name in strings(module, "lessons") {
+                lessons.push(Lesson::read(&root.join("course").join(name), name, text(module, "name")));
+            }
+        }
+
+        let asked = read_text(&root.join("asked.md")).unwrap_or_default();
+        let asked = asked.split("\n## ").skip(1).filter_map(|section| Asked::parse(section, &lessons)).collect();
+
+        let designs = files::list(&root.join("designs")).unwrap_or_default();
+        let mut designs = Vec::from_iter(designs.iter().filter_map(|path| Design::read(path)));
+        designs.sort_by_key(|design| design.number);
+
+        Self { lessons, asked, designs }
+    }
+}
+
+impl Lesson {
+    fn read(directory: &Path, name: &str, module: &str) -> Self {
+        let lesson = Value::Table(read(&directory.join("lesson.toml")));
+        let words = read_text(&directory.join("en.md")).unwrap_or_default();
+        let questions = Vec::from_iter(items(read(&directory.join("quiz.toml")).get("quiz")).map(Question::parse));
+        let is_incident = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
+
+        // An incident's time goes into the diagnosis, which its text does not show.
+        let stated = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
+        let minutes = if is_incident { stated.try_into() } else { duration::minutes(&lesson, &words).try_into() };
+
+        // An incident's keywords would reveal its cause.
+        let mut keywords = terms::identifiers(&words);
+        keywords.extend(questions.iter().map(|question| question.concept.as_str()));
+        keywords.retain(|keyword| !is_incident && !keyword.is_empty());
+
+        Self {
+            name: name.into(),
+            title: words.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or_default().trim().into(),
+            module: module.into(),
+            minutes: minutes.unwrap_or_default(),
+            is_incident,
+            steps: owned(items(lesson.get("step")).map(|step| text(step, "name"))),
+            terms: owned(strings(&lesson, "terms")),
+            introduces: owned(terms::strong_in_steps(&words)),
+            problems: owned(strings(&lesson, "problems")),
+            keywords: owned(keywords),
+            questions,
+        }
+    }
+}
+
+impl Question {
+    fn parse(quiz: &Value) -> Self {
+        Self {
+            name: text(quiz, "name").into(),
+            concept: text(quiz, "concept").into(),
+            covers: owned(strings(quiz, "covers")),
+        }
+    }
+}
+
+impl Asked {
+    fn parse(section: &str, lessons: &[Lesson]) -> Option<Self> {
+        let (id, text) = section.lines().next()?.split_once(": ")?;
+        let level = section.lines().find_map(|line| line.strip_prefix("- level: "))?;
+
+        let covered_by = lessons.iter().filter(|lesson| !lesson.is_incident).find_map(|lesson| {
+            let question = lesson.questions.iter().find(|question| question.covers.iter().any(|it| it == id))?;
+            Some(format!("{}/{}", lesson.name, question.name))
+        });
+        Some(Self { id: id.into(), level: level.into(), text: text.into(), covered_by })
+    }
+}
+
+impl Design {
+    fn read(path: &Path) -> Option<Self> {
+        let file = Value::Table(read(path));
+        Some(Self {
+            number: file.get("number")?.as_integer()?,
+            name: path.file_stem()?.to_str()?.into(),
+            title: text(&file, "title").into(),
+            summary: text(&file, "summary").into(),
+            terms: owned(strings(&file, "terms")),
+        })
+    }
+}
+
+fn owned<'a>(texts: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+    texts.into_iter().map(String::from).collect()
+}
