@@ -1,7 +1,7 @@
 //! `cargo xtask bench`: prints measurements and ratios. No result fails the build.
 //!
 //! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/evidence/performance.md` has
-//! the methods, and `one`, `three` and `security` each replace their page in `docs/results`.
+//! the methods, and `one`, `three`, `security` and `features` each replace their page in `docs/results`.
 
 mod alternate;
 mod browse;
@@ -56,6 +56,7 @@ const ALL: &[(&str, Bench)] = &[
     ("startup", Printed(startup::startup)),
     ("one", Recorded("Throughput of one node", |binary| throughput::throughput(binary, 1))),
     ("three", Recorded("Throughput of three nodes", |binary| throughput::throughput(binary, 3))),
+    ("features", Recorded("Groups, transactions, compaction and many partitions", features)),
     ("groups", Printed(groups::groups)),
     ("modern-groups", Printed(modern_groups::modern_groups)),
     ("transactions", Printed(transactions::transactions)),
@@ -68,6 +69,10 @@ const ALL: &[(&str, Bench)] = &[
     ("partitions", Printed(partitions::partitions)),
     ("partitions-large", Printed(partitions::large)),
 ];
+
+/// The benchmarks that `features` runs, and whose output it records on one page.
+const FEATURES: [&str; 8] =
+    ["sim", "groups", "modern-groups", "transactions", "coordinator", "cleaner", "metrics", "partitions"];
 
 /// Runs the named benchmarks, or all of them. `--binary PATH` uses that kafka-lab binary instead of building one.
 /// `security --short` only checks that this benchmark runs.
@@ -94,7 +99,7 @@ pub fn bench(args: &[String]) -> Result<()> {
     // `scenes` is the quick part of `chromium`.
     let is_named =
         |name: &str| names.iter().any(|selected| selected == name || (selected == "chromium" && name == "scenes"));
-    let selected = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
+    let selected = || ALL.iter().filter(|(name, _)| (names.is_empty() && !FEATURES.contains(name)) || is_named(name));
     // A result must not pass for that of the distributed build. The path means nothing on another machine.
     let options = if binary.is_some() { " --binary PATH" } else { "" };
     // Only these benchmarks need the web page.
@@ -126,4 +131,17 @@ fn record(name: &str, options: &str, title: &str, binary: &Path, run: fn(&Path) 
         None => print!("{table}"),
     }
     Ok(())
+}
+
+/// Runs each of [`FEATURES`] in a process of its own, and returns their output as Markdown.
+fn features(binary: &Path) -> Result<String> {
+    let sh = xshell::Shell::new()?;
+    let xtask = std::env::current_exe()?;
+    let mut page = String::new();
+    for name in FEATURES {
+        let output = cmd!(sh, "{xtask} bench {name} --binary {binary}").quiet().read()?;
+        println!("{output}");
+        page += &format!("## `{name}`\n\n```text\n{output}\n```\n\n");
+    }
+    Ok(page)
 }

@@ -9,7 +9,10 @@ const METHODS: &str =
     "[Performance](../evidence/performance.md) and [Compatibility](../evidence/compatibility.md) give the methods.";
 
 /// The commit and the machine of a run. Take it before the run, because the checkout may change meanwhile.
-pub(crate) struct Origin(String);
+pub(crate) struct Origin {
+    commit: String,
+    description: String,
+}
 
 impl Origin {
     /// Returns the origin of a run that was asked to record its results. Fails if the checkout has uncommitted changes,
@@ -38,7 +41,13 @@ impl Origin {
         let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")?.split_once(": "));
         let model = model.map_or(std::env::consts::ARCH, |(_, model)| model);
         let cores = std::thread::available_parallelism()?;
-        Ok(Self(format!("commit {commit} of version {}, on {cores} cores ({model})", env!("CARGO_PKG_VERSION"))))
+        let description =
+            format!("commit {commit} of version {}, on {cores} cores ({model})", env!("CARGO_PKG_VERSION"));
+        Ok(Self { commit, description })
+    }
+
+    pub(crate) fn commit(&self) -> &str {
+        &self.commit
     }
 
     /// Replaces `docs/results/PAGE.md` with `body`, the result of `cargo xtask COMMAND`. Nothing of an earlier run
@@ -50,7 +59,7 @@ impl Origin {
     fn write(&self, path: &Path, title: &str, command: &str, body: &str) -> Result<()> {
         let text = format!(
             "# {title}\n\nWritten by `cargo xtask {command}` at {}.\n{METHODS}\n\n{}\n",
-            self.0,
+            self.description,
             body.trim_end()
         );
         std::fs::write(path, text).with_context(|| format!("writing {}", path.display()))?;
@@ -95,8 +104,9 @@ mod tests {
     #[test]
     fn a_run_replaces_its_whole_page() {
         let page = tempfile::NamedTempFile::new().unwrap();
-        Origin("commit 1".into()).write(page.path(), "Old", "swarm --seeds 9", "an earlier table").unwrap();
-        Origin("commit 2".into()).write(page.path(), "New", "swarm", "table\n").unwrap();
+        let origin = |commit: &str| Origin { commit: commit.into(), description: format!("commit {commit}") };
+        origin("1").write(page.path(), "Old", "swarm --seeds 9", "an earlier table").unwrap();
+        origin("2").write(page.path(), "New", "swarm", "table\n").unwrap();
 
         let expected = format!("# New\n\nWritten by `cargo xtask swarm` at commit 2.\n{METHODS}\n\ntable\n");
         assert_eq!(std::fs::read_to_string(page).unwrap(), expected);

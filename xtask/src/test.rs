@@ -4,6 +4,7 @@
 
 mod native;
 mod ports;
+mod record;
 mod skips;
 mod stages;
 mod summary;
@@ -142,8 +143,7 @@ impl<'a> Options<'a> {
             }
         }
         ensure!(options.set != Extended || options.names.is_empty(), "give either a set or the names of stages");
-        let is_complete = options.set == Full && options.names.is_empty();
-        ensure!(is_complete || !options.records, "--record needs --full, and no names of stages");
+        ensure!(options.set == Full || !options.records, "--record needs --full");
         Ok(options)
     }
 
@@ -176,17 +176,16 @@ pub fn test(args: &[String]) -> Result<()> {
         reports.extend(names(Full).into_iter().map(Report::left_to_full));
     }
     let total = started.elapsed();
+    if let Some(origin) = origin {
+        record::record(&origin, &reports)?;
+    }
+
     summary::print(&reports, total)?;
     if is_whole_set && options.set == Quick {
         let [extended, full] = [Extended, Full].map(|set| names(set).join(", "));
         println!("not run: {extended} (`cargo xtask test --extended`); {full} (`cargo xtask test --full`)");
     }
-    match origin {
-        Some(origin) => {
-            origin.record("tests", "Full test run", "test --full --record", &summary::markdown(&reports, total))
-        }
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 /// Installs the missing tools of the selected stages. The quick stages have none.
@@ -316,7 +315,7 @@ mod tests {
         assert_eq!(selected("--full --record").unwrap().len(), STAGES.len());
         assert_eq!(selected("macos core").unwrap(), ["core", "macos"]);
         assert_eq!(selected("native --full").unwrap(), ["native"]);
-        for line in ["nothing", "--record", "--full --record core", "--extended core", "--all --full"] {
+        for line in ["nothing", "--record", "--record core", "--extended core", "--all --full"] {
             assert!(selected(line).is_err(), "{line}");
         }
     }

@@ -33,6 +33,10 @@ pub fn size() -> Result<()> {
     }
     // The served module has no function names.
     let compiled = crate::target().join("wasm32-unknown-unknown/wasm-dist/lab-web.wasm");
+    if !compiled.exists() {
+        println!("code: the shares need function names; run `cargo xtask module` first");
+        return Ok(());
+    }
     let module = std::fs::read(&compiled).with_context(|| format!("reading {}", compiled.display()))?;
     print_shares(&functions(&module)?);
     Ok(())

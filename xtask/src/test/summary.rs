@@ -5,7 +5,6 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 
 use super::skips::{Skip, WHOLE_STAGE};
-use crate::results;
 
 /// The result of one stage.
 pub(super) struct Report {
@@ -39,6 +38,13 @@ impl Report {
         Self { name, time: Duration::ZERO, skips: vec![Skip::left_to_full(WHOLE_STAGE)], result: Ok(()) }
     }
 
+    /// Returns the outcome, the seconds and the skipped checks, as cells of a Markdown table.
+    pub(super) fn cells(&self) -> [String; 3] {
+        let skips = Vec::from_iter(self.skips.iter().map(ToString::to_string)).join("; ");
+        let seconds = format!("{:.0}", self.time.as_secs_f64());
+        [self.outcome().label().into(), seconds, skips.replace('\n', " ").replace('|', "\\|")]
+    }
+
     fn outcome(&self) -> Outcome {
         match self.result {
             Err(_) => Outcome::Failed,
@@ -65,17 +71,6 @@ pub(super) fn print(reports: &[Report], total: Duration) -> Result<()> {
     Ok(())
 }
 
-/// Returns the summary as Markdown, for `docs/results`.
-pub(super) fn markdown(reports: &[Report], total: Duration) -> String {
-    let row = |report: &Report| {
-        let skips: Vec<String> = report.skips.iter().map(|skip| skip.to_string().replace('\n', " ")).collect();
-        let seconds = format!("{:.0}", report.time.as_secs_f64());
-        vec![format!("`{}`", report.name), report.outcome().label().into(), seconds, skips.join("; ")]
-    };
-    let table = results::table(&["Stage", "Outcome", "Seconds", "Skipped checks"], reports.iter().map(row));
-    format!("{}.\n\n{table}", totals(reports, total))
-}
-
 fn totals(reports: &[Report], total: Duration) -> String {
     let with = |outcome| reports.iter().filter(move |report| report.outcome() == outcome);
     format!(
@@ -96,8 +91,7 @@ mod tests {
         let skips = vec![Skip::left_to_full("9 other mutations")];
         let reports =
             [Report { name: "mutations", time: Duration::ZERO, skips, result: Ok(()) }, Report::left_to_full("docs")];
-        let text = markdown(&reports, Duration::from_secs(3));
+        let text = totals(&reports, Duration::from_secs(3));
         assert!(text.starts_with("1 stage(s) passed in 3 s; 1 stage(s) and 1 other check(s) were skipped"), "{text}");
-        assert!(text.contains("| `docs` | skipped | 0 | skipped the whole stage: needs --full |"), "{text}");
     }
 }

@@ -1,11 +1,16 @@
 //! Page responsiveness benchmark: time to the first screen, the frame rate of each scene and of directed steps, and the
 //! times to open a lesson and to get the result of a free step.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    net::{SocketAddr, TcpListener},
+    path::Path,
+};
 
 use anyhow::Result;
 use serde_json::json;
 use toml::{Table, Value};
+use xtask_page::page;
 
 use crate::{
     chromium::Chromium,
@@ -38,17 +43,21 @@ pub fn scenes(binary: &Path) -> Result<()> {
         return Ok(());
     };
     let (_server, address) = lab::serve(binary)?;
-    let remote = super::line::start(address.parse()?)?.to_string();
     let open =
         |address: &str| Chromium::open_with(&chromedriver, &format!("http://{address}/"), include_str!("scenes.js"));
-    let (mut times, mut bytes) = (Vec::new(), 0);
-    for _ in 0..5 {
-        let first = open(&remote)?.eval("return bench.firstScreen")?;
-        times.extend(first["ms"].as_u64());
-        bytes = first["bytes"].as_u64().unwrap_or_default();
+
+    for (host, server) in [("the binary", address.parse()?), ("a host with only gzip", gzip_host()?)] {
+        let remote = super::line::start(server)?.to_string();
+        let mut times = Vec::new();
+        let mut bytes = 0;
+        for _ in 0..5 {
+            let first = open(&remote)?.eval("return bench.firstScreen")?;
+            times.extend(first["ms"].as_u64());
+            bytes = first["bytes"].as_u64().unwrap_or_default();
+        }
+        times.sort_unstable();
+        println!("page, from {host} at 20 Mbit/s in five new browsers: {times:?} ms (target 2500), {bytes} bytes");
     }
-    times.sort_unstable();
-    println!("page, running at 20 Mbit/s in five new browsers: {times:?} ms (target 2500), {bytes} bytes");
 
     let page = open(&address)?;
     page.eval("await bench.firstScreen; await bench.sleep(3000)")?;
@@ -65,6 +74,14 @@ pub fn scenes(binary: &Path) -> Result<()> {
     try_times(&page)
 }
 
+/// Serves the page that was built last, without Brotli, until the process ends.
+fn gzip_host() -> Result<SocketAddr> {
+    let listener = TcpListener::bind("127.0.0.1:0")?;
+    let address = listener.local_addr()?;
+    std::thread::spawn(move || page::server::serve_files(&listener, &page::directory(), "/"));
+    Ok(address)
+}
+
 fn frame_rate(page: &Chromium, scene: &str) -> Result<()> {
     let out = page.eval("return bench.play()")?;
     println!(
@@ -78,8 +95,8 @@ fn frame_rate(page: &Chromium, scene: &str) -> Result<()> {
 fn opening_times(page: &Chromium) -> Result<()> {
     let lessons = page.eval("return Object.keys(JSON.parse(document.getElementById('lessons').textContent))")?;
     let mut lessons: Vec<String> = serde_json::from_value(lessons)?;
-    // The list also names the files of the handbook and the model answers.
-    lessons.retain(|name| !name.contains(['.', '/']));
+    // The list also names the files of the handbook, the model answers and the cluster quiz.
+    lessons.retain(|name| name != "cluster" && !name.contains(['.', '/']));
     for (kind, names) in [("lesson", lessons), ("question", QUESTIONS.map(String::from).to_vec())] {
         let mut times = Vec::new();
         for name in names {
