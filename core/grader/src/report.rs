@@ -42,7 +42,7 @@ pub struct RoundReport {
     /// One sentence on the outcome: what was checked, the first violation, or why the round is inconclusive.
     pub summary: String,
     pub violations: Vec<Violation>,
-    /// Measurements, and what could not be judged.
+    /// Sentences shown with the verdict, which give a measurement or name something that the grader could not judge.
     pub notes: Vec<String>,
     pub duration_ms: u64,
     /// The round's input, in the order in which it was written.

@@ -215,7 +215,8 @@ impl Comparison {
         }
     }
 
-    /// Notes a field that the writer has under another number. To the rules, that is a removal and an addition.
+    /// Warns if the writer's schema has the field `read` under another number. The compatibility rules miss this,
+    /// because they see one field removed and another added.
     fn note_renumbering(&mut self, read: &FieldDescriptor, writer: &MessageDescriptor) {
         if let Some(namesake) = writer.get_field_by_name(read.name()).filter(|it| it.number() != read.number()) {
             let change = format!("is written with the number {}", namesake.number());

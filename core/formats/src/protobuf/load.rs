@@ -183,7 +183,7 @@ fn with_full_ranges(source: &str) -> String {
     out + &source[copied..]
 }
 
-/// Resolves a file without its `missing` imports and its undeclared options, and returns those.
+/// Adds `file` to `pool`, leaving out its `missing` imports and its undeclared options. Returns what was left out.
 fn resolve_known(
     pool: &mut DescriptorPool,
     file: &FileDescriptorProto,

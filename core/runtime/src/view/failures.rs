@@ -91,7 +91,7 @@ impl ProducerCall {
 }
 
 impl ProducerFailure {
-    /// Describes the failure as the producer `who` met it.
+    /// Describes the failure in a sentence about the producer whose name is `who`.
     pub fn text(&self, who: &str) -> String {
         let cause = self.cause.as_ref().map(|cause| format!(", caused by {cause}")).unwrap_or_default();
         let error = format!("{}{cause} ({})", self.exception, self.class.label());

@@ -16,7 +16,7 @@ use crate::{
     client::admin::{Client, kafka_error},
 };
 
-/// The size of a response, unless one batch is larger.
+/// The most bytes to request in one fetch. A broker still returns a first batch that is larger.
 pub(super) const RESPONSE_BYTES: i32 = 8 << 20;
 pub(super) const PARTITION_BYTES: i32 = 1 << 20;
 /// The number of fetches with which to search for the marker of a transaction beyond the last stable offset.

@@ -172,7 +172,7 @@ fn broker(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, partition: &Partiti
     );
 }
 
-/// Draws the way into the remote tier with its backlog, and the uploads and reads that are in flight.
+/// Draws the link to the remote tier, the backlog of uploads, and the uploads and reads that are in flight.
 fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteStorageView, log: &ReplicaView) {
     let (Some(tier), Some((_, first))) = (&log.tiered, layout.rows.first()) else { return };
     let upward = |x: f64, y: f64| Wire::through(&[(x, y - 2.0), (x, layout.remote.bottom() + 2.0)]);
