@@ -4,6 +4,39 @@
 //! The snippets are the entries of `[code]` in each `lesson.toml`, the `code` of each question that contains Java, and
 //! the remedies in `lessons/errors/*.jsh`. Each one is run unless `xtask/snippets/snippets.toml` marks it. Without a
 //! JDK or Maven, the check is skipped with a notice.
+//!
+//! # Compiling
+//!
+//! Snippets are compiled against kafka-clients, kafka-streams and Spring Kafka. A question's `code` counts as Java if
+//! it contains a semicolon.
+//!
+//! - A snippet is a method body that may throw checked exceptions. If it starts with an annotation, `public` or `void`,
+//!   it is a class body instead.
+//! - The usual packages are imported. `Scope`, `Step` and `Question` in `xtask/snippets/harness` declare the names in
+//!   scope, such as `props`, `producer`, `consumer`, `admin`, `timeout`, the producer records `order` and `payment`,
+//!   `process(record)` and `log(value)`.
+//!
+//! # Running
+//!
+//! The command runs each snippet with Kafka's Java client against `kafka-lab dev`. The input has two partitions of five
+//! records, and consumers run under both group protocols. These are the runs, each with the behaviour that fails it:
+//!
+//! - Without a fault: It throws, or leaves a polled record unfinished.
+//! - `process` always throws for the fourth record: It commits an offset past an unfinished record. Every run checks
+//!   this, on the broker.
+//! - An eager rebalance while every partition is paused: The partitions are no longer paused.
+//! - One record cannot be deserialized, after `poisonPill()` in `setup`: It commits past that record before a dead
+//!   letter is stored.
+//! - The broker rejects the first, second or third send: The exception is neither thrown nor passed to `log`.
+//!
+//! These rules apply to every run:
+//!
+//! - A record is finished once `process` has returned and, if the snippet sends, an output with the record's key is
+//!   stored.
+//! - A snippet that polls the given `consumer` is repeated until the input ends, and the consumer is then closed. An
+//!   exception that escapes counts as a crash, without `close()`.
+//! - Auto-commit is on unless the snippet contains `enable.auto.commit=false`, usually in a comment. Under the consumer
+//!   protocol only `close()` and rebalances auto-commit, because the client's periodic commit races with `poll()`.
 
 mod compile;
 mod plan;

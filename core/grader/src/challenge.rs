@@ -1,4 +1,12 @@
 //! A challenge as data: `challenge.toml` defines the input, the expected output and the rounds, and `en.md` the text.
+//!
+//! A challenge is a directory in `lessons/challenges/`. Its `en.md` has a title, a summary, and the sections `Task`,
+//! `Hint 1` to `Hint 3` and `Solution`. Its starters are `main.py`, `Main.java`, `main.go` and `main.js`, which
+//! `challenge init` combines with the project files in `challenges/starters/`. The fields of [`Challenge`] are the keys
+//! of `challenge.toml`. The first round is named `baseline`.
+//!
+//! A new kind of fault needs a script in `core/grader/src/round/scripts`. Add at least two right and three wrong
+//! programs to `xtask/challenges`, and run `cargo xtask challenges NAME --seeds 20`.
 
 use std::collections::BTreeMap;
 
@@ -21,10 +29,11 @@ pub struct Challenge {
     pub hints: Vec<String>,
     #[serde(skip)]
     pub solution: String,
+    /// Its place in the list of challenges.
     pub number: u32,
     /// The lesson that teaches what the challenge needs.
     pub lesson: String,
-    /// Whether the page has an editor for it.
+    /// Whether the page has an editor for it, which starts from `main.js`.
     pub browser: bool,
     /// Words by which search finds it.
     pub terms: Vec<String>,
