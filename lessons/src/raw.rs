@@ -60,7 +60,7 @@ pub(crate) struct RawLesson {
     /// Named expressions that are evaluated on every use, and so follow the cluster's state.
     #[serde(default)]
     pub live: SortedMap<String, Text>,
-    /// Java snippets that steps can show, by name.
+    /// Java snippets that steps can show, by name. Lines of up to 44 characters fit beside the picture.
     #[serde(default)]
     pub code: SortedMap<String, Text>,
     /// The rows that directed steps can name in their `subject`.
