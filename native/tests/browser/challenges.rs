@@ -203,7 +203,7 @@ async fn reports_open_on_a_phone_unless_they_are_damaged() {
     page.close().await;
 }
 
-/// Opens the reports that are described in `web/testdata/README.md`.
+/// Opens the reports that are described in `hosting.rs`.
 #[tokio::test]
 async fn reports_of_releases_open() {
     let Some(server) = Server::serve() else { return };

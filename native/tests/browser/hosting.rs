@@ -1,5 +1,29 @@
 //! The page below a path, on plain http, without storage, with old or damaged progress, and
 //! with input beyond its limits.
+//!
+//! # The files of earlier releases
+//!
+//! In `web/testdata`, `VERSION-storage.json` is `kafka-lab.learner` from local storage, and `VERSION-file.json` is the
+//! result of "Save as a file" in the same session.
+//!
+//! - 0.1.0 has no progress file. Its storage was written from the structs in `web/src/memory.rs` at da5608a.
+//! - 0.2.0 has two saved places and an unfinished interview. It was saved by a later build that writes the same fields
+//!   as 2addba7, and then edited to mark `keys` as passed.
+//! - 0.3.0 has two saved places, and an interview with an answered open question. The page of 59d0acb6 saved it.
+//! - 0.4.0 has a solved challenge, a saved place, and an interview with missed key points. It was saved by a later
+//!   build, whose `web/src/state/memory` is that of 3313c242.
+//! - 0.5.0 has a solved challenge, a saved place in a directed lesson, and an unfinished interview. The page of
+//!   5428dcc1 saved it.
+//! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
+//!   0.3.0. `web/src/state/memory/merged.rs` reads it.
+//!
+//! The serde types of da5608a and 2addba7 read their files and write them back byte for byte.
+//!
+//! `VERSION-report-passed.json` and `VERSION-report-failed.json` come from that release's
+//! `challenge run durable-producer --seed 5 --report`, of `kafka-lab produce` with `--acks all` and `--acks 1`.
+//!
+//! For a new release, add both reports. Then open the passed one, play the lesson `isr` up to the verdict on a wrong
+//! prediction, leave an interview unfinished, and add both progress files.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -157,7 +181,7 @@ fn includes(saved: &Value, old: &Value) -> bool {
 }
 
 /// Tests that a learner's progress saved by earlier releases loads without losing any data. The saved files are
-/// described in `web/testdata/README.md`.
+/// described in this module's comment.
 #[tokio::test]
 async fn progress_of_releases_opens_whole() {
     let Some(server) = Server::serve() else { return };

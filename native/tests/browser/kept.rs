@@ -1,5 +1,15 @@
 //! The addresses that earlier releases gave out still open: links, embedded views, plain pages and searches.
-//! `web/testdata/README.md` describes the files.
+//!
+//! Each release since 0.5.0 has these files in `web/testdata`. Copy the addresses from the release's own page, without
+//! the scheme and host. A `.txt` file has one on each line.
+//!
+//! - `VERSION-links.txt`: The links that **Share** gives for a lesson's step, for the Sandbox after `kill 1`, and for a
+//!   rerun of that session with another setting.
+//! - `VERSION-embedded.txt`: The `src` of its `<iframe>` for those three, a free step and an incident. A session has
+//!   the scene `replication`, and ends after the broker is fenced. If a view has captions, the first is at its start.
+//! - `VERSION-plain-pages.txt`: Each `path` in the list that `embed.html#plain=` shows after **Start**.
+//! - `VERSION-search.json`: The `address` of the latest record with `key == 42` among those that the test produces, and
+//!   the `storage` entry with the topic's formats.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

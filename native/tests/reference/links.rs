@@ -23,7 +23,9 @@ fn every_relative_link_resolves() {
         "examples/README.md",
         "lessons/README.md",
         "web/js/README.md",
-        "xtask/peers/README.md",
+        "core/README.md",
+        "native/tests/kept/README.md",
+        "web/testdata/README.md",
     ];
     let mut broken = Vec::new();
     for page in top.map(|name| root.join(name)).into_iter().chain(pages_under(&root.join("docs"))) {

@@ -1,4 +1,22 @@
 //! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
+//!
+//! The archives were written by the commits da5608a (0.1.0), 2addba7 (0.2.0), 59d0acb6 (0.3.0), 3313c242 (0.4.0) and
+//! 5428dcc1 (0.5.0).
+//!
+//! `kafka-4.3-recordings.tgz` has two recordings of a node of the last build that followed Kafka 4.3, which calls
+//! itself 0.4.0. Java's 4.4.0 clients and the lab's tools sent it the requests whose responses Kafka 4.4 changed.
+//!
+//! Each other archive holds:
+//!
+//! - `cluster`, since 0.1.0: A cluster directory whose processes were killed. From 0.3.0 it has a group of the consumer
+//!   protocol, a share group and a quota.
+//! - `recordings`, since 0.1.0: The recordings of that node, and of a simulated cluster with its clients. From 0.5.0,
+//!   also of a broker and a controller that restart on existing logs.
+//! - `link.txt`, `link.json`, since 0.1.0: A link, and the result of its replay.
+//! - `secure`, since 0.3.0: The directory of a secured cluster, whose certificates are valid for ten years.
+//! - `storage`, since 0.4.0: A cluster with two log directories, a moved replica, remote segments and `_schemas`.
+//! - `schemas.json`, since 0.4.0: The schemas, IDs and GUIDs that its registry served.
+//! - `replicated`, since 0.5.0: Three brokers and three controllers that were shut down cleanly.
 
 use std::{fs, path::Path, process::Command, thread};
 

@@ -1,5 +1,9 @@
 //! Fetches and builds pinned versions of the dependencies of `xtask/peers` into `target/peers`, using each ecosystem's
 //! package manager. Existing installations are reused, so a second run takes seconds.
+//!
+//! Each directory of `xtask/peers` holds one ecosystem, with pinned versions: `java`, `python`, `node`, `confluent-js`
+//! (built from source), `go` and `rust`. The last is a separate Cargo workspace, so that its crates do not affect the
+//! project's minimum Rust version.
 
 use std::{
     fs,

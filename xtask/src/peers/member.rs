@@ -1,4 +1,17 @@
 //! A consumer group member process, and the parsing of its output.
+//!
+//! In `xtask/peers`, `*_member.*`, `java/Member.java` and `go/member` each run one member of a consumer group. They
+//! take the arguments `BOOTSTRAP TOPIC GROUP`, and print these lines:
+//!
+//! - `assigned 0,2,4`: The member's partitions, after every rebalance.
+//! - `record PARTITION OFFSET VALUE`: A consumed record. Its offset is committed before more are consumed.
+//! - `left`: The member has left its group after SIGTERM, and exits.
+//!
+//! All members use the `roundrobin` assignor, which every library has or can be given. KafkaJS has another name for it,
+//! so its member registers an assignor under the standard name.
+//!
+//! With `GROUP_PROTOCOL=consumer` in their environment, the Java, confluent-kafka and franz-go members use the consumer
+//! protocol (KIP-848) and the coordinator's `uniform` assignor instead.
 
 use std::{
     collections::BTreeSet,

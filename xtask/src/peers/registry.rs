@@ -1,4 +1,8 @@
 //! Round trips through Kafka with three libraries' Schema Registry serializers, in each format.
+//!
+//! `xtask/peers/registry` has a Python, a Go and a JavaScript program, with pinned libraries of their own. Each reads
+//! `KAFKA_BOOTSTRAP_SERVERS` and `SCHEMA_REGISTRY_URL`, sends one record through Kafka in each format, and prints the
+//! format's name if the record came back unchanged.
 
 use std::{
     io::{BufRead, BufReader},

@@ -1,5 +1,11 @@
 //! The security test: five libraries each produce, and consume in a group, with every security protocol and SASL
 //! mechanism. Each also keeps a consumer connected for several SASL session lifetimes (KIP-368).
+//!
+//! `cargo xtask peers --security` passes the settings of a secured listener to each program in a file. For Java,
+//! `PEER_PROPERTIES` names a client properties file. For confluent-kafka, kafka-python, KafkaJS and franz-go,
+//! `PEER_SECURITY` names a JSON object with `protocol` and, where they apply, `mechanism`, `username`, `password`,
+//! `token`, and the paths of the PEM files `ca` and `keystore`. Java's response to `read` also has the consumer's count
+//! of `reauthentications`.
 
 mod node;
 mod token;

@@ -75,7 +75,7 @@ impl Node {
         Ok((format!("localhost:{}", self.port + index as u16), Program { path: "env".into(), args }))
     }
 
-    /// Returns a client's settings in the format of `PEER_SECURITY` (see `xtask/peers/README.md`).
+    /// Returns a client's settings in the format of `PEER_SECURITY` (see the parent module).
     fn settings(&self, protocol: &str, mechanism: Option<&str>) -> Result<Value> {
         let dir = self.cluster.dir();
         let mut settings = json!({"protocol": protocol});

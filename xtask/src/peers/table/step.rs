@@ -1,5 +1,31 @@
 //! The steps that each library runs, and the checks of their results. Produced records are read back both by the
 //! library and by `kafka-lab consume`, which shares no code with it.
+//!
+//! # The programs' protocol
+//!
+//! Each library has one program in `xtask/peers`, which uses it idiomatically and with its default settings. The
+//! program takes the argument `BOOTSTRAP` and prints `{"library": ..., "version": ...}`. It then reads one JSON command
+//! per line from standard input, and prints one JSON response for each. The field `do` names the command:
+//!
+//! - `create` (`topic`, `partitions`): Creates the topic, then describes it. Responds with `partitions`.
+//! - `write` (`topic`, `records`; optionally `idempotence`, `codec`, `acks`): Produces the records.
+//! - `read` (`topic`, `count`; optionally `since` (Unix milliseconds)): Consumes from that time, or from the beginning.
+//!   Responds with `records`.
+//! - `group` (`topic`, `group`, `count`): Consumes in the group, commits the offsets and leaves. Responds with
+//!   `records`.
+//! - `copy` (`topic`, `into`, `group`, `count`): Consumes in the group. Produces the records to `into` with the prefix
+//!   `aborted ` in a transaction that aborts, then with `copied ` in one that commits with the group's offsets.
+//!   Responds with `records`, as a `read_committed` consumer sees them in `into`.
+//! - `configs` (`topic`): Describes the topic's configuration. Responds with `configs`, a map from name to value.
+//! - `groups`: Lists the groups. Responds with `groups`, their names.
+//! - `delete` (`topic`): Deletes the topic.
+//!
+//! A record is `{"key": ..., "value": ..., "headers": [[NAME, VALUE], ...]}`, with an optional `timestamp`. Keys and
+//! values are strings or null. A failure is `{"error": TEXT}`, and a feature that the library lacks is
+//! `{"lacks": REASON}`.
+//!
+//! The programs make no assertions: this module sends the commands and checks the responses. A program that times out
+//! is killed, and restarted for the next command.
 
 use std::{collections::BTreeMap, path::Path, process::Command, time::Duration};
 
