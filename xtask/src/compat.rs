@@ -3,6 +3,21 @@
 //!
 //! The released names are listed in `xtask/compat/`. Each line is `OWNER: NAME NAME ...`, where the owner is a command, a
 //! module or a type.
+//!
+//! # Rename a public item
+//!
+//! 1. Rename the item and its uses.
+//! 2. Keep the old name, marked `#[deprecated(since = "...", note = "renamed to ...")]`:
+//!
+//!    - A type, function, constant or module in `core`: If `core/src/released` lists it, a `pub use ... as` in its
+//!      module there.
+//!    - A method in `core`: A `renamed!` line in its crate's file, such as `core/server/src/deprecated.rs`.
+//!    - An item of `lessons` or `native`: `lessons/src/deprecated.rs` or `native/src/paths.rs`; for a method,
+//!      `native/src/deprecated.rs`.
+//!
+//!    A public field cannot have an alias, so keep its name. Keep serialized names too, because links, recordings and
+//!    `--json` output use them.
+//! 3. Run `cargo xtask compat --add`, and add a line to the changelog.
 
 mod commands;
 mod fixtures;

@@ -1,6 +1,15 @@
 //! `cargo xtask test`: the table of stages, and the order in which they run.
 //!
 //! Which tests run depends only on the command line. The commit decides nothing but the fuzzer's seeds.
+//!
+//! # Add a test stage
+//!
+//! 1. Write a function in `xtask/src/test/stages.rs` that returns the checks that it skipped.
+//! 2. Add a row to `STAGES` in this file. Its set is `Quick`, `Extended` or `Full`, and a quick stage may need only
+//!    Rust.
+//! 3. Add it to the table of stages in `docs/develop/testing.md`.
+//!
+//! If CI takes too long, move a whole stage to `Full`. Do not let the commit choose among a stage's tests.
 
 mod native;
 mod ports;

@@ -2,6 +2,36 @@
 //!
 //! Nodes and clients always run as the latest one. A recording is replayed as the release that its program followed,
 //! because a replay must produce the same frames.
+//!
+//! # Move to the next Kafka release
+//!
+//! Release notes omit most changes of behaviour, so record Kafka again and compare.
+//!
+//! 1. Before you change the engine, keep recordings of the current build in `native/tests/kept`, as its README
+//!    describes.
+//! 2. Raise `xtask/kafka-version.txt`, and the version in each `pom.xml` that `cargo test -p xtask` then names. Raise
+//!    `CONNECTORS_VERSION` in `xtask/src/peer.rs` and the Connect example too, if Maven has that release's
+//!    `connect-file` and `connect-mirror`.
+//! 3. Run `cargo xtask schemas --renew`, which regenerates the keys and client defaults, and lists the messages that
+//!    differ. Describe new keys in `core/protocol/src/config/docs.txt`. Add the APIs and versions, the error codes
+//!    (also in `xtask/src/compare/errors.rs`), and the feature levels in `core/protocol/src/features.rs` and
+//!    `core/server/src/metadata/features.rs`. Update `KAFKA_BROKER` and `KAFKA_CONTROLLER` in
+//!    `core/protocol/src/wire/api.rs`.
+//! 4. Add a variant to `Release` in this file, and hide the new APIs and keys from the previous one. If a rule changes
+//!    what a node sends or writes, keep the old rule for the previous release, so that its recordings still replay.
+//!    Gate new metadata records on their feature level, so that an existing cluster keeps its levels until it is
+//!    upgraded.
+//! 5. Record `core/testdata/answers` and `core/testdata/tools` again, as `core/tests/answers.rs` and
+//!    `core/tests/tools.rs` describe. Each file needs a newly formatted cluster. Read the diff, correct the scripts
+//!    that name a feature level, and change the engine until the tests pass.
+//! 6. Run `cargo xtask compare`, also with `--groups`, `--acls`, `--storage` and `--operations`. The generator sends
+//!    new APIs by itself, but needs meaningful values for them, as in `xtask/src/compare/streams.rs`. Remove the known
+//!    differences that Kafka has fixed.
+//! 7. Run `cargo xtask snippets`, `frameworks`, `examples` and `peers`. Their Java breaks when Kafka moves an internal
+//!    class or a tool.
+//! 8. Regenerate the scripted tests and `docs/reference`, and search the repository for the old version. Change a
+//!    statement about today's Kafka after checking it. Leave a version that says where something was observed or
+//!    measured.
 
 use serde::{Deserialize, Serialize};
 

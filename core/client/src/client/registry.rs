@@ -1,5 +1,14 @@
-//! The client types, with a common interface for configuration, names, views and results. A new type needs a state
-//! machine in its own module, and a variant in [`ClientConfig`], [`ClientView`] and `Program`.
+//! The client types, with a common interface for configuration, names, views and results.
+//!
+//! # Add a kind of client
+//!
+//! 1. Write its machine in `core/client/src/client`, and implement `Client` for it in this file.
+//! 2. Add a variant to `ClientConfig`, to `ClientView` in `core/runtime/src/view/clients.rs`, and to `Program` in
+//!    `core/sim/src/program.rs`. The compiler then reports the remaining matches.
+//! 3. Add its keyword for scenarios in `core/sim/src/sim/scenario/parts.rs`. For lessons on real clusters, start it in
+//!    `native/src/client/workload/clients.rs`.
+//! 4. Give it a card in `web/src/views/cluster/clients.rs`. Read its `NodeKind` from the view, because a node's id does
+//!    not imply its kind.
 
 use lab_common::id::{Endpoint, NodeId, NodeKind};
 use lab_protocol::security::ClientSecurity;

@@ -6,6 +6,20 @@
 //!
 //! In the page's console ([`Tool::start`]) a tool takes typed lines and prints to a screen. As a program
 //! ([`Tool::start_program`]) it has files, byte streams with back-pressure, and an exit status.
+//!
+//! # Add a tool
+//!
+//! 1. Write a file in `core/client/src/tool` with a `Spec`: the tool's name, its flags as one string, and its `run`
+//!    function. `core/client/src/tool/cluster.rs` explains how that function sends requests as sequential code without
+//!    blocking.
+//! 2. Put operations that return data in `core/client/src/tool/admin`, as functions over a `Transport`. Native commands
+//!    such as `kafka-lab groups` call the same functions, so a tool keeps only its flags and output.
+//! 3. Add the `Spec` to `TOOLS` in this file, and any subcommands to `SUBCOMMANDS`.
+//! 4. Record the output of Kafka's own tool in `core/testdata/tools`, as `core/tests/tools.rs` describes.
+//!
+//! A tool gets its files from `core/client/src/tool/host.rs`, and writes to `core/client/src/tool/streams.rs`. The code
+//! in `native/src/cli/tool.rs` connects both to a process, so the same tool runs in a shell and in the page's console.
+//! A command that streams records implements `ProduceCommand` or `ConsumeCommand`, and shares the console tools' loops.
 
 pub mod admin;
 pub mod format;

@@ -1,5 +1,18 @@
 //! The interface between the broker and the components in [`COMPONENTS`]. This module also routes connection events to
 //! the components, runs them after each input, and computes their next deadline.
+//!
+//! # Add a broker component
+//!
+//! A component is a part of the broker with its own timers, connections or pending work.
+//!
+//! 1. In `core/server/src/broker/mod.rs`, declare its module, add a field for its state to `Broker`, and initialize it
+//!    in `Broker::start`. `transactions.rs` is a complete example.
+//! 2. Implement `Component` on an empty struct. Every method does nothing by default. A component that opens
+//!    connections implements `owns` and `handle_connection`, and one with timers implements `tick` and `deadline`.
+//!    `handle_connection` receives `Closed` for every connection, not only its own. One that delays requests implements
+//!    `poll` and `cancel_requests`, and one that sends its own implements `poll_transmit`.
+//! 3. List the struct in `COMPONENTS`, whose comment explains the order. Do not reorder the existing entries, because
+//!    that changes the order of outputs and so the hash of every session.
 
 use lab_common::id::ConnId;
 use lab_runtime::machine::{Ctx, Input, Time};

@@ -10,6 +10,18 @@
 //! Loading after a failover is in `context.rs` (`CoordinatorContext::replay`). The broker reads the batches
 //! (`replay_coordinator` in `broker/coordinators.rs`), and each shard applies the records ([`CoordinatorShard::replay`]
 //! in `group/shard.rs` and `transaction/shard.rs`).
+//!
+//! # Add a coordinator
+//!
+//! The smallest example is `core/server/src/coordinator/tests/counters.rs`.
+//!
+//! 1. In a new module of `core/server/src`, write the record type, the state of one partition (`CoordinatorShard`), and
+//!    the service that receives requests and passes them to the runtime. `GroupCoordinator` is such a service.
+//! 2. Add it as a broker component (`broker/component.rs`), following `core/server/src/broker/groups.rs`. Call
+//!    `update_coordinator` from `leadership_changed`, and `drive_coordinator` from `poll`. Implement `Coordinator` for
+//!    the shard, to send its responses.
+//! 3. Map its key type to its topic in `core/server/src/broker/find_coordinator.rs`.
+//! 4. Add its APIs, as `docs/develop/how-to.md` describes.
 
 // The shard interface, and the services that a shard can use.
 pub mod env;

@@ -3,6 +3,20 @@
 //!
 //! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, `flight`
 //! provides the messages in flight, and `widgets` and `controls` are shared components.
+//!
+//! # Add a scene
+//!
+//! Add one only if a lesson's rows cannot draw the subject.
+//!
+//! 1. Add a variant to `Scene` and `Scene::ALL` in `core/picture/src/scene.rs`. List the parts that lessons may
+//!    highlight in `lessons/src/scene.rs`.
+//! 2. If the sections of the cluster's picture can draw it, list them in `web/src/views/cluster/sections.rs`.
+//!    Otherwise, write a `draw` function in `web/src/views/scene`. It reads a `Cx` (view, events and size), computes
+//!    rectangles for the wide and the narrow layout, and puts cards, wires and flights on a `Canvas`. It derives
+//!    everything from its input, so rewinding and live clusters need no extra code.
+//! 3. List the requests that it draws in `web/src/state/model/subject.rs`, and put its styles in a file of
+//!    `static/css`, as `gate.css` does.
+//! 4. Give each part a `data-part` attribute. Highlights, links in the text and callouts find it by that.
 
 mod canvas;
 mod context;
