@@ -1,4 +1,9 @@
 //! Runs the Python, Java and Node examples under `kafka-lab dev`, and lints the code that is not Rust.
+//!
+//! `cargo xtask examples [NAME]` runs the three Java applications, or the one in the directory `NAME`, and checks their
+//! output. `cargo xtask test examples` runs `streams-word-count`, and all three with `--full`. It also runs the tests
+//! that inject faults. `cargo xtask challenges --chaos` runs the Spring and Streams applications under faults, with and
+//! without each planted fault.
 
 pub mod applications;
 

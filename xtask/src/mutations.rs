@@ -1,5 +1,20 @@
 //! `cargo xtask mutations`: mutation testing. Injects one bug at a time (`core/common/src/mutations.rs`) and prints which check
 //! detects it, to show that the checkers work. A run of all bugs rewrites `docs/results/mutations.md`.
+//!
+//! # Add an invariant and its mutation
+//!
+//! 1. Write the checker in a new file in `core/sim/src/sim/check`, and state the invariant in its opening comment. Give
+//!    it a field in `Checks`, and call it from that directory's `mod.rs`. Do not reuse the engine's logic, or both can
+//!    be wrong in the same way. For lost, duplicated or reordered records, feed the history checker in `core/history`.
+//! 2. Where Kafka makes no guarantee, waive the check only for the affected partition and time span. Count each such
+//!    case with a variant of `Exemption`, whose comment gives its cause, scope and end.
+//! 3. Add a bug that violates the invariant to `bugs!` in `core/common/src/mutations.rs`, with a doc comment that
+//!    starts with `Injected bug:`. Inject it with `bug!` on a line of its own, so that the code without that line is
+//!    the correct rule.
+//! 4. Run `cargo xtask mutations NAME`. If no seed detects the bug, extend the fuzzer's clusters in
+//!    `core/sim/src/sim/fuzz/any.rs`. Failing that, write a scripted test and list it, with the reason, in `BY_TEST` in
+//!    this file.
+//! 5. Run `cargo xtask mutations` to record its seed.
 
 use std::{
     fmt,

@@ -1,4 +1,8 @@
 // The limits of a program, which the worker reports and the host enforces.
+//
+// A step is the work that a program does at one instant of simulated time. A program whose step has too many or too
+// large outputs exits with status 1. After 3 s of real time in one step (`host/supervisor.js`), it is stopped as an
+// endless loop, and what it printed in that step is lost. Memory is limited only by the browser.
 
 /** The most outputs that one step may have. */
 export const MAX_OUTPUTS = 10_000;

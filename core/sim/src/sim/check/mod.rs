@@ -2,21 +2,7 @@
 //! survives when a node loses its state.
 //!
 //! `kafka-lab mutations` lists the bugs that can be injected to verify that the checkers detect them.
-//!
-//! # Add an invariant and its mutation
-//!
-//! 1. Write the checker in a new file in `core/sim/src/sim/check`, and state the invariant in its opening comment. Give
-//!    it a field in `Checks`, and call it from this file. Do not reuse the engine's logic, or both can be wrong in the
-//!    same way. For lost, duplicated or reordered records, feed the history checker in `core/history`.
-//! 2. Where Kafka makes no guarantee, waive the check only for the affected partition and time span. Count each such
-//!    case with a variant of `Exemption`, whose comment gives its cause, scope and end.
-//! 3. Add a bug that violates the invariant to `bugs!` in `core/common/src/mutations.rs`, with a doc comment that
-//!    starts with `Injected bug:`. Inject it with `bug!` on a line of its own, so that the code without that line is
-//!    the correct rule.
-//! 4. Run `cargo xtask mutations NAME`. If no seed detects the bug, extend the fuzzer's clusters in
-//!    `core/sim/src/sim/fuzz/any.rs`. Failing that, write a scripted test and list it, with the reason, in `BY_TEST` in
-//!    `xtask/src/mutations.rs`.
-//! 5. Run `cargo xtask mutations` to record its seed.
+//! `xtask/src/mutations.rs` has the steps for adding an invariant.
 
 // The quorum and the controller.
 mod durability;

@@ -1,4 +1,9 @@
 //! The named scenarios, each a text file in the `library` directory. The first line of each is its description.
+//!
+//! To add a scenario, write its file, and add a row to `SCENARIOS`.
+//!
+//! To add an option to the scenario language, edit three files in `core/sim/src/sim/scenario`: parse it in `options.rs`
+//! or `parts.rs`, print it in `lines.rs`, and describe it in `words.txt`. The page's builder then offers it.
 
 /// The built-in scenarios, as (name, scenario text).
 const SCENARIOS: &[(&str, &str)] = &[
