@@ -8,6 +8,7 @@
 //! | Retiring | `TOPIC-N` in both | The log that continues the other is used (`placement.rs`) |
 //!
 //! Two volumes order their writes independently, so the source is deleted only once the destination has been flushed.
+//! A copy that is used because its source is gone can lack the records that were written after it was synced.
 //!
 //! Compaction of the partition pauses during a move. A tiered log moves only its local segments. After a restart, the
 //! move starts again from the beginning. A full destination cancels it, and no move starts while a directory is
