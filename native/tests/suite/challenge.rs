@@ -49,6 +49,25 @@ fn a_producer_needs_acks_all_and_idempotence() {
     assert!(rounds[1].starts_with("leader-crash failed lost"), "{rounds:?}");
 }
 
+/// The guide shows the Python starter's verdict. This script has the same bug, but loses more than one record.
+#[test]
+fn the_guide_shows_the_real_explanation_of_a_lost_record() {
+    let tmp = tempfile::tempdir().unwrap();
+    let args = ["challenge", "run", "at-least-once", "--round", "crash-in-effect"];
+    let script = r#""$LAB" consume orders --group shipping |
+        while read -r order; do curl -sd "$order" "$KAFKA_LAB_EFFECT_URL"; done"#;
+    let output = grade(tmp.path(), &args, script).output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+
+    let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit() || c == ' ', "");
+    let guide = include_str!("../../../docs/learn/challenges.md");
+    let (_, explanation) = guide.split_once("crash-in-effect [lost]").unwrap();
+    assert!(printed.contains("crash-in-effect [lost]"), "{printed}");
+    for line in explanation.lines().skip(1).take_while(|line| *line != "...") {
+        assert!(without_numbers(&printed).contains(&without_numbers(line)), "{line}\nis missing from\n{printed}");
+    }
+}
+
 #[test]
 fn chaos_finds_only_what_the_frames_prove() {
     let producer =
