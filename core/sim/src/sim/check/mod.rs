@@ -2,6 +2,7 @@
 //! survives when a node loses its state.
 //!
 //! `kafka-lab mutations` lists the bugs that can be injected to verify that the checkers detect them.
+//! `xtask/src/mutations.rs` has the steps for adding an invariant.
 
 // The quorum and the controller.
 mod durability;
