@@ -2,6 +2,7 @@
 //! thread through a handle.
 
 mod mounts;
+mod reserve;
 
 use std::{
     cell::{Cell, RefCell},
@@ -320,6 +321,7 @@ impl Disk for FileDisk {
         match write_all(&handle, position, parts) {
             Ok(written) => {
                 self.files[number].len += written;
+                reserve::after_append(&handle, position..position + written);
                 Ok(position)
             }
             Err(error) => {

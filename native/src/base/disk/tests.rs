@@ -34,6 +34,16 @@ fn a_truncated_file_gives_no_old_slice() {
 }
 
 #[test]
+fn blocks_that_are_allocated_ahead_are_not_part_of_the_file() {
+    let (dir, mut disk) = scratch();
+    let file = disk.open("a").unwrap();
+    for _ in 0..100 {
+        disk.append(file, &[&[7; 100_000]]).unwrap();
+    }
+    assert!(fs::read(dir.path().join("a")).unwrap() == vec![7; 10_000_000]);
+}
+
+#[test]
 fn without_descriptors_nothing_is_broken() {
     let error = |errno: rustix::io::Errno| disk_error(io::Error::from_raw_os_error(errno.raw_os_error()));
     assert!(error(rustix::io::Errno::MFILE).is_transient() && error(rustix::io::Errno::NOSPC).is_transient());
