@@ -10,6 +10,10 @@ const FILES: kafka_lab::http::Files = |name| Some(Page::get(name)?.data);
 #[cfg(not(feature = "page"))]
 const FILES: kafka_lab::http::Files = |_| None;
 
+#[cfg(target_env = "musl")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> std::process::ExitCode {
     kafka_lab::cli::main(FILES)
 }

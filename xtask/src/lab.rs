@@ -5,6 +5,7 @@ use std::{
     net::{TcpListener, TcpStream},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
+    sync::LazyLock,
     time::{Duration, Instant},
 };
 
@@ -56,8 +57,21 @@ impl Build {
     fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
         match (self, self.profile()) {
             (Self::Checked, _) => cargo::build_checked(sh),
-            (_, profile) => cmd!(sh, "cargo build --profile {profile} --package kafka-lab").envs([cargo::page()]),
+            (_, profile) => {
+                let target = self.target().map(|target| format!("--target={target}"));
+                cmd!(sh, "cargo build --profile {profile} --package kafka-lab {target...}").envs([cargo::page()])
+            }
         }
+    }
+
+    /// Returns the build's target, unless it is the host. A distributed Linux binary is linked statically with musl, so
+    /// that it runs on every distribution.
+    fn target(self) -> Option<&'static str> {
+        static MUSL: LazyLock<Option<String>> = LazyLock::new(|| {
+            let warn = |error: &_| print_status(&format!("without musl, the binary needs this glibc: {error:#}"));
+            tools::ensure_musl().inspect_err(warn).ok()
+        });
+        if self == Self::Dist && cfg!(target_os = "linux") { MUSL.as_deref() } else { None }
     }
 }
 
@@ -107,6 +121,12 @@ pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
 pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
     print_status("building kafka-lab");
     build.cargo(sh).arg("--bins").quiet().run()?;
+
+    if let Some(target) = build.target() {
+        // A running binary cannot be overwritten.
+        sh.remove_path(build.binary())?;
+        sh.copy_file(crate::target().join(target).join(build.profile()).join("kafka-lab"), build.binary())?;
+    }
     Ok(build.binary())
 }
 

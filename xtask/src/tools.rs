@@ -132,6 +132,18 @@ pub fn ensure_chromium(sh: &Shell, checks: bool) -> Result<PathBuf> {
     which("chromedriver").context("not found: chromedriver")
 }
 
+/// Installs the C compiler and the standard library for a static Linux binary, and returns its target.
+pub(crate) fn ensure_musl() -> Result<String> {
+    let sh = shell()?;
+    if which("musl-gcc").is_none() {
+        apt_install(&sh, &["musl-tools"])?;
+    }
+
+    let target = format!("{}-unknown-linux-musl", std::env::consts::ARCH);
+    ensure_target(&sh, &target)?;
+    Ok(target)
+}
+
 /// Installs Prometheus and promtool if they are missing. Only `cargo xtask monitoring` needs them.
 pub fn ensure_prometheus(sh: &Shell) -> Result<()> {
     if which("prometheus").and(which("promtool")).is_some() { Ok(()) } else { apt_install(sh, &["prometheus"]) }
