@@ -36,13 +36,8 @@ const FURTHER_TERMS: &str = "\n---\n";
 /// is the icon that marks a leader. These aliases are omitted when a term's synonyms are displayed.
 const STAGE_SYMBOLS: [&str; 1] = ["crown"];
 
-static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
-    let glossary = include_str!("../glossary.md");
-    let (basic, further) = glossary.split_once(FURTHER_TERMS).unwrap_or((glossary, ""));
-    let basic = read(basic).map(|word| Word { needs_introduction: true, ..word });
-    let messages = read(include_str!("../messages.md")).map(|word| Word { is_message: true, ..word });
-    basic.chain(read(further)).chain(messages).collect()
-});
+static WORDS: LazyLock<Vec<Word>> =
+    LazyLock::new(|| parse(include_str!("../glossary.md"), include_str!("../messages.md")));
 
 /// Each spelling that is marked in lesson text, with its term, by its first byte in lower case.
 static FORMS: LazyLock<Vec<Vec<(&str, &Word)>>> = LazyLock::new(|| {
@@ -95,6 +90,21 @@ impl Word {
     pub fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.also.split(", ").filter(|form| !form.is_empty())
     }
+}
+
+/// Returns the terms in the texts of `glossary.md` and `messages.md`.
+fn parse(glossary: &'static str, messages: &'static str) -> Vec<Word> {
+    let glossary = without_crlf(glossary);
+    let (basic, further) = glossary.split_once(FURTHER_TERMS).unwrap_or((glossary, ""));
+
+    let basic = read(basic).map(|word| Word { needs_introduction: true, ..word });
+    let messages = read(without_crlf(messages)).map(|word| Word { is_message: true, ..word });
+    basic.chain(read(further)).chain(messages).collect()
+}
+
+/// Returns `text` with LF in place of each CRLF. A converted text is leaked.
+fn without_crlf(text: &'static str) -> &'static str {
+    if text.contains('\r') { text.replace("\r\n", "\n").leak() } else { text }
 }
 
 fn read(text: &'static str) -> impl Iterator<Item = Word> {
@@ -160,6 +170,15 @@ mod tests {
     use lab_common::sorted::SortedSet;
 
     use super::*;
+
+    #[test]
+    fn crlf_changes_no_term() {
+        let text = "# Terms\n\n## broker\nalso: brokers\nStores\nrecords.\n\n---\n\n## lag\nA distance.\n";
+        let converted: &str = text.replace('\n', "\r\n").leak();
+
+        assert_eq!(parse(text, "").len(), 2);
+        assert_eq!(parse(converted, converted), parse(text, text));
+    }
 
     #[test]
     fn every_word_has_its_own_forms_and_a_short_meaning() {

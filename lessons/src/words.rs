@@ -25,9 +25,12 @@ struct Section {
 
 impl Words {
     pub(crate) fn read(text: &str) -> Self {
+        // As in Markdown, a line ends with LF, CRLF or CR.
+        let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.trim_end().split('\r'));
+
         let mut words = Self::default();
         let mut open = false;
-        for (number, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
+        for (number, line) in lines.enumerate() {
             // On some keyboards, the modifier for `#` also turns the next space into a no-break space.
             let line = line.trim().replace("#\u{a0}", "# ");
             let line = line.as_str();
@@ -231,4 +234,20 @@ pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
         }
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_line_ending_gives_the_same_text_and_line_numbers() {
+        let text = "# Title\n\nSummary.\n\n## step.a: First\nOne\nparagraph.\n\nAnother.\n- An item\n";
+        let expected = Words::read(text);
+        assert_eq!(expected.paragraphs("step.a"), ["One paragraph.", "Another."]);
+
+        for ending in ["\r\n", "\r", "\r\r\n"] {
+            assert_eq!(Words::read(&text.replace('\n', ending)), expected, "{ending:?}");
+        }
+    }
 }

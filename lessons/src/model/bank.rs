@@ -185,7 +185,8 @@ impl Reader<'_> {
             let then = raw.then.get(&kind).map(|lines| lines.get_ref().split("; ").map(String::from).collect());
             links.push(Link { kind, only, then: then.unwrap_or_default() });
         }
-        Chain { name: raw.name, scenario: raw.scenario.trim().replace('\n', ","), open: raw.open, links }
+        let scenario = Vec::from_iter(raw.scenario.trim().lines()).join(",");
+        Chain { name: raw.name, scenario, open: raw.open, links }
     }
 }
 
