@@ -7,7 +7,10 @@ use lab_lessons::design::{Exercise, LISTINGS, Report, Trial};
 
 fn exercises() -> Vec<(&'static str, Exercise)> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("designs");
-    assert_eq!(fs::read_dir(&directory).unwrap().count(), LISTINGS.len(), "each file needs valid TOML and a `number`");
+    let names = fs::read_dir(&directory).unwrap().map(|entry| entry.unwrap().file_name());
+    let visible = names.filter(|name| !name.to_string_lossy().starts_with('.'));
+    assert_eq!(visible.count(), LISTINGS.len(), "each file needs valid TOML and a `number`");
+
     let read = |name| Exercise::parse(&fs::read_to_string(directory.join(format!("{name}.toml"))).unwrap());
     LISTINGS.iter().map(|it| (it.name, read(it.name).unwrap_or_else(|why| panic!("{}: {why}", it.name)))).collect()
 }

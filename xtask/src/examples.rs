@@ -30,12 +30,12 @@ pub const CHECKS: [(&str, &[&str], Check); 6] = [
             "native/tests/kept/archive.sh",
             "native/tests/tls/generate.sh",
         ];
-        let operations = sh.read_dir("xtask/operations")?.into_iter();
+        let operations = crate::checkout::entries("xtask/operations")?.into_iter();
         let operations = operations.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
         Ok(cmd!(sh, "shellcheck .ci/run {scripts...} {operations...}").quiet().run()?)
     }),
     ("the workflow lint", &["actionlint"], |sh, _| {
-        let workflows = sh.read_dir(".github/workflows")?;
+        let workflows = crate::checkout::entries(".github/workflows")?;
         Ok(cmd!(sh, "actionlint {workflows...} examples/postgres-sink/chaos.yml").quiet().run()?)
     }),
 ];

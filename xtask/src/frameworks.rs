@@ -44,7 +44,7 @@ const BROKER_CONFIG: [(&str, &str); 5] = [
 
 pub(crate) fn frameworks(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
-    let known = names(&sh)?;
+    let known = names()?;
     let (flags, selected): (Vec<&String>, Vec<&String>) = args.iter().partition(|arg| *arg == "--rewrite");
     if let Some(unknown) = selected.iter().find(|name| !known.contains(name)) {
         bail!("unknown argument {unknown}; choose from {}, and optionally add --rewrite", known.join(", "));
@@ -71,8 +71,11 @@ pub(crate) fn lint(sh: &Shell) -> Result<()> {
 }
 
 /// Returns the names of the comparisons, which are those of their files.
-fn names(sh: &Shell) -> Result<Vec<String>> {
-    Ok(sh.read_dir(CASES)?.iter().filter_map(|file| Some(file.file_stem()?.to_str()?.to_owned())).collect())
+fn names() -> Result<Vec<String>> {
+    Ok(crate::checkout::entries(CASES)?
+        .iter()
+        .filter_map(|file| Some(file.file_stem()?.to_str()?.to_owned()))
+        .collect())
 }
 
 fn jars() -> Result<PathBuf> {
@@ -82,7 +85,7 @@ fn jars() -> Result<PathBuf> {
 /// Compiles the programs for MirrorMaker 2, or all others, into `classes`. Returns the directory of their jars.
 fn compile(sh: &Shell, is_mirror: bool, classes: &Path) -> Result<PathBuf> {
     let libs = if is_mirror { peer::connector_jars()?.context(NEEDS)? } else { jars()? };
-    let (mut sources, jars) = (sh.read_dir(PROGRAMS)?, libs.join("*"));
+    let (mut sources, jars) = (crate::checkout::entries(PROGRAMS)?, libs.join("*"));
     sources.retain(|file| file.ends_with("Cases.java") || MIRROR.1.iter().any(|it| file.ends_with(it)) == is_mirror);
     // The manifests of some jars name files that Maven does not install, which `path` would report.
     let javac = cmd!(sh, "javac -Xlint:all,-path -Werror -proc:none -encoding UTF-8 -cp {jars} -d {classes}");

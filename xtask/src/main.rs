@@ -7,6 +7,7 @@ mod avro;
 mod bench;
 mod cargo;
 mod challenges;
+mod checkout;
 #[cfg(feature = "browser")]
 mod chromium;
 #[cfg(feature = "comparisons")]

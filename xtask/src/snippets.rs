@@ -146,11 +146,10 @@ fn read_snippets(lessons: &Path) -> Result<Vec<Snippet>> {
 
 fn read_remedies() -> Result<Vec<Snippet>> {
     let mut snippets = Vec::new();
-    for entry in fs::read_dir(crate::root().join(location(REMEDIES)))? {
-        let entry = entry?;
-        if entry.path().extension().is_some_and(|extension| extension == "jsh") {
-            let name = format!("{REMEDIES}{}", entry.file_name().display());
-            snippets.push(Snippet { name, scope: "Step", code: fs::read_to_string(entry.path())? });
+    for path in crate::checkout::entries(location(REMEDIES))? {
+        if path.extension().is_some_and(|extension| extension == "jsh") {
+            let name = format!("{REMEDIES}{}", path.file_name().unwrap_or_default().display());
+            snippets.push(Snippet { name, scope: "Step", code: fs::read_to_string(path)? });
         }
     }
 

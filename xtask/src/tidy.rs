@@ -53,7 +53,7 @@ fn files_below(root: &Path, directory: &Path) -> Result<Vec<PathBuf>> {
         let path = directory.join(entry.file_name());
         if entry.file_type()?.is_dir() {
             files.extend(files_below(root, &path)?);
-        } else {
+        } else if !crate::checkout::is_macos_metadata(&path) {
             files.push(path);
         }
     }

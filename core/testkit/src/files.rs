@@ -41,11 +41,13 @@ fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> 
     }
 }
 
-/// Returns the sorted paths of the files in `core/testdata/<folder>`. Panics if that directory is missing or empty.
+/// Returns the sorted paths of the files in `core/testdata/<folder>`, except hidden ones such as `.DS_Store`. Panics
+/// if that directory is missing or empty.
 pub fn files(folder: &str) -> Vec<PathBuf> {
     let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(folder);
     let entries = fs::read_dir(&dir).unwrap_or_else(|why| panic!("{}: {why}", dir.display()));
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
+    files.retain(|file| !file.file_name().unwrap().to_string_lossy().starts_with('.'));
     files.sort();
     assert!(!files.is_empty(), "{} is empty", dir.display());
     files

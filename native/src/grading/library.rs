@@ -60,10 +60,14 @@ pub(crate) fn starter(challenge: &str, language: &str) -> Option<Starter> {
     let content =
         |name: &str| text(&format!("{challenge}/{language}/{name}")).or_else(|| text(&format!("{prefix}{name}")));
     let names = Files::iter().filter_map(|path| Some(path.strip_prefix(&prefix)?.to_owned()));
-    starter
-        .files
-        .extend(names.filter(|name| name != "starter.toml").filter_map(|name| Some((name.clone(), content(&name)?))));
+    let names = names.filter(|name| belongs_in_project(name));
+    starter.files.extend(names.filter_map(|name| Some((name.clone(), content(&name)?))));
     Some(starter)
+}
+
+/// Whether the learner gets the file at `path` of a starter. Its definition and the metadata files of macOS stay out.
+fn belongs_in_project(path: &str) -> bool {
+    path != "starter.toml" && !path.split('/').any(|name| name == ".DS_Store" || name.starts_with("._"))
 }
 
 #[cfg(test)]

@@ -4,6 +4,8 @@
 //! Each page has its own home directory and its own network and PID namespaces. So pages can use the default ports at
 //! the same time, and the kernel ends every process that a page started, including those that detached.
 
+#[path = "../support/checkout.rs"]
+mod checkout;
 #[path = "../support/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;

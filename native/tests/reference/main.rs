@@ -3,6 +3,8 @@
 //! A page is its file in `templates`, with each `{{name}}` replaced by text that is generated from the code.
 
 mod api_versions;
+#[path = "../support/checkout.rs"]
+mod checkout;
 mod cli;
 mod configuration;
 mod differences;

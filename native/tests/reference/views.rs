@@ -20,9 +20,7 @@ impl Types {
     }
 
     fn read_directory(&mut self, directory: &Path) {
-        let mut paths: Vec<_> = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
-        paths.sort();
-        for path in paths {
+        for path in crate::checkout::entries(directory) {
             if path.is_dir() {
                 self.read_directory(&path);
             } else if path.extension().is_some_and(|ending| ending == "rs") {

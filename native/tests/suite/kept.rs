@@ -19,8 +19,8 @@ const PORT: u16 = 34092;
 
 /// Returns the releases that have an archive. `cargo xtask compat` fails if a release has none.
 fn releases() -> Vec<String> {
-    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept")).unwrap();
-    let names = files.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let files = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
+    let names = files.iter().map(|path| path.file_name().unwrap().to_str().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
     assert!(releases.len() >= 5, "{releases:?}");
     releases
@@ -204,9 +204,8 @@ fn assert_schemas_unchanged(release: &str, cluster: &Cluster) {
 /// Tests that every field of an earlier release's challenge report is still read, by writing the report again.
 #[test]
 fn challenge_reports_are_read_whole() {
-    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).unwrap();
-    let paths = files.map(|entry| entry.unwrap().path());
-    let reports: Vec<_> = paths.filter(|path| path.to_string_lossy().contains("-report-")).collect();
+    let mut reports = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata"));
+    reports.retain(|path| path.to_string_lossy().contains("-report-"));
     assert!(reports.len() >= 2, "{reports:?}");
     for path in reports {
         let bytes = fs::read(&path).unwrap();

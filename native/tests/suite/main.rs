@@ -2,6 +2,8 @@
 //! compile the support code and link all of core again. Select a module with a filter, as in `--test suite dev::`.
 
 // Support code.
+#[path = "../support/checkout.rs"]
+mod checkout;
 #[path = "../support/kafka.rs"]
 mod kafka;
 #[path = "../support/lab.rs"]

@@ -161,7 +161,7 @@ fn entries(directory: &Path) -> Result<Vec<PathBuf>> {
     if !directory.is_dir() {
         return Ok(Vec::new());
     }
-    fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect()
+    crate::checkout::entries(directory)
 }
 
 fn file_name(path: &Path) -> String {

@@ -48,9 +48,7 @@ impl Java {
         let class_path = env::join_paths([directory.path(), &jars.join("*")])?;
         let java = Self { directory, class_path };
         let mut javac = java.javac();
-        for file in fs::read_dir(crate::root().join("xtask/snippets/harness"))? {
-            javac.arg(file?.path());
-        }
+        javac.args(crate::checkout::entries("xtask/snippets/harness")?);
         let status = javac.args(["-Xlint:all", "-Werror"]).status().context("cannot run javac")?;
         ensure!(status.success(), "xtask/snippets/harness does not compile");
         Ok(java)

@@ -8,7 +8,7 @@ use super::{
     skips::{Skip, WHOLE_STAGE},
 };
 use crate::{
-    cargo, challenges, examples, frameworks,
+    cargo, challenges, checkout, examples, frameworks,
     lab::{self, Build},
     lint, mutations, recording, schemas, snippets, swarm,
     tools::{self, print_status, which},
@@ -68,7 +68,7 @@ fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
 /// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
 pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     let mut names = Vec::new();
-    for package in sh.read_dir("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
+    for package in checkout::entries("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
         names.extend(integration_tests(sh, &package)?);
     }
     cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
@@ -93,7 +93,7 @@ pub(super) fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result
     if !sh.path_exists(package.join("Cargo.toml")) || !sh.path_exists(&directory) {
         return Ok(Vec::new());
     }
-    let mut paths = sh.read_dir(directory)?;
+    let mut paths = checkout::entries(directory)?;
     paths.retain(|path| path.extension().is_some_and(|ending| ending == "rs") || path.join("main.rs").exists());
     Ok(paths.iter().filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect())
 }
