@@ -10,7 +10,7 @@ use std::{
 use serde_json::Value;
 
 use crate::{
-    lab::{lab, run, signal, stderr, until},
+    lab::{alive, lab, run, signal, stderr, until},
     skip,
 };
 
@@ -234,12 +234,6 @@ fn the_verdict_shows_the_output_as_text_and_the_command_that_repeats_it() {
     assert!(report.complete && !report.rounds[0].events.is_empty());
 }
 
-/// Whether the process exists, and is not a zombie. `lab::alive` knows only the lab's own processes.
-fn is_running(pid: u32) -> bool {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(") ").is_some_and(|(_, fields)| !fields.starts_with('Z'))
-}
-
 #[test]
 fn no_process_outlives_an_interrupted_or_killed_grader() {
     for (name, status) in [("INT", Some(130)), ("KILL", None)] {
@@ -254,7 +248,7 @@ fn no_process_outlives_an_interrupted_or_killed_grader() {
             until("the program to start", started).split_whitespace().map(|pid| pid.parse().unwrap()).collect();
         signal(grader.id(), name);
         assert_eq!(grader.wait().unwrap().code(), status);
-        until("the program to end", || pids.iter().all(|pid| !is_running(*pid)).then_some(()));
+        until("the program to end", || pids.iter().all(|pid| !alive(*pid)).then_some(()));
         assert!(name == "KILL" || fs::read_dir(tmp.path()).unwrap().count() == 0);
     }
 }
@@ -269,7 +263,7 @@ fn a_killed_chaos_run_leaves_neither_its_check_nor_an_earlier_report() {
     let pid: u32 = until("the check to start", started);
     signal(grader.id(), "KILL");
     grader.wait().unwrap();
-    until("the check to end", || (!is_running(pid)).then_some(()));
+    until("the check to end", || (!alive(pid)).then_some(()));
     assert!(!tmp.path().join("junit.xml").exists());
 }
 

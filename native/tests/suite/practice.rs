@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use crate::{
     kafka::{self, Kafka},
-    lab::{lab, stderr, stdout, until},
+    lab::{lab, processes, stderr, stdout, until},
     skip,
 };
 
@@ -46,9 +46,7 @@ impl Drop for Home {
 
 /// Whether a process has this path in its command line.
 fn is_in_use(path: &Path) -> bool {
-    let commands =
-        fs::read_dir("/proc").into_iter().flatten().flatten().map(|entry| fs::read(entry.path().join("cmdline")));
-    commands.flatten().any(|command| String::from_utf8_lossy(&command).contains(path.to_str().unwrap()))
+    !processes::with_argument(path.to_str().unwrap()).is_empty()
 }
 
 #[test]

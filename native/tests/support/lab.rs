@@ -11,8 +11,11 @@ use serde_json::Value;
 
 #[path = "ports.rs"]
 mod ports;
+#[path = "processes.rs"]
+pub(crate) mod processes;
 
 pub use ports::free_ports;
+pub(crate) use processes::{alive, signal};
 
 /// A test cluster serves its web page on its first broker's port plus this number.
 const HTTP_AFTER: u16 = 4;
@@ -200,11 +203,18 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         let pids = self.pids();
-        if alive(self.supervisor.id()) && !matches!(self.supervisor.try_wait(), Ok(Some(_))) {
+        if matches!(self.supervisor.try_wait(), Ok(None)) {
             signal(self.supervisor.id(), "TERM");
             let _ = self.supervisor.wait();
         }
-        pids.into_iter().filter(|pid| alive(*pid)).for_each(|pid| signal(pid, "KILL"));
+
+        // The ID of a node that has exited may belong to another process by now.
+        let directory = self.dir.path().file_name().expect("a temporary directory has a name").to_string_lossy();
+        for pid in pids {
+            if alive(pid) && processes::with_argument(&directory).contains(&pid) {
+                signal(pid, "KILL");
+            }
+        }
     }
 }
 
@@ -235,22 +245,4 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> (Child, Vec<String>) {
         panic!("the cluster did not become ready");
     };
     (child, printed)
-}
-
-/// Whether the `kafka-lab` process `pid` still has a thread that is not a zombie. Every thread is checked, because the
-/// process's ports stay in use until the last one exits.
-pub fn alive(pid: u32) -> bool {
-    let runs = |thread: std::fs::DirEntry| {
-        let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
-        let state = stat.rsplit(") ").next().and_then(|rest| rest.chars().next());
-        state.is_some_and(|state| state != 'Z')
-    };
-    let process = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    let threads = std::fs::read_dir(format!("/proc/{pid}/task"));
-    process.contains("kafka-lab") && threads.is_ok_and(|threads| threads.flatten().any(runs))
-}
-
-/// Sends the signal `name`, such as `TERM`, to the process `pid`, which the test has started.
-pub fn signal(pid: u32, name: &str) {
-    let _ = Command::new("kill").args([format!("-{name}"), pid.to_string()]).stderr(Stdio::null()).status();
 }
