@@ -117,7 +117,7 @@ fn a_pasted_script_leaves_the_files_and_the_shell_as_they_were() {
     fs::create_dir_all(&directory).unwrap();
     let only_file_tools = "for tool in cat mktemp rm mv; do \
         eval \"$tool() { $(command -v $tool) \\\"\\$@\\\"; }\"; done; PATH=/nonexistent";
-    let state = "echo \"$PWD $-\" $(compgen -v -X '[A-Z_]*') $(trap) *";
+    let state = "echo \"$PWD $-\" $(compgen -v -X '[[:upper:]_]*') $(trap) *";
 
     for page in pages() {
         // With the second directory, `mktemp` fails.

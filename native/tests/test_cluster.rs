@@ -1,5 +1,8 @@
 //! `kafka_lab::testing`, as an application's tests would use it. Any Kafka client works in place of the lab's own.
 
+#[path = "support/skip.rs"]
+mod skip;
+
 use std::{
     io::{Read, Write},
     net::TcpStream,
@@ -88,10 +91,9 @@ async fn it_works_in_an_async_test_and_stops_on_drop() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn it_installs_no_signal_handlers() {
     let _cluster = TestCluster::start().unwrap();
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let Ok(status) = std::fs::read_to_string("/proc/self/status") else { return skip::unavailable("/proc") };
     let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap().trim();
     let caught = u64::from_str_radix(caught, 16).unwrap();
     // SIGHUP, SIGINT, SIGTERM and SIGCHLD.

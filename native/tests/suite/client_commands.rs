@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::{
     lab::{Cluster, lab, run, signal, stderr, until},
-    proxy,
+    proxy, skip,
 };
 
 fn cluster() -> Cluster {
@@ -175,16 +175,18 @@ fn failures_name_their_cause() {
     for command in ["topics create", "topics delete", "produce", "consume", "consume t --group", "groups describe"] {
         cli.fails(&format!("{command} {long}"), b"a\n", &["cannot encode", "40000 bytes"]);
     }
-    if let Ok(full) = File::options().write(true).open("/dev/full") {
-        for command in ["topics list", "consume t --exit --group full"] {
-            let output = cli.command(command).stdout(full.try_clone().unwrap()).output().unwrap();
-            assert_eq!(output.status.code(), Some(1));
-            assert!(stderr(&output).contains("cannot write to standard output: No space"), "{}", stderr(&output));
-        }
-        assert_eq!(cli.committed("full"), 0);
-        let output = lab(&["completions", "bash"]).stdout(full).output().unwrap();
-        assert!(stderr(&output).starts_with("kafka-lab: cannot write to standard output"), "{}", stderr(&output));
+
+    let Ok(full) = File::options().write(true).open("/dev/full") else {
+        return skip::unavailable("/dev/full for its last checks");
+    };
+    for command in ["topics list", "consume t --exit --group full"] {
+        let output = cli.command(command).stdout(full.try_clone().unwrap()).output().unwrap();
+        assert_eq!(output.status.code(), Some(1));
+        assert!(stderr(&output).contains("cannot write to standard output: No space"), "{}", stderr(&output));
     }
+    assert_eq!(cli.committed("full"), 0);
+    let output = lab(&["completions", "bash"]).stdout(full).output().unwrap();
+    assert!(stderr(&output).starts_with("kafka-lab: cannot write to standard output"), "{}", stderr(&output));
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod tiered;
 use std::{
     io::{Read, Write},
     net::TcpStream,
+    path::Path,
     process::{Command, Stdio},
     time::{Duration, Instant},
 };
@@ -172,16 +173,32 @@ fn kcat_lists_produces_and_consumes() {
     assert_eq!(read, expected);
 }
 
+/// Lowers the limit on open files of the running process `pid`.
+#[cfg(target_os = "linux")]
+fn limit_open_files(pid: u32, files: u64) {
+    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+
+    let limit = Rlimit { current: Some(files), maximum: Some(files) };
+    prlimit(Pid::from_raw(pid as i32), Resource::Nofile, limit).expect("it is our own process");
+}
+
+#[cfg(not(target_os = "linux"))]
+fn limit_open_files(_pid: u32, _files: u64) {
+    unreachable!("only Linux can change the limits of another process");
+}
+
 /// Tests that a node loses no records when it runs out of file descriptors. The test sets the node's open file limit
 /// below its number of logs, and uses up the remaining descriptors with client connections.
 #[test]
 fn the_limit_of_open_files_loses_nothing() {
+    if !cfg!(target_os = "linux") || !Path::new("/proc/self/fd").is_dir() {
+        return skip::unavailable("Linux's prlimit and /proc");
+    }
+
     let cluster = Cluster::up(&["--brokers", "1", "--combined"]);
     cluster.client(&["topics", "create", "many", "--partitions", "200", "--replication-factor", "1"]);
     let pid = cluster.pids()[0];
-    let limit = rustix::process::Rlimit { current: Some(100), maximum: Some(100) };
-    let node = rustix::process::Pid::from_raw(pid as i32);
-    rustix::process::prlimit(node, rustix::process::Resource::Nofile, limit).expect("it is our own process");
+    limit_open_files(pid, 100);
     let open = || std::fs::read_dir(format!("/proc/{pid}/fd")).expect("it runs").count();
 
     // The keys spread the records over nearly all partitions, each of which has three files.

@@ -197,14 +197,11 @@ fn fault_commands_act_on_the_disposable_cluster_only() {
     let timeouts = ["--config=broker.session.timeout.ms=2000", "--config=broker.heartbeat.interval.ms=200"];
     let args = [&timeouts[..], &["--port=0", "--brokers=2", "--topic=orders", "--", "sh", "-c", script]].concat();
     let mut command = dev(tmp.path(), &args);
-    command.env("XDG_DATA_HOME", tmp.path()).env("KAFKA_LAB_DIR", other.dir.path());
+    command.env("HOME", tmp.path()).env("XDG_DATA_HOME", tmp.path()).env("KAFKA_LAB_DIR", other.dir.path());
     let pids = other.pids();
     let output = command.env("KAFKA_LAB_BOOTSTRAP", other.bootstrap()).output().unwrap();
     assert!(output.stdout.ends_with(b"coffee\n"), "{output:?}");
-    assert!(
-        !output.status.success()
-            && (stderr(&output).contains("is not the cluster in") || cfg!(not(target_os = "linux")))
-    );
+    assert!(!output.status.success() && stderr(&output).contains("is not the cluster in"));
     assert_eq!(other.pids(), pids);
 }
 

@@ -8,7 +8,10 @@ use std::{
 
 use kafka_lab::admin::Client;
 
-use crate::lab::{free_ports, lab, signal, stderr, until};
+use crate::{
+    lab::{free_ports, lab, signal, stderr, until},
+    skip,
+};
 
 const CLUSTER_ID: &str = "-kFGS0EtTEFCLURFTU8tMQ";
 
@@ -34,6 +37,17 @@ impl Drop for Running {
 fn advertised(address: &str) -> Vec<String> {
     let metadata = || Client::connect(address).ok()?.metadata(None).ok().filter(|found| !found.brokers.is_empty());
     until("a broker", metadata).brokers.iter().map(|broker| format!("{}:{}", broker.host, broker.port)).collect()
+}
+
+/// Returns `address` if the system has it. Otherwise reports a skip and returns 127.0.0.1, which is the only IPv4
+/// loopback address of macOS.
+fn loopback_alias(address: &str) -> &str {
+    if TcpListener::bind((address, 0)).is_ok() {
+        return address;
+    }
+
+    skip::unavailable("further loopback addresses for some of its checks");
+    "127.0.0.1"
 }
 
 /// Runs the command, asserts its exit status, and returns its stdout and stderr.
@@ -113,8 +127,9 @@ fn several_voters_need_one_cluster_id() {
 fn variables_configure_a_node_that_formats_itself() {
     let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
     let (data, second, controller, metrics) = (dir.path().join("data"), port + 1, port + 2, (port + 3).to_string());
+    let metrics_host = loopback_alias("127.0.0.2");
     let node = |cluster_id: &str| {
-        let mut command = lab(&["node", "--metrics-port", &metrics, "--metrics-host", "127.0.0.2"]);
+        let mut command = lab(&["node", "--metrics-port", &metrics, "--metrics-host", metrics_host]);
         command.env("KAFKA_LOG_DIRS", &data).env("CLUSTER_ID", cluster_id).envs([
             ("KAFKA_HEAP_OPTS", "-Xmx1g".to_owned()),
             (
@@ -137,7 +152,7 @@ fn variables_configure_a_node_that_formats_itself() {
         let (_node, brokers) = Running::start(&mut node("one"), &format!("127.0.0.1:{port}"));
         assert_eq!(brokers, [format!("127.0.0.1:{port}")]);
         assert_eq!(advertised(&format!("127.0.0.1:{second}")), [format!("localhost:{second}")]);
-        assert!(TcpStream::connect(("127.0.0.2", port + 3)).is_ok());
+        assert!(TcpStream::connect((metrics_host, port + 3)).is_ok());
     }
     assert!(exits(&mut node("other"), 1).contains("other"));
     std::fs::remove_file(data.join("meta.properties")).unwrap();
@@ -147,13 +162,15 @@ fn variables_configure_a_node_that_formats_itself() {
 #[test]
 fn up_restarts_a_directory_in_its_stored_shape() {
     let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
-    let (address, cluster) = (format!("127.0.0.2:{port}"), dir.path().join("cluster"));
+    let host = loopback_alias("127.0.0.2");
+    let address = format!("{host}:{port}");
+    let cluster = dir.path().join("cluster");
     let up = |args: &str| {
         let mut command = lab(&["up", "--no-page", "--dir"]);
         command.arg(&cluster).args(args.split_whitespace());
         command
     };
-    let shape = format!("--brokers 1 --combined --host 127.0.0.2 --port {port}");
+    let shape = format!("--brokers 1 --combined --host {host} --port {port}");
     let taken = TcpListener::bind(&address).unwrap();
     assert!(exits(&mut up(&shape), 1).contains("is in use") && !cluster.exists());
     drop(taken);
@@ -162,7 +179,9 @@ fn up_restarts_a_directory_in_its_stored_shape() {
         let (_cluster, brokers) = Running::start(&mut up(args), &address);
         assert_eq!(brokers, [address.as_str()]);
     }
-    let moved = Running::start(&mut up("--host localhost --bind 127.0.0.3"), &format!("127.0.0.3:{port}")).1;
+
+    let bind = loopback_alias("127.0.0.3");
+    let moved = Running::start(&mut up(&format!("--host localhost --bind {bind}")), &format!("{bind}:{port}")).1;
     assert_eq!(moved, [format!("localhost:{port}")]);
     assert!(exits(&mut up("--brokers 2"), 1).contains("different topology"));
     assert!(exits(&mut up("--host 127.0.0.1:9092"), 2).contains("without a port"));

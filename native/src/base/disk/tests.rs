@@ -1,5 +1,8 @@
 //! Tests of `FileDisk`: the common `Disk` contract, and behaviour specific to the file system.
 
+#[path = "../../../tests/support/skip.rs"]
+mod skip;
+
 use lab_protocol::wire::batch::BatchBuilder;
 use lab_storage::{
     disk::suite,
@@ -116,6 +119,10 @@ fn a_removed_file_stays_open_for_those_who_have_it() {
 /// that it has no space.
 #[test]
 fn a_full_disk_is_called_that() {
+    if !Path::new("/dev/full").exists() {
+        return skip::unavailable("/dev/full");
+    }
+
     let (dir, mut disk) = scratch();
     std::os::unix::fs::symlink("/dev/full", dir.path().join("full")).unwrap();
     let file = disk.open("full").unwrap();

@@ -101,7 +101,9 @@ fn with_echo(
         let start = |_: &mut Ctx<'_>| Ok::<_, Infallible>(echo);
         let driver = Driver::start(NodeId(1), NoFiles, outbox, Clock::start(), limits, no_jobs, start).unwrap();
         driver.serve(port, Listener::Broker);
-        assert!(TcpStream::connect(address).is_err(), "refused until the machine listens");
+        // macOS may not respond at all on a port that is only bound.
+        let early = TcpStream::connect_timeout(&address, Duration::from_secs(1));
+        assert!(early.is_err(), "no connection succeeds until the machine listens");
         driver.with(|_, ctx| ctx.out.push(Output::Listen));
         let client = std::thread::spawn(move || client(address, LinkControl(orders)));
         loop {
