@@ -8,7 +8,7 @@ use std::{
         fs::{MetadataExt, PermissionsExt},
         net::UnixStream as StdUnixStream,
     },
-    path::{Path, PathBuf},
+    path::Path,
     time::Duration,
 };
 
@@ -21,6 +21,7 @@ pub use super::brokers::BrokerChange;
 use super::{
     Handle,
     faults::{ActiveFault, FaultChange, ListedFault},
+    socket_path::SocketPath,
     status::Status,
 };
 use crate::{
@@ -90,35 +91,19 @@ fn dir_id(dir: &Path) -> Option<DirId> {
 
 /// Connects to the supervisor of the cluster in `dir`, if one is running.
 pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
-    let (path, _dir) = socket_path(dir).ok()?;
-    if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
-}
-
-/// Returns a path to the control socket of the cluster in `dir`. Socket paths are limited to 108 bytes, so on Linux a
-/// longer path is replaced by one under `/proc/self/fd`. In that case the result includes a directory handle, which
-/// must stay open while the path is used.
-fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
-    let path = dir.join("control.sock");
-    if path.as_os_str().len() < 100 {
-        return Ok((path, None));
-    }
-    if !cfg!(target_os = "linux") {
-        return Err(Failure::new(format!("{} is too long for a socket", path.display()))
-            .next("Choose a --dir of at most 86 bytes."));
-    }
-    let folder = fs::File::open(dir).doing(|| format!("cannot use the directory {}", dir.display()))?;
-    let fd = std::os::fd::AsRawFd::as_raw_fd(&folder);
-    Ok((PathBuf::from(format!("/proc/self/fd/{fd}/control.sock")), Some(folder)))
+    let socket = SocketPath::of(dir).ok()?;
+    if socket.path.is_symlink() { None } else { StdUnixStream::connect(&socket.path).ok() }
 }
 
 /// Creates the control socket in the cluster directory `dir`, and forwards status and action requests from the CLI to
 /// `handle` in a background task. Any existing socket is replaced, because the caller holds the directory's lock.
 pub fn serve(dir: &Path, handle: Handle) -> Outcome {
-    let (path, _folder) = socket_path(dir)?;
-    let _ = fs::remove_file(&path);
-    let listener = UnixListener::bind(&path).doing(|| format!("cannot create {}", path.display()))?;
+    let socket = SocketPath::of(dir)?;
+    let path = &socket.path;
+    let _ = fs::remove_file(path);
+    let listener = UnixListener::bind(path).doing(|| format!("cannot create {}", path.display()))?;
     // Access to the socket allows killing processes, so restrict it to the owner.
-    fs::set_permissions(&path, Permissions::from_mode(0o600))
+    fs::set_permissions(path, Permissions::from_mode(0o600))
         .doing(|| format!("cannot set the permissions of {}", path.display()))?;
     let own_id = dir_id(dir);
     tokio::spawn(async move {

@@ -25,6 +25,7 @@ mod replacement;
 mod reports;
 pub(crate) mod set_aside;
 mod shutdown;
+mod socket_path;
 pub mod status;
 pub(crate) mod stopping;
 pub(crate) mod temporary;
