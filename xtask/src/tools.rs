@@ -8,6 +8,7 @@ pub use xtask_page::tools::{WASM, ensure_target, print_status, shell};
 use xtask_page::tools::{cargo_home, home};
 
 pub const MACOS: &str = "aarch64-apple-darwin";
+pub(crate) const WINDOWS: &str = "x86_64-pc-windows-gnu";
 /// The accessibility checker that the browser tests run in the page.
 const AXE: &str = "axe-core";
 /// The name under which `Tools::unavailable` lists Apache Kafka's jars. They are unavailable if Java or Maven is

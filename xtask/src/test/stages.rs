@@ -259,16 +259,25 @@ fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
     Ok(cargo::with_unoptimized_tests(test).args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
 }
 
-/// Checks that the `kafka-lab` binary compiles for macOS, along with the xtask code that `cargo install` runs to build
-/// the web page.
+/// Type-checks the binary, the tasks and all their tests for macOS, and `cargo xtask lab` for Windows.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
-    if let Err(error) = tools::ensure_target(sh, tools::MACOS) {
-        print_status(&format!("{error:#}"));
-        return Ok(vec![Skip::unavailable(WHOLE_STAGE, &format!("the target {}", tools::MACOS))]);
-    }
-    let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", tools::MACOS]);
     // Replaces ring's build script, which needs a C compiler for macOS. A check links nothing.
     let without_c = format!("target.{}.ring_core_0_17_14_.rustc-link-lib=[]", tools::MACOS);
-    check.args(["--workspace", "--exclude", "lab-web", "--config", &without_c]).run()?;
-    Ok(Vec::new())
+    let checks: [(&str, &[&str]); 2] = [
+        (tools::MACOS, &["--workspace", "--exclude", "lab-web", "--all-targets", "--config", &without_c]),
+        (tools::WINDOWS, &["--package", "xtask-page"]),
+    ];
+
+    let mut skips = Vec::new();
+    for (target, args) in checks {
+        if let Err(error) = tools::ensure_target(sh, target) {
+            print_status(&format!("{error:#}"));
+            skips.push(Skip::unavailable("a type check", &format!("the target {target}")));
+            continue;
+        }
+
+        let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", target]).args(args);
+        check.env("RUSTFLAGS", "-Dwarnings").run()?;
+    }
+    Ok(skipped_unless(skips.len() < checks.len(), skips))
 }
