@@ -11,6 +11,7 @@ mod summary;
 use std::time::Instant;
 
 use anyhow::{Result, bail, ensure};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use xshell::{Shell, cmd};
 use xtask_page::page::{self, Profile};
 
@@ -163,6 +164,7 @@ struct Run<'a> {
 /// Runs `cargo xtask test` with the arguments `args`.
 pub fn test(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
+    raise_file_limit();
     if options.takes_ports {
         ports::take()?;
     }
@@ -185,6 +187,20 @@ pub fn test(args: &[String]) -> Result<()> {
             origin.record("tests", "Full test run", "test --full --record", &summary::markdown(&reports, total))
         }
         None => Ok(()),
+    }
+}
+
+/// Raises the limit on open files that the tests inherit. macOS starts with 256, which all tests of one executable
+/// would share.
+fn raise_file_limit() {
+    // The most that every version of macOS accepts (`OPEN_MAX`).
+    const FILES: u64 = 10_240;
+
+    let limit = getrlimit(Resource::Nofile);
+    let wanted = limit.maximum.unwrap_or(FILES).min(FILES);
+    let current = limit.current.map(|current| current.max(wanted));
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current, ..limit }) {
+        print_status(&format!("cannot raise the limit on open files, so tests may fail: {error}"));
     }
 }
 
