@@ -35,7 +35,8 @@ fn environment() -> Option<[(&'static str, &'static str); 2]> {
     });
 
     if class_path.is_none() {
-        skip::missing_tool("a JDK and Maven");
+        let has_javac = Command::new("javac").arg("-version").output().is_ok();
+        skip::missing_tool(if has_javac { "mvn" } else { "javac" });
     }
     Some([("CLASSPATH", class_path.as_deref()?), ("JAVA_TOOL_OPTIONS", QUICK_JVM)])
 }
