@@ -181,7 +181,7 @@ fn bad_input_names_the_cause_and_leaves_nothing() {
 #[test]
 fn fault_commands_act_on_the_disposable_cluster_only() {
     let (tmp, other) = (tempfile::tempdir().unwrap(), lab::Cluster::up(&["--brokers=1", "--combined"]));
-    std::os::unix::fs::symlink(other.dir.path(), tmp.path().join("kafka-lab")).unwrap();
+    let environment = other.make_default_in(tmp.path());
     let script = r#"set -e
         shows() { for try in $(seq 600); do "$LAB" status | grep -Eq "$1" && return; sleep 0.1; done; exit 9; }
         echo coffee | "$LAB" produce orders
@@ -197,7 +197,7 @@ fn fault_commands_act_on_the_disposable_cluster_only() {
     let timeouts = ["--config=broker.session.timeout.ms=2000", "--config=broker.heartbeat.interval.ms=200"];
     let args = [&timeouts[..], &["--port=0", "--brokers=2", "--topic=orders", "--", "sh", "-c", script]].concat();
     let mut command = dev(tmp.path(), &args);
-    command.env("HOME", tmp.path()).env("XDG_DATA_HOME", tmp.path()).env("KAFKA_LAB_DIR", other.dir.path());
+    command.envs(environment).env("KAFKA_LAB_DIR", other.dir.path());
     let pids = other.pids();
     let output = command.env("KAFKA_LAB_BOOTSTRAP", other.bootstrap()).output().unwrap();
     assert!(output.stdout.ends_with(b"coffee\n"), "{output:?}");

@@ -182,17 +182,13 @@ fn the_producer_stores_bytes_and_flushes_before_it_ends() {
 fn a_tool_acts_only_on_the_cluster_that_is_named() {
     let (named, other) = (Tools::up(), Tools::up());
     let home = tempfile::tempdir().unwrap();
-    // macOS ignores `XDG_DATA_HOME`, and always uses this directory.
-    let data = home.path().join("Library/Application Support");
-    std::fs::create_dir_all(&data).unwrap();
-    // The other cluster is the default one.
-    std::os::unix::fs::symlink(other.0.dir.path(), data.join("kafka-lab")).unwrap();
+    let environment = other.0.make_default_in(home.path());
     other.topic("victim", b"");
     let (address, dir) = (named.address(), named.0.dir.path().display());
     named.write("client.properties", format!("bootstrap.servers={address}\n"));
     let delete = |selection: &str| {
         let line = format!("tool {selection} --delete --topic victim");
-        lab(&line.split(' ').collect::<Vec<_>>()).env("HOME", home.path()).env("XDG_DATA_HOME", &data).output().unwrap()
+        lab(&line.split(' ').collect::<Vec<_>>()).envs(environment.clone()).output().unwrap()
     };
     for selection in [
         format!("kafka-topics --bootstrap-server={address}"),

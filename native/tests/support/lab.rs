@@ -105,6 +105,16 @@ impl Cluster {
         let _ = std::mem::replace(&mut self.supervisor, new).wait();
     }
 
+    /// Makes this the default cluster of the home directory `home`. Returns the environment that selects it.
+    pub(crate) fn make_default_in(&self, home: &Path) -> [(&'static str, PathBuf); 2] {
+        // macOS ignores `XDG_DATA_HOME`, and always uses this directory.
+        let data = home.join("Library/Application Support");
+        std::fs::create_dir_all(&data).unwrap();
+        std::os::unix::fs::symlink(self.dir.path(), data.join("kafka-lab")).unwrap();
+
+        [("HOME", home.to_owned()), ("XDG_DATA_HOME", data)]
+    }
+
     pub fn supervisor_pid(&self) -> u32 {
         self.supervisor.id()
     }
