@@ -9,7 +9,7 @@ use super::{
     skips::{Skip, WHOLE_STAGE},
 };
 use crate::{
-    cargo, challenges, examples, frameworks,
+    cargo, challenges, checkout, examples, frameworks,
     lab::{self, Build},
     lint, mutations, recording, schemas, snippets, swarm,
     tools::{self, print_status, which},
@@ -76,7 +76,7 @@ fn left_to_full(count: usize, checks: &str) -> Option<Skip> {
 /// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
 pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
     let mut names = Vec::new();
-    for package in sh.read_dir("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
+    for package in checkout::entries("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
         names.extend(integration_tests(sh, &package)?);
     }
     cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
@@ -101,7 +101,7 @@ pub(super) fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result
     if !sh.path_exists(package.join("Cargo.toml")) || !sh.path_exists(&directory) {
         return Ok(Vec::new());
     }
-    let mut paths = sh.read_dir(directory)?;
+    let mut paths = checkout::entries(directory)?;
     paths.retain(|path| path.extension().is_some_and(|ending| ending == "rs") || path.join("main.rs").exists());
     Ok(paths.iter().filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect())
 }
@@ -267,16 +267,25 @@ fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
     Ok(cargo::with_unoptimized_tests(test).args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
 }
 
-/// Checks that the `kafka-lab` binary compiles for macOS, along with the xtask code that `cargo install` runs to build
-/// the web page.
+/// Type-checks the binary, the tasks and all their tests for macOS, and `cargo xtask lab` for Windows.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
-    if let Err(error) = tools::ensure_target(sh, tools::MACOS) {
-        print_status(&format!("{error:#}"));
-        return Ok(vec![Skip::unavailable(WHOLE_STAGE, &format!("the target {}", tools::MACOS))]);
-    }
-    let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", tools::MACOS]);
     // Replaces ring's build script, which needs a C compiler for macOS. A check links nothing.
     let without_c = format!("target.{}.ring_core_0_17_14_.rustc-link-lib=[]", tools::MACOS);
-    check.args(["--workspace", "--exclude", "lab-web", "--config", &without_c]).run()?;
-    Ok(Vec::new())
+    let checks: [(&str, &[&str]); 2] = [
+        (tools::MACOS, &["--workspace", "--exclude", "lab-web", "--all-targets", "--config", &without_c]),
+        (tools::WINDOWS, &["--package", "xtask-page"]),
+    ];
+
+    let mut skips = Vec::new();
+    for (target, args) in checks {
+        if let Err(error) = tools::ensure_target(sh, target) {
+            print_status(&format!("{error:#}"));
+            skips.push(Skip::unavailable("a type check", &format!("the target {target}")));
+            continue;
+        }
+
+        let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", target]).args(args);
+        check.env("RUSTFLAGS", "-Dwarnings").run()?;
+    }
+    Ok(skipped_unless(skips.len() < checks.len(), skips))
 }
