@@ -1,14 +1,18 @@
 # docker build -t kafka-lab -f Containerfile .
 # docker run --rm -p 9092:9092 kafka-lab
 
+ARG BASE=docker.io/library/debian:bookworm-slim
+
+# This stage provides the binary. A checkout compiles it, and the context that `cargo xtask dist` writes copies it.
 FROM docker.io/library/rust:1.95-bookworm AS build
 COPY . /source
 RUN cargo install --locked --path /source/native --profile dist --root /usr/local
 
-FROM docker.io/library/debian:bookworm-slim
+FROM $BASE
 COPY --from=build /usr/local/bin/kafka-lab /usr/local/bin/kafka-lab
 # The public authorities, for an identity provider that uses HTTPS.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
+COPY LICENSE /usr/local/share/doc/kafka-lab/LICENSE
 COPY container /usr/local/share/container
 # The same user id and directories as the apache/kafka image, so that its compose files work.
 RUN useradd --uid 1000 --create-home appuser \

@@ -1,108 +1,96 @@
-//! `cargo xtask dist`: builds the release archive and the static site, and checks that an installed binary works.
+//! `cargo xtask dist`: writes the static site, and packages one binary as an archive, a wheel and an image's context.
+
+mod options;
+mod platform;
+
+mod archive;
+mod image;
+mod wheel;
+
+mod check;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 use xtask_page::page::Profile;
 
+use self::{
+    options::{Options, Package},
+    platform::Platform,
+};
 use crate::{
     lab::{self, Build},
     site,
     tools::{self, print_status},
 };
 
-const NAME: &str = concat!("kafka-lab-", env!("CARGO_PKG_VERSION"));
-/// The shells for which the release archive includes a completion script, as (shell, file name that the shell expects).
-const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-pub fn dist(args: &[String]) -> Result<()> {
+pub(crate) fn dist(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     let (url, flags) = site::take_url(args)?;
-    let (has_site, has_archive, checks) = match flags[..] {
-        [] => (true, true, false),
-        ["--check"] => (true, true, true),
-        ["--site"] => (true, false, false),
-        ["--archive"] => (false, true, false),
-        ["--archive", "--check"] | ["--check", "--archive"] => (false, true, true),
-        ["--check-install"] => return check_install(&sh),
-        _ => bail!("dist takes --site, --archive, --check, --archive --check or --check-install, and --url URL"),
+    if flags == ["--check-install"] {
+        return check::cargo_install(&sh);
+    }
+    let options = Options::parse(&flags)?;
+
+    if options.has_site {
+        site::write(&sh, Profile::Dist, url.as_deref(), options.checks.then_some("--check").as_slice())?;
+        let archive = directory().join(format!("kafka-lab-{VERSION}-site.tar.gz"));
+        archive::compress(&sh, &directory(), "site", &archive)?;
+        print_status(&format!("wrote {}", archive.display()));
+    }
+    if options.packages.is_empty() {
+        return Ok(());
+    }
+
+    let binary = match &options.binary {
+        Some(path) => std::path::absolute(path)?,
+        None => lab::build(Build::Dist)?,
     };
-    if has_site {
-        site::write(&sh, Profile::Dist, url.as_deref(), &[])?;
-        pack(&sh, "site", &format!("{NAME}-site"))?;
-    }
-    if has_archive {
-        let archive = archive(&sh)?;
-        if checks {
-            check_archive(&sh, &archive)?;
-        }
+    let written = write_packages(&sh, &binary, &options)?;
+    if options.checks {
+        check::packages(&written, options.base_image.as_deref())?;
     }
     Ok(())
 }
 
-/// Builds the release archive in `target/dist`, and returns the archive's path.
-fn archive(sh: &Shell) -> Result<PathBuf> {
-    let binary = lab::build(Build::Dist)?;
-    let name = format!("{NAME}-{}", cmd!(sh, "rustc --print host-tuple").quiet().read()?);
-    let dir = crate::root().join("target/dist").join(&name);
-    sh.remove_path(&dir)?;
-    sh.create_dir(&dir)?;
-    for file in [&binary, Path::new("LICENSE"), Path::new("README.md")] {
-        sh.copy_file(file, &dir)?;
+/// Returns the directory that receives the packages.
+fn directory() -> PathBuf {
+    crate::root().join("target/dist")
+}
+
+/// Writes the selected packages, and returns each with its path.
+fn write_packages(sh: &Shell, binary: &Path, options: &Options) -> Result<Vec<(Package, PathBuf)>> {
+    let bytes = sh.read_binary_file(binary)?;
+    let platform = Platform::of(&bytes).with_context(|| format!("cannot package {}", binary.display()))?;
+    if platform.is_host() {
+        let version = cmd!(sh, "{binary} --version").quiet().read()?;
+        ensure!(version == format!("kafka-lab {VERSION}"), "the binary is {version:?}, but this checkout is {VERSION}");
+    } else {
+        ensure!(
+            !options.checks && !options.packages.contains(&Package::Archive),
+            "the archive and --check must run the binary, which is for {}. Select only --wheel or --image.",
+            platform.triple()
+        );
     }
-    for (shell, file) in COMPLETIONS {
-        let script = cmd!(sh, "{binary} completions {shell}").quiet().output()?.stdout;
-        sh.write_file(dir.join("completions").join(file), script)?;
+
+    let output = sh.create_dir(directory())?;
+    let mut written = Vec::new();
+    for &package in &options.packages {
+        let path = match package {
+            Package::Archive => archive::write(sh, binary, platform, &output)?,
+            Package::Wheel => wheel::write(&bytes, platform, &output)?,
+            Package::Image if platform.is_linux() => image::write(sh, binary, platform, &output)?,
+            Package::Image => {
+                ensure!(options.packages.len() > 1, "the image needs a binary for Linux. Name one with --binary.");
+                print_status("skipped the image, which needs a binary for Linux");
+                continue;
+            }
+        };
+        print_status(&format!("wrote {}", path.display()));
+        written.push((package, path));
     }
-    cmd!(sh, "{binary} manual {dir}/man/man1").quiet().run()?;
-    pack(sh, &name, &name)
-}
-
-/// Archives `target/dist/{directory}` as `target/dist/{name}.tar.gz`, and returns the archive's path.
-fn pack(sh: &Shell, directory: &str, name: &str) -> Result<PathBuf> {
-    let archive = crate::root().join(format!("target/dist/{name}.tar.gz"));
-    cmd!(sh, "tar -czf {archive} -C target/dist {directory}").quiet().run()?;
-    print_status(&format!("wrote {}", archive.display()));
-    Ok(archive)
-}
-
-fn check_archive(sh: &Shell, archive: &Path) -> Result<()> {
-    let empty = tempfile::tempdir()?;
-    cmd!(sh, "tar -xzf {archive} --strip-components=1 -C").arg(empty.path()).quiet().run()?;
-    for file in ["LICENSE", "completions/_kafka-lab", "man/man1/kafka-lab.1", "man/man1/kafka-lab-dev.1"] {
-        ensure!(empty.path().join(file).is_file(), "the archive lacks {file}");
-    }
-    check_program(&empty.path().join("kafka-lab"))
-}
-
-/// Installs the `HEAD` commit with `cargo install --git` into a temporary directory, as a user would, and checks that
-/// the installed binary works.
-fn check_install(sh: &Shell) -> Result<()> {
-    let (empty, url) = (tempfile::tempdir()?, format!("file://{}", crate::root().display()));
-    let (root, commit) = (empty.path(), cmd!(sh, "git rev-parse HEAD").quiet().read()?);
-    let _outside = sh.push_dir(root);
-    cmd!(sh, "cargo install --locked --git {url} --rev {commit} --root {root} kafka-lab").run()?;
-    check_program(&root.join("bin/kafka-lab"))
-}
-
-/// Checks that the binary works outside the checkout: it must serve its page and start a cluster that kcat can use.
-/// Also checks that it was built without the deliberate bugs used for testing.
-fn check_program(binary: &Path) -> Result<()> {
-    let sh = Shell::new()?;
-    sh.change_dir(binary.parent().context("a binary has a directory")?);
-    lab::check_page(binary)?;
-    tools::which("kcat").context("the check needs kcat (Debian: apt-get install kcat)")?;
-    let cluster = crate::bench::cluster::LabCluster::up(binary, 3)?;
-    let bootstrap = &cluster.bootstrap;
-    cmd!(sh, "kcat -b {bootstrap} -t orders -P").stdin("coffee\n").quiet().run()?;
-    let read = cmd!(sh, "kcat -b {bootstrap} -t orders -C -e -q").quiet().read()?;
-    ensure!(read == "coffee", "kcat read {read:?}");
-    let mutations = cmd!(sh, "{binary} mutations").quiet().output()?;
-    ensure!(
-        String::from_utf8_lossy(&mutations.stderr).contains("cannot switch mutations on"),
-        "the binary has mutations"
-    );
-    print_status(&format!("{} served the page and passed a kcat round trip", binary.display()));
-    Ok(())
+    Ok(written)
 }

@@ -1,0 +1,36 @@
+//! Writes the archive: the binary with its licence, shell completions and manual pages.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use xshell::{Shell, cmd};
+
+use super::{VERSION, platform::Platform};
+
+/// Each shell that gets a completion script, with the file name that it expects.
+const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
+
+/// Writes the archive into the directory `output`, and returns its path.
+pub(crate) fn write(sh: &Shell, binary: &Path, platform: Platform, output: &Path) -> Result<PathBuf> {
+    let name = format!("kafka-lab-{VERSION}-{}", platform.triple());
+    let staging = tempfile::tempdir()?;
+    let contents = sh.create_dir(staging.path().join(&name))?;
+
+    sh.copy_file(binary, contents.join("kafka-lab"))?;
+    sh.copy_file("LICENSE", &contents)?;
+    sh.copy_file("README.md", &contents)?;
+    for (shell, file) in COMPLETIONS {
+        let script = cmd!(sh, "{binary} completions {shell}").quiet().output()?.stdout;
+        sh.write_file(contents.join("completions").join(file), script)?;
+    }
+    cmd!(sh, "{binary} manual {contents}/man/man1").quiet().run()?;
+
+    let archive = output.join(format!("{name}.tar.gz"));
+    compress(sh, staging.path(), &name, &archive)?;
+    Ok(archive)
+}
+
+/// Writes the directory `name` of `parent` to the file `archive`.
+pub(crate) fn compress(sh: &Shell, parent: &Path, name: &str, archive: &Path) -> Result<()> {
+    Ok(cmd!(sh, "tar -czf {archive} -C {parent} {name}").quiet().run()?)
+}

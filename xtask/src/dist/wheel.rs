@@ -1,0 +1,104 @@
+//! Writes the Python wheel (PEP 427), from which pip and uvx install the binary. It contains no Python code.
+
+use std::{
+    fs::File,
+    io::Write,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Result, ensure};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use sha2::{Digest, Sha256};
+use zip::{ZipWriter, write::SimpleFileOptions};
+
+use super::{VERSION, platform::Platform};
+
+const LICENSE: &str = include_str!("../../../LICENSE");
+/// The package's text on an index, where the README's relative links would not work.
+const DESCRIPTION: &str = "\
+Kafka Lab implements Apache Kafka's behaviour, as a simulation in a browser and as a real cluster.
+This package installs the program `kafka-lab`.
+
+    kafka-lab serve                     # serve the course
+    kafka-lab up                        # start a local cluster
+    kafka-lab dev --port 0 -- pytest    # run tests against a temporary cluster
+";
+
+/// Writes the wheel into the directory `output`, and returns its path.
+pub(crate) fn write(binary: &[u8], platform: Platform, output: &Path) -> Result<PathBuf> {
+    ensure!(!VERSION.contains('-'), "a wheel cannot have the version {VERSION}. Use MAJOR.MINOR.PATCH.");
+    let name = format!("kafka_lab-{VERSION}");
+    let tags = platform.wheel_tags();
+    let metadata = package_metadata();
+    let wheel = wheel_metadata(&tags);
+    let files = [
+        (format!("{name}.data/scripts/kafka-lab"), binary, 0o755),
+        (format!("{name}.dist-info/licenses/LICENSE"), LICENSE.as_bytes(), 0o644),
+        (format!("{name}.dist-info/METADATA"), metadata.as_bytes(), 0o644),
+        (format!("{name}.dist-info/WHEEL"), wheel.as_bytes(), 0o644),
+    ];
+
+    let path = output.join(format!("{name}-py3-none-{}.whl", tags.join(".")));
+    let mut zip = ZipWriter::new(File::create(&path)?);
+    let mut record = String::new();
+    for (file, bytes, mode) in files {
+        zip.start_file(&file, SimpleFileOptions::default().unix_permissions(mode))?;
+        zip.write_all(bytes)?;
+        record += &format!("{file},sha256={},{}\n", URL_SAFE_NO_PAD.encode(Sha256::digest(bytes)), bytes.len());
+    }
+
+    let record_file = format!("{name}.dist-info/RECORD");
+    zip.start_file(&record_file, SimpleFileOptions::default())?;
+    writeln!(zip, "{record}{record_file},,")?;
+    zip.finish()?;
+    Ok(path)
+}
+
+fn package_metadata() -> String {
+    let license = env!("CARGO_PKG_LICENSE");
+    let source = match std::env::var("KAFKA_LAB_REPOSITORY") {
+        Ok(url) if !url.is_empty() => format!("Project-URL: Source, {url}\n"),
+        _ => String::new(),
+    };
+    format!(
+        "Metadata-Version: 2.4\n\
+         Name: kafka-lab\n\
+         Version: {VERSION}\n\
+         Summary: A Kafka-compatible cluster, simulator and course in one binary\n\
+         License-Expression: {license}\n\
+         License-File: LICENSE\n\
+         {source}\
+         Description-Content-Type: text/markdown\n\
+         \n\
+         {DESCRIPTION}"
+    )
+}
+
+fn wheel_metadata(tags: &[String]) -> String {
+    let tags = String::from_iter(tags.iter().map(|tag| format!("Tag: py3-none-{tag}\n")));
+    format!("Wheel-Version: 1.0\nGenerator: xtask ({VERSION})\nRoot-Is-Purelib: false\n{tags}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::dist::platform::{Processor, System};
+
+    #[test]
+    fn a_wheel_records_every_file_and_has_an_executable() {
+        let output = tempfile::tempdir().unwrap();
+        let platform = Platform { processor: Processor::X86_64, system: System::StaticMusl };
+        let name = format!("kafka_lab-{VERSION}");
+
+        let path = write(b"abc", platform, output.path()).unwrap();
+        assert!(path.ends_with(format!("{name}-py3-none-manylinux_2_17_x86_64.musllinux_1_1_x86_64.whl")));
+
+        let mut zip = zip::ZipArchive::new(File::open(path).unwrap()).unwrap();
+        let program = format!("{name}.data/scripts/kafka-lab");
+        assert_eq!(zip.by_name(&program).unwrap().unix_mode(), Some(0o100_755));
+
+        let record = std::io::read_to_string(zip.by_name(&format!("{name}.dist-info/RECORD")).unwrap()).unwrap();
+        assert!(record.contains(&format!("{program},sha256=ungWv48Bz-pBQUDeXa4iI7ADYaOWF3qctBD_YfIAFa0,3\n")));
+        assert!(record.lines().map(|line| line.split(',').next().unwrap()).eq(zip.file_names()));
+    }
+}
