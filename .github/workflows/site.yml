@@ -20,16 +20,8 @@ jobs:
       contents: read
       pages: read
     steps:
-      - uses: actions/checkout@v5
-      - id: pages
-        uses: actions/configure-pages@v5
-      - run: rustup toolchain install 1.95.0 --profile minimal && rustup default 1.95.0
-      - run: cargo xtask dist --site
-        env:
-          KAFKA_LAB_SITE_URL: ${{ steps.pages.outputs.base_url }}
-      - uses: actions/upload-pages-artifact@v4
-        with:
-          path: target/dist/site
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/site
 
   deploy:
     needs: build
@@ -42,4 +34,4 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - id: deploy
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
