@@ -37,7 +37,7 @@ type Output =
   | { type: 'hang' }
   | ({ type: 'error' } & ProgramError);
 
-/** An error that the program threw. It goes to the editor instead of the grader. Lines and columns count from 1, and column 0 is unknown. */
+/** An error that the program threw. It goes to the editor instead of the grader. Lines and columns count from 1, and 0 is unknown. */
 interface ProgramError {
   line: number;
   column: number;

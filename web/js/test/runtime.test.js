@@ -96,6 +96,17 @@ test('a logged error is reported only if it is a coding mistake, or the program 
   }
 });
 
+test('an error without a position is reported, unless it comes from the cluster', async (t) => {
+  for (const [error, expected] of [
+    ['new TypeError("mine")', ['0 TypeError']],
+    ['new kafkajs.KafkaJSNonRetriableError("Invalid topic")', ['0 KafkaJSNonRetriableError']],
+    ['new kafkajs.KafkaJSConnectionError("Closed connection")', []],
+  ]) {
+    const { errors } = await start(t, `import kafkajs from 'kafkajs'; throw Object.assign(${error}, { stack: '' })`);
+    assert.deepEqual(errors.map(({ line, name }) => `${line} ${name}`), expected);
+  }
+});
+
 test('SIGTERM runs a listener, and otherwise ends the process', async (t) => {
   const program = await start(t, 'setInterval(() => {}, 1000); process.once("SIGTERM", console.log)');
   assert.deepEqual(await program.step({ type: 'terminate' }), [{ type: 'print', text: 'SIGTERM 15\n' }]);

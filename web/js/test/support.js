@@ -20,6 +20,8 @@ const PRELUDE = `{
   // Node.js loads these on first use, which needs globals that the worker removes. Its HTTP parser is never needed.
   WebAssembly.compile = () => new Promise(() => {});
   void [Headers, MessageEvent, DOMException];
+  // As in Safari before 17.2 and Firefox before 138.
+  delete Error.captureStackTrace;
 }`;
 const script = PRELUDE + (await bundleWorker()).text;
 

@@ -70,14 +70,18 @@ export class Checker {
    * @param {boolean} hasFaults
    */
   endRound(name, hasPassed, hasFaults) {
-    const errors = this.#errors.splice(0).filter(({ line }) => line >= 1 && line <= this.#running.lines);
+    const errors = this.#errors.splice(0).filter(({ line }) => line <= this.#running.lines);
+    // Errors with a line come first, because only they can be marked.
+    errors.sort((a, b) => Math.sign(b.line) - Math.sign(a.line));
+
     const isFirstFailure = !hasPassed && !this.#hasFailed;
     this.#hasFailed ||= !hasPassed;
     if (hasPassed || errors.length === 0) return undefined;
     const mistake = errors.find(isCodingMistake) ?? (hasFaults ? undefined : errors[0]);
     if (mistake) {
       this.#mark(mistake, { kind: 'error', title: mistake.name, message: mistake.message });
-      return `Line ${mistake.line} threw ${mistake.name}: ${mistake.message}`;
+      const subject = mistake.line === 0 ? 'It' : `Line ${mistake.line}`;
+      return `${subject} threw ${mistake.name}: ${mistake.message}`;
     }
     // Throwing may be the right reaction to a fault, so the verdict stands and this is only a note. The page opens
     // the first failed round, and a note on a later one would distract from it.
@@ -125,7 +129,7 @@ export class Checker {
    */
   #mark({ line: number, column }, content) {
     const { doc } = this.#view.state;
-    if (number > doc.lines || doc.line(number).text !== this.#running.line(number).text) return;
+    if (number === 0 || number > doc.lines || doc.line(number).text !== this.#running.line(number).text) return;
     const line = doc.line(number);
     // The runtime puts its own code before the first line.
     const hasColumn = number > 1 && column >= 1 && column <= line.length;

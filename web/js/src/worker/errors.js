@@ -2,6 +2,7 @@
 
 import { isCodingMistake } from '../errors.js';
 import { emit } from './output.js';
+import { placesOf } from './stack.js';
 
 /** A program that fails in a loop must not use up the outputs of a step. */
 const MAX_REPORTS = 20;
@@ -13,20 +14,38 @@ let reports = 0;
 let logged;
 
 /**
- * Reports an error that the program did not handle, if it or one of its causes came from a line of the program.
+ * Reports an error that the program did not handle, or the first of its causes that came from a line of the program.
  * @param {unknown} thrown
  */
 export function reportError(thrown) {
+  if (!(thrown instanceof Error) || reports >= MAX_REPORTS) return;
+
+  /** @type {unknown} */
   let error = thrown;
-  for (let depth = 0; error instanceof Error && depth < MAX_CAUSES && reports < MAX_REPORTS; depth++) {
-    const place = String(error.stack).match(/main\.js:(\d{1,6})(?::(\d{1,6}))?/);
-    if (place) {
-      const message = String(error.message).slice(0, MAX_MESSAGE_CHARS);
-      reports++;
-      return emit({ type: 'error', line: Number(place[1]), column: Number(place[2] ?? 0), name: String(error.name), message });
-    }
+  for (let depth = 0; error instanceof Error && depth < MAX_CAUSES; depth++) {
+    const [place] = placesOf(error);
+    if (place) return report(error, place);
     error = error.cause;
   }
+
+  // The grader's verdict explains a failed request better than the client's error does.
+  if (!isFailedRequest(thrown)) report(thrown, '');
+}
+
+/**
+ * @param {Error} error
+ * @param {string} place Empty if it is unknown.
+ */
+function report(error, place) {
+  const [, line = 0, column = 0] = place.split(':').map(Number);
+  reports++;
+  emit({ type: 'error', line, column, name: String(error.name), message: String(error.message).slice(0, MAX_MESSAGE_CHARS) });
+}
+
+/** @param {Error} error */
+function isFailedRequest({ name, cause }) {
+  const isInvalidArgument = name === 'KafkaJSNonRetriableError' && !cause;
+  return String(name).startsWith('KafkaJS') && !isInvalidArgument;
 }
 
 /**

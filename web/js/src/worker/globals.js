@@ -9,6 +9,7 @@ import { fetch } from './fetch.js';
 import { timerFunctions } from './loop.js';
 import { process } from './process.js';
 import { random } from './random.js';
+import { installStackTraces } from './stack.js';
 import { unsupported } from './subset.js';
 import { SimulatedDate, performance, timeoutSignal } from './time.js';
 
@@ -27,10 +28,4 @@ const added = { ...timerFunctions, Buffer, Date: SimulatedDate, console, crypto,
 for (const [name, value] of Object.entries(added)) define(name, { value, writable: true });
 Math.random = random;
 AbortSignal.timeout = timeoutSignal;
-
-// In V8, stack traces show only the program's frames, because the runtime's frames are minified.
-Error.stackTraceLimit = 40;
-Error.prepareStackTrace = (error, frames) => {
-  const own = frames.map((frame) => `    at ${frame}`).filter((frame) => /[ (]main\.js:/.test(frame));
-  return [Error.prototype.toString.call(error), ...own.slice(0, 10)].join('\n');
-};
+installStackTraces();

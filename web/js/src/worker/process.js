@@ -129,7 +129,7 @@ function terminate(code) {
 function crash(error) {
   reportError(error);
   let text = inspect(error, { depth: 1 });
-  // Only V8 includes the message in the stack.
+  // KafkaJS replaces some stacks, which then lack the message.
   if (error instanceof Error && !text.includes(error.message)) text = `${error}\n${text}`;
   const line = Number(text.match(/main\.js:(\d+)/)?.[1]);
   const source = lifecycle.code.split('\n')[line - 1];
