@@ -63,10 +63,8 @@ pub fn missing(address: &str) -> Vec<&'static str> {
 /// Downloads and registers the lessons listed in `names`, skipping those that are already loaded. Failures are ignored
 /// here; the user sees an error when opening such a lesson.
 pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
-    let files = files();
     for name in names.into_iter().filter(|name| !is_loaded(name)) {
-        let Some(address) = files.get(name) else { continue };
-        if let Some(file) = file::<File>(address).await {
+        if let Some(file) = download::<File>(name).await {
             file.register(name);
         }
     }
@@ -85,8 +83,7 @@ pub(crate) fn register_served() {
 /// stays empty.
 pub(crate) async fn fetch_answers() {
     if answers::all().is_empty()
-        && let Some(address) = files().get(ANSWERS)
-        && let Some(text) = file::<String>(address).await
+        && let Some(text) = download::<String>(ANSWERS).await
     {
         let _ = answers::load(&text);
     }
@@ -110,13 +107,39 @@ pub(crate) fn use_answers() -> Option<&'static [Answer]> {
 /// Downloads and parses the JSON file listed as `name` in the page's HTML. Returns `None` if it is not listed or cannot
 /// be fetched or parsed.
 pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
-    file(files().get(name)?).await
+    serde_json::from_str(&download_text(name).await?).ok()
+}
+
+async fn download_text(name: &str) -> Option<String> {
+    let address = files().get(name)?.clone();
+    match fetch_text(&address).await {
+        Some(text) => Some(text),
+        None => fetch_text(&replacement(name, &address).await?).await,
+    }
 }
 
 /// Imports the JavaScript module listed as `name` in the page's HTML.
 pub(crate) async fn import(name: &str) -> Result<Script, String> {
     let failed = || format!("{name} did not load. Check your connection and reload the page");
-    Script::import(files().get(name).ok_or_else(failed)?).await.map_err(|_| failed())
+    let address = files().get(name).ok_or_else(failed)?.clone();
+    if let Ok(script) = Script::import(&address).await {
+        return Ok(script);
+    }
+
+    let address = replacement(name, &address).await.ok_or_else(failed)?;
+    Script::import(&address).await.map_err(|_| failed())
+}
+
+/// Returns the new address of the file `name`, if a deploy has replaced the one at `missing`. A tab without a service
+/// worker has no other copy, and a reload would discard its cluster.
+async fn replacement(name: &str, missing: &str) -> Option<String> {
+    // The query bypasses the HTTP cache, which may still have the document of this release.
+    let document = fetch_text(&format!("./?missing={missing}")).await?;
+    let (_, rest) = document.split_once(format!("id=\"{NAMES}\">").as_str())?;
+    let (list, _) = rest.split_once("</script>")?;
+
+    let files: BTreeMap<String, String> = serde_json::from_str(list).ok()?;
+    files.get(name).filter(|address| *address != missing).cloned()
 }
 
 /// Parses the JSON in the page's element with this `id`.
@@ -128,9 +151,8 @@ fn files() -> BTreeMap<String, String> {
     embedded(NAMES).unwrap_or_default()
 }
 
-async fn file<T: DeserializeOwned>(address: &str) -> Option<T> {
+async fn fetch_text(address: &str) -> Option<String> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
-    let text = JsFuture::from(answer.text().ok()?).await.ok()?;
-    serde_json::from_str(&text.as_string()?).ok()
+    JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
 }
