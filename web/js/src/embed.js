@@ -27,6 +27,12 @@ async function start() {
   progress.hidden = false;
   progress.value = 0;
   status.textContent = 'Loading the simulator …';
+  if (new URLSearchParams(location.hash.slice(1)).has('lesson')) {
+    const poster = /** @type {HTMLElement} */ (page.firstElementChild);
+    // The view starts without the preview if that fails.
+    import('./preview.js').then(({ showPreview }) => showPreview(poster, button)).catch(() => {});
+  }
+
   try {
     const { script = '', module = '', bytes } = page.dataset;
     const [bindings, response] = await Promise.all([import(script), fetch(module)]);
