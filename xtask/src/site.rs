@@ -9,6 +9,8 @@ mod capture;
 mod crawl;
 #[cfg(feature = "browser")]
 mod document;
+#[cfg(any(feature = "browser", test))]
+mod repository;
 #[cfg(feature = "browser")]
 mod writer;
 
@@ -44,13 +46,18 @@ pub(crate) fn take_url(args: &[String]) -> Result<(Option<String>, Vec<&str>)> {
         rest.drain(at..at + 2);
     }
     let Some(url) = url else { return Ok((None, rest)) };
-    let after_scheme = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
-    let is_plain = after_scheme.chars().all(|letter| letter.is_ascii_graphic() && !"?#\"<>".contains(letter));
     ensure!(
-        is_plain && after_scheme.starts_with(|letter| letter != '/'),
+        is_plain_address(&url),
         "{url:?} is not a site's address. Give one such as https://example.org/lab/, without a query or a fragment."
     );
     Ok((Some(format!("{}/", url.trim_end_matches("index.html").trim_end_matches('/'))), rest))
+}
+
+/// Whether `url` is an HTTP or HTTPS address without a query, a fragment or markup.
+fn is_plain_address(url: &str) -> bool {
+    let after_scheme = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
+    let is_plain = after_scheme.chars().all(|letter| letter.is_ascii_graphic() && !"?#\"<>".contains(letter));
+    is_plain && after_scheme.starts_with(|letter| letter != '/')
 }
 
 /// Writes the site. `rest` may have `--check`, and the paths to which the plain pages are limited.

@@ -32,6 +32,7 @@ pub(super) struct Site<'a> {
 impl<'a> Site<'a> {
     pub(super) fn new(
         url: Option<&'a str>,
+        project_links: &str,
         pages: &'a [Page],
         pictures: BTreeMap<String, Sizes>,
         sh: &Shell,
@@ -42,7 +43,7 @@ impl<'a> Site<'a> {
             url,
             paths: pages.iter().map(|page| (page.address.as_str(), page.link())).collect(),
             pictures,
-            template: sh.read_file("web/plain.html")?,
+            template: sh.read_file("web/plain.html")?.replace("{project}", project_links),
             logo: format!("<svg aria-hidden=\"true\"{logo}</svg>"),
         })
     }
@@ -148,6 +149,14 @@ impl<'a> Site<'a> {
         }
         Ok(html + rest)
     }
+}
+
+/// Returns a `document` of the application with the `links` that `web/src/views/widgets/project.rs` shows.
+pub(super) fn with_project_links(document: &str, links: &str) -> Result<String> {
+    if links.is_empty() {
+        return Ok(document.into());
+    }
+    insert(document, "</head>", &format!("<template id=\"project-links\">{links}</template>\n"))
 }
 
 /// Returns the scenes whose pictures `body` needs.

@@ -15,6 +15,7 @@ use super::{
     capture::{Camera, Page},
     crawl,
     document::{self, Site},
+    repository,
 };
 use crate::tools::{self, print_status};
 
@@ -27,6 +28,7 @@ const STYLES: [&str; 7] = ["tokens", "base", "site", "header", "handbook", "pros
 /// crawls it.
 pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&str], checks: bool) -> Result<()> {
     // Before the build, which takes minutes.
+    let project_links = repository::links()?;
     let chromedriver = tools::ensure_chromium(sh, checks)?;
     page::build(sh, profile)?;
     let directory = crate::root().join(if profile == Profile::Dist { "target/dist/site" } else { "target/site" });
@@ -36,6 +38,11 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
         sh.copy_file(file, &directory)?;
     }
     sh.copy_file("LICENSE", &directory)?;
+
+    // Before the capture, because the application renders the plain pages with these links.
+    let index = document::with_project_links(&sh.read_file("target/page/index.html")?, &project_links)?;
+    let embed = document::with_project_links(&sh.read_file("target/page/embed.html")?, &project_links)?;
+    sh.write_file(directory.join("embed.html"), &embed)?;
     let home = serve(&directory)?;
 
     let camera = Camera::open(&chromedriver, &home)?;
@@ -55,7 +62,7 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     let sizes = each("pictures", &scenes, |scene| camera.shoot(scene, cards.contains(scene), &directory))?;
     drop(camera);
 
-    let site = Site::new(url, &all, scenes.iter().cloned().zip(sizes).collect::<BTreeMap<_, _>>(), sh)?;
+    let site = Site::new(url, &project_links, &all, scenes.iter().cloned().zip(sizes).collect::<BTreeMap<_, _>>(), sh)?;
     for (page, body) in pages.iter().zip(&bodies) {
         sh.write_file(directory.join(&page.path).join("index.html"), site.document(page, body)?)?;
     }
@@ -67,8 +74,8 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     }
     let styles = STYLES.iter().map(|name| sh.read_file(format!("static/css/{name}.css")));
     sh.write_file(directory.join("plain.css"), styles.collect::<Result<String, _>>()?)?;
-    sh.write_file(directory.join("index.html"), site.home(&sh.read_file("target/page/index.html")?)?)?;
-    sh.write_file(directory.join("embed.html"), site.embed(&sh.read_file("target/page/embed.html")?)?)?;
+    sh.write_file(directory.join("index.html"), site.home(&index)?)?;
+    sh.write_file(directory.join("embed.html"), site.embed(&embed)?)?;
     match url {
         Some(url) => {
             sh.write_file(directory.join("sitemap.xml"), document::sitemap(url, &pages))?;

@@ -5,7 +5,7 @@ use yew::prelude::*;
 use super::widgets::loading;
 use crate::{
     state::browse::api::{NO_CLUSTER, NO_RESPONSE, NO_TOKEN, Problem},
-    views::widgets::command::Command,
+    views::widgets::{command::Command, project::project_links},
 };
 
 const WAYS: [(&str, &str, &str); 3] = [
@@ -39,6 +39,7 @@ pub(super) fn without_cluster(problem: Option<&Problem>) -> Html {
             <p role="status">{ text }</p>
             if matches!(problem.status, NO_CLUSTER | NO_RESPONSE) {
                 <ul>{ for WAYS.map(way) }</ul>
+                { project_links() }
                 <p>{ "The " }<a href="#sandbox">{ "Sandbox" }</a>{ " simulates a cluster without any installation." }</p>
             } else if problem.status != NO_TOKEN {
                 <p>{ "This page keeps trying. " }<a href="#live">{ "Show the brokers" }</a></p>

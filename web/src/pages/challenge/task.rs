@@ -9,7 +9,7 @@ use super::prose::prose;
 use crate::{
     base::icon::Glyph,
     state::challenge::Content,
-    views::widgets::{command::Command, text::filled},
+    views::widgets::{command::Command, project::project_links, text::filled},
 };
 
 const CLIENT_NOTE: &str = "The editor uses KafkaJS, because it runs in a browser. KafkaJS is no longer maintained, so at work use \
@@ -68,7 +68,11 @@ pub(super) fn Commands(ContentProps { content }: &ContentProps) -> Html {
     };
     html! {
         <ol class="ch-commands">
-            <li><p>{ filled(INSTALL) }</p><Command text="cargo install --locked --path native" label="Copy the install command" /></li>
+            <li>
+                <p>{ filled(INSTALL) }</p>
+                <Command text="cargo install --locked --path native" label="Copy the install command" />
+                { project_links() }
+            </li>
             <li>
                 <p>{ "Write a starter project. It runs, but it has a typical mistake. Its README says how to install the client." }</p>
                 <div class="ch-languages" role="group" aria-label="Language">{ for content.languages.iter().enumerate().map(choice) }</div>

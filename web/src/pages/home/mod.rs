@@ -19,6 +19,7 @@ use crate::{
         memory::{Memory, use_memory},
         path::{self, Stop},
     },
+    views::widgets::project::project_links,
 };
 
 const COMMAND: &str = "kafka-lab up";
@@ -77,6 +78,7 @@ fn Ways() -> Html {
                 <h2 id="real-cluster">{ "Run it as a real cluster" }</h2>
                 <span class="hm-command"><code>{ COMMAND }</code><button class="ui-icon" aria-label="Copy the command" onclick={copy}><Glyph name="copy" /></button></span>
                 <p role="status">{ if outcome.is_empty() { "Works with standard Kafka clients." } else { *outcome } }</p>
+                { project_links() }
             </section>
         </div>
     }

@@ -4,7 +4,7 @@ use lab_lessons::entry;
 use yew::prelude::*;
 
 use super::heading;
-use crate::{pages::challenge::prose, state::challenge::Content};
+use crate::{pages::challenge::prose, state::challenge::Content, views::widgets::project::project_links};
 
 pub(super) fn article(content: &Content) -> Html {
     let challenge = &content.challenge;
@@ -26,7 +26,7 @@ pub(super) fn article(content: &Content) -> Html {
         <>
             { heading("Challenge", &challenge.title, &challenge.summary) }
             <section class="hb-section"><h2>{ "Task" }</h2>{ prose(&challenge.task) }</section>
-            <section class="hb-section"><h2>{ "Have it graded" }</h2>{ prose(&commands) }</section>
+            <section class="hb-section"><h2>{ "Have it graded" }</h2>{ prose(&commands) }{ project_links() }</section>
             <section class="hb-section">
                 <h2>{ "Help" }</h2>
                 { for (1..).zip(&challenge.hints).map(hint) }

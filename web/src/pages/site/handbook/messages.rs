@@ -8,7 +8,10 @@ use super::{
     sheet::{Sheet, citations, rich, steps, unavailable},
     use_contents,
 };
-use crate::{pages::site::Chapter, views::widgets::command::use_copy_button};
+use crate::{
+    pages::site::Chapter,
+    views::widgets::{command::use_copy_button, project::project_links},
+};
 
 pub(crate) const MESSAGES_INTRODUCTION: &str =
     "The messages that people ask about most, each with its causes, remedies and a command that reproduces it.";
@@ -117,6 +120,7 @@ fn Reproduce(ReproduceProps { reproduction }: &ReproduceProps) -> Html {
             { status }
             <p class="hb-note">{ "The output includes " }<code>{ &reproduction.expected }</code></p>
             <p class="hb-note">{ rich(&format!("Paste it into bash. It works in a temporary directory, and needs {}.", needs.join("; "))) }</p>
+            { project_links() }
         </section>
     }
 }
