@@ -6,5 +6,5 @@ export default [
   { rules: { eqeqeq: ['error', 'smart'], 'no-var': 'error', 'prefer-const': 'error' } },
   { files: ['src/**'], languageOptions: { globals: { ...globals.browser, WORKER_SOURCE: 'readonly' } } },
   { files: ['src/worker/**'], languageOptions: { globals: globals.worker } },
-  { files: ['*.js', 'test/**'], languageOptions: { globals: globals.node } },
+  { files: ['*.js', 'journeys/**', 'test/**'], languageOptions: { globals: globals.node } },
 ];

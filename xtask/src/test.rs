@@ -56,6 +56,8 @@ const STAGES: &[Stage] = &[
     stage("web", Extended, Background, stages::web),
     stage("macos", Full, Background, stages::macos),
     stage("site", Full, Last, stages::site),
+    // After the background stages, because a browser that is short of CPU takes a challenge's step for an endless loop.
+    stage("journeys", Extended, Last, stages::journeys),
     // Needs free ports, and the test runner that `web` installs.
     stage("wasm", Extended, Last, stages::wasm),
     stage("lab", Extended, Last, stages::lab),
@@ -197,6 +199,9 @@ fn install_tools(options: &Options<'_>) -> Result<Tools> {
     let mut tools = tools::ensure_common()?;
     if selected.iter().any(|stage| stage.name == "examples") {
         tools.add_script_linters()?;
+    }
+    if selected.iter().any(|stage| stage.name == "journeys") {
+        tools.add_other_browsers()?;
     }
     Ok(tools)
 }

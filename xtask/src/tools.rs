@@ -34,6 +34,12 @@ const PROGRAMS: [(&str, &str); 13] = [
     ("unshare", "util-linux"),
 ];
 
+/// The programs that run Firefox and WebKit, each with its Debian package.
+const OTHER_BROWSERS: [&[(&str, &str)]; 2] = [
+    &[("firefox-esr", "firefox-esr")],
+    &[("WebKitWebDriver", "webkit2gtk-driver"), ("xvfb-run", "xvfb"), ("xauth", "xauth")],
+];
+
 /// It only makes the browser tests quicker, so nothing is skipped without it.
 const HEADLESS_SHELL: &str = "chromium-headless-shell";
 /// The fonts with which the browser tests check the page's layout.
@@ -63,6 +69,24 @@ impl Tools {
         Ok(())
     }
 
+    /// Installs Firefox, WebKit and their drivers if they are missing. Only the `journeys` stage needs them.
+    pub(crate) fn add_other_browsers(&mut self) -> Result<()> {
+        let sh = shell()?;
+        // One at a time, because a distribution may package only one of them.
+        for programs in OTHER_BROWSERS {
+            let (missing, packages): (Vec<_>, Vec<_>) =
+                programs.iter().copied().filter(|(name, _)| which(name).is_none()).unzip();
+            if !missing.is_empty() {
+                self.record(&missing, apt_install(&sh, &packages));
+            }
+        }
+
+        if which("geckodriver").is_none() {
+            self.record(&["geckodriver"], install_geckodriver(&sh));
+        }
+        Ok(())
+    }
+
     /// Records the outcome of installing `tools`. If it failed, prints the error and marks them as unavailable, so that
     /// the tests that need them are skipped.
     fn record(&mut self, tools: &[&'static str], installed: Result<()>) {
@@ -86,7 +110,9 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
 /// Runs `cargo xtask tools`, which installs everything that any stage needs.
 pub fn ensure_all() -> Result<()> {
     ensure_target(&shell()?, WASM)?;
-    ensure_common()?.add_script_linters()?;
+    let mut tools = ensure_common()?;
+    tools.add_script_linters()?;
+    tools.add_other_browsers()?;
     ensure_wasm_test_runner()
 }
 
@@ -169,6 +195,18 @@ fn install_actionlint(sh: &Shell) -> Result<()> {
     ensure!(which("go").is_some(), "it is built with Go, which is not installed");
     print_status("installing actionlint with Go");
     Ok(cmd!(sh, "go install {ACTIONLINT}").env("GOBIN", home().join("bin")).quiet().run()?)
+}
+
+/// Installs Firefox's driver from conda-forge, because Debian does not package it.
+fn install_geckodriver(sh: &Shell) -> Result<()> {
+    ensure!(which("micromamba").is_some(), "install micromamba, or run `cargo install geckodriver`");
+    print_status("installing geckodriver with micromamba");
+    let prefix = home().join("geckodriver");
+    sh.remove_path(&prefix)?;
+    cmd!(sh, "micromamba create -qy -p {prefix} --override-channels -c conda-forge geckodriver").quiet().run()?;
+
+    let programs = sh.create_dir(home().join("bin"))?;
+    Ok(cmd!(sh, "ln -sf {prefix}/bin/geckodriver {programs}").quiet().run()?)
 }
 
 /// Runs `cargo install` with `args`, installing into this project's own tool directory. It first tries with `--locked`.

@@ -204,6 +204,24 @@ pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(skips)
 }
 
+/// Runs the journeys of `web/js/journeys` in each browser that is installed.
+pub(super) fn journeys(sh: &Shell) -> Result<Vec<Skip>> {
+    let browsers: [(&str, &[&str]); 3] = [
+        ("firefox", &["node", "firefox-esr", "geckodriver"]),
+        ("webkit", &["node", "WebKitWebDriver", "xvfb-run", "xauth"]),
+        ("chromium", &["node", "chromium", "chromedriver"]),
+    ];
+    let binary = Build::Checked.binary();
+
+    let mut skips = Vec::new();
+    let mut has_run = false;
+    for (browser, programs) in browsers {
+        let run = || Ok(cmd!(sh, "node web/js/journeys/main.js {binary} {browser}").run()?);
+        has_run |= run_or_skip(&format!("the journeys in {browser}"), programs, &mut skips, run)?;
+    }
+    Ok(skipped_unless(has_run, skips))
+}
+
 /// Writes the site's plain pages, and crawls them for broken links and accessibility violations.
 pub(super) fn site(_: &Shell) -> Result<Vec<Skip>> {
     let skips = missing(WHOLE_STAGE, &["chromium", "chromedriver", "npm"]);

@@ -1,0 +1,86 @@
+// Starts a browser, and sends it the commands of W3C WebDriver.
+
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { TIMEOUT_MS, waitFor } from './wait.js';
+
+/** @typedef {(method: string, path: string, body?: object) => Promise<any>} Send */
+
+/**
+ * Returns the driver's command and the session's capabilities. The browser's background services resolve no host names.
+ * @param {string} browser
+ */
+function configuration(browser) {
+  switch (browser) {
+    case 'firefox': {
+      const binary = realpathSync(execFileSync('which', ['firefox-esr'], { encoding: 'utf8' }).trim());
+      const options = { binary, args: ['-headless'], prefs: { 'network.dns.disabled': true, 'network.proxy.type': 0 } };
+      return { command: ['geckodriver', '--websocket-port=0'], capabilities: { 'moz:firefoxOptions': options } };
+    }
+    case 'webkit':
+      return { command: ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1440x1000x24', 'WebKitWebDriver'], capabilities: {} };
+    case 'chromium': {
+      const args = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--no-proxy-server'];
+      args.push('--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1');
+      if (process.getuid?.() === 0) args.push('--no-sandbox');
+      return { command: ['chromedriver'], capabilities: { 'goog:chromeOptions': { args } } };
+    }
+    default:
+      throw new Error(`Unknown browser ${browser}. Choose firefox, webkit or chromium.`);
+  }
+}
+
+/**
+ * Starts `browser` with an empty profile. It ends with this process at the latest.
+ * @param {string} browser
+ * @returns {Promise<{ version: string, send: Send }>}
+ */
+export async function startSession(browser) {
+  const { command, capabilities } = configuration(browser);
+  const port = await freePort();
+  const home = mkdtempSync(join(tmpdir(), 'journeys-'));
+  const env = { PATH: process.env.PATH, HOME: home, TMPDIR: home, LANG: 'C.UTF-8', NO_AT_BRIDGE: '1' };
+
+  // In a process group of its own, so that one signal also ends the browser and its display.
+  const driver = spawn(command[0], [...command.slice(1), `--port=${port}`], { env, detached: true, stdio: 'ignore' });
+  await once(driver, 'spawn');
+  process.once('exit', () => {
+    try {
+      process.kill(-Number(driver.pid));
+      rmSync(home, { recursive: true, force: true, maxRetries: 5 });
+    } catch (error) {
+      console.warn(`${home} was not removed: ${error}`);
+    }
+  });
+
+  const url = `http://127.0.0.1:${port}`;
+  await waitFor(`${command.join(' ')} to start`, () => request('GET', `${url}/status`));
+  const alwaysMatch = { ...capabilities, timeouts: { script: TIMEOUT_MS } };
+  const session = await request('POST', `${url}/session`, { capabilities: { alwaysMatch } });
+  return {
+    version: session.capabilities.browserVersion,
+    send: (method, path, body) => request(method, `${url}/session/${session.sessionId}${path}`, body),
+  };
+}
+
+/** @type {Send} */
+async function request(method, url, body) {
+  // A driver may close an idle connection just as it is used again.
+  const headers = { 'content-type': 'application/json', connection: 'close' };
+  const response = await fetch(url, { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(2 * TIMEOUT_MS) });
+  const { value } = await response.json();
+  if (!response.ok) throw new Error(`${value.error}: ${value.message}`);
+  return value;
+}
+
+async function freePort() {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
+  await once(server.close(), 'close');
+  return port;
+}
