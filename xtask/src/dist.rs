@@ -58,7 +58,7 @@ pub(crate) fn dist(args: &[String]) -> Result<()> {
 
 /// Returns the directory that receives the packages.
 fn directory() -> PathBuf {
-    crate::root().join("target/dist")
+    crate::target().join("dist")
 }
 
 /// Writes the selected packages, and returns each with its path.
