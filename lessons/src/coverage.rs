@@ -26,7 +26,7 @@ impl InterviewQuestion {
     ///
     /// Troubleshooting lessons (incidents) are skipped. No lesson files need to be loaded.
     pub fn first_covered_by(&self) -> Option<&'static str> {
-        crate::catalog::get().asked.iter().find(|asked| asked.id == self.id)?.covered_by.as_deref()
+        crate::catalog::get().interview_questions.iter().find(|it| it.id == self.id)?.covered_by.as_deref()
     }
 }
 
@@ -106,7 +106,11 @@ pub struct Coverage {
 /// Returns all the job interview practice questions, without their answers. They are in the same order as in their
 /// source file, `asked.md`.
 pub fn all() -> impl Iterator<Item = InterviewQuestion> {
-    crate::catalog::get().asked.iter().map(|it| InterviewQuestion { id: &it.id, level: &it.level, text: &it.text })
+    crate::catalog::get().interview_questions.iter().map(|it| InterviewQuestion {
+        id: &it.id,
+        level: &it.level,
+        text: &it.text,
+    })
 }
 
 pub(crate) fn interview_question(id: &str) -> Option<InterviewQuestion> {

@@ -208,8 +208,8 @@ fn raise_file_limit() {
     const FILES: u64 = 10_240;
 
     let limit = getrlimit(Resource::Nofile);
-    let wanted = limit.maximum.unwrap_or(FILES).min(FILES);
-    let current = limit.current.map(|current| current.max(wanted));
+    let raised = limit.maximum.unwrap_or(FILES).min(FILES);
+    let current = limit.current.map(|current| current.max(raised));
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current, ..limit }) {
         print_status(&format!("cannot raise the limit on open files, so tests may fail: {error}"));
     }

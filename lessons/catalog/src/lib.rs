@@ -20,7 +20,7 @@ use crate::files::{items, read, read_text, strings, text};
 pub struct Catalog {
     /// In course order.
     pub lessons: Vec<Lesson>,
-    pub asked: Vec<Asked>,
+    pub interview_questions: Vec<InterviewQuestion>,
     /// In the order of their numbers.
     pub designs: Vec<Design>,
 }
@@ -54,7 +54,7 @@ pub struct Question {
 
 /// An interview question of `asked.md`.
 #[derive(Serialize, Deserialize)]
-pub struct Asked {
+pub struct InterviewQuestion {
     pub id: String,
     pub level: String,
     pub text: String,
@@ -82,14 +82,15 @@ impl Catalog {
             }
         }
 
-        let asked = read_text(&root.join("asked.md")).unwrap_or_default();
-        let asked = asked.split("\n## ").skip(1).filter_map(|section| Asked::parse(section, &lessons)).collect();
+        let answers = read_text(&root.join("asked.md")).unwrap_or_default();
+        let interview_questions =
+            answers.split("\n## ").skip(1).filter_map(|section| InterviewQuestion::parse(section, &lessons)).collect();
 
         let designs = files::list(&root.join("designs")).unwrap_or_default();
         let mut designs = Vec::from_iter(designs.iter().filter_map(|path| Design::read(path)));
         designs.sort_by_key(|design| design.number);
 
-        Self { lessons, asked, designs }
+        Self { lessons, interview_questions, designs }
     }
 }
 
@@ -135,7 +136,7 @@ impl Question {
     }
 }
 
-impl Asked {
+impl InterviewQuestion {
     fn parse(section: &str, lessons: &[Lesson]) -> Option<Self> {
         let (id, text) = section.lines().next()?.split_once(": ")?;
         let level = section.lines().find_map(|line| line.strip_prefix("- level: "))?;

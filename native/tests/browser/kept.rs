@@ -35,7 +35,7 @@ const NONE: [&str; 0] = [];
 pub fn fixtures(ending: &str) -> BTreeSet<PathBuf> {
     // Chromium does not read a file whose path contains `..`.
     let directory = fs::canonicalize(concat!(env!("CARGO_MANIFEST_DIR"), "/../web/testdata")).unwrap();
-    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let paths = crate::checkout::entries(directory).into_iter();
     let found = BTreeSet::from_iter(paths.filter(|path| path.to_string_lossy().ends_with(ending)));
     assert!(!found.is_empty(), "no fixture ends in {ending}");
     found

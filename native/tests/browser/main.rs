@@ -4,6 +4,8 @@
 //! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as
 //! the filter, as in `--test browser scenes::`. Without chromium or chromedriver they report that they are skipped.
 
+#[path = "../support/checkout.rs"]
+mod checkout;
 mod learner;
 mod page;
 mod server;
