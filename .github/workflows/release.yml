@@ -65,12 +65,10 @@ jobs:
           if-no-files-found: error
       - name: Build the image for this architecture
         if: runner.os == 'Linux'
-        env:
-          STORAGE_DRIVER: vfs
         run: |
-          buildah build --isolation chroot --tag kafka-lab \
+          buildah --storage-driver vfs build --isolation chroot --tag kafka-lab \
             --label "org.opencontainers.image.source=$KAFKA_LAB_REPOSITORY" target/dist/*-image
-          buildah push kafka-lab "oci-archive:image-$(uname -m).tar"
+          buildah --storage-driver vfs push kafka-lab "oci-archive:image-$(uname -m).tar"
       - if: runner.os == 'Linux'
         uses: actions/upload-artifact@v7
         with:

@@ -112,8 +112,8 @@ fn image(sh: &Shell, context: &Path, base: Option<&str>) -> Result<()> {
     let buildah = require("buildah", "apt-get install buildah")?;
     let buildah = |args: &[&str]| cmd!(sh, "{buildah} --storage-driver vfs {args...}").quiet();
     let name = format!("kafka-lab-check-{}", std::process::id());
-    let base = base.map(|base| format!("--build-arg=BASE={base}"));
-    let build = buildah(&["build", "--isolation=chroot", "--force-rm", "--tag", &name]);
+    let base = base.into_iter().flat_map(|base| [format!("--build-arg=BASE={base}"), "--pull-never".into()]);
+    let build = buildah(&["build", "--isolation=chroot", "--no-cache", "--force-rm", "--tag", &name]);
     build.args(base).arg(context).ignore_stdout().run()?;
 
     let program = buildah(&["run", "--isolation=chroot", &name, "--", "/usr/local/bin/entrypoint"]);

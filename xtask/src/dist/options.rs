@@ -19,7 +19,7 @@ pub(crate) struct Options {
     pub(crate) checks: bool,
     /// An existing binary to package instead of a new build.
     pub(crate) binary: Option<PathBuf>,
-    /// The image that replaces the Containerfile's base in the check.
+    /// The image in buildah's vfs storage that replaces the Containerfile's base in the check.
     pub(crate) base_image: Option<String>,
 }
 
