@@ -2,13 +2,16 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, openSync, realpathSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TIMEOUT_MS, waitFor } from './wait.js';
 
 /** @typedef {(method: string, path: string, body?: object) => Promise<any>} Send */
+
+/** The directory of the browsers' logs and screenshots. */
+export const OUTPUT = new URL('../../../target/journeys/', import.meta.url);
 
 /**
  * Returns the driver's command and the session's capabilities. The browser's background services resolve no host names.
@@ -21,8 +24,11 @@ function configuration(browser) {
       const options = { binary, args: ['-headless'], prefs: { 'network.dns.disabled': true, 'network.proxy.type': 0 } };
       return { command: ['geckodriver', '--websocket-port=0'], capabilities: { 'moz:firefoxOptions': options } };
     }
-    case 'webkit':
-      return { command: ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1440x1000x24', 'WebKitWebDriver'], capabilities: {} };
+    case 'webkit': {
+      const display = ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1440x1000x24'];
+      // WebKitGTK 2.50 on x86-64 can crash in its in-place interpreter of WebAssembly, so it uses its other tiers.
+      return { command: [...display, 'env', 'JSC_useWasmIPInt=false', 'WebKitWebDriver'], capabilities: {} };
+    }
     case 'chromium': {
       const args = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--no-proxy-server'];
       args.push('--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1');
@@ -45,8 +51,11 @@ export async function startSession(browser) {
   const home = mkdtempSync(join(tmpdir(), 'journeys-'));
   const env = { PATH: process.env.PATH, HOME: home, TMPDIR: home, LANG: 'C.UTF-8', NO_AT_BRIDGE: '1' };
 
+  mkdirSync(OUTPUT, { recursive: true });
+  const log = openSync(new URL(`${browser}.log`, OUTPUT), 'w');
+
   // In a process group of its own, so that one signal also ends the browser and its display.
-  const driver = spawn(command[0], [...command.slice(1), `--port=${port}`], { env, detached: true, stdio: 'ignore' });
+  const driver = spawn(command[0], [...command.slice(1), `--port=${port}`], { env, detached: true, stdio: ['ignore', log, log] });
   await once(driver, 'spawn');
   process.once('exit', () => {
     try {

@@ -1,9 +1,8 @@
 // What a journey can do in a browser's tab.
 
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
+import { OUTPUT } from './driver.js';
 import { waitFor } from './wait.js';
-
-const PICTURES = new URL('../../../target/journeys/', import.meta.url);
 
 export class Page {
   /**
@@ -91,7 +90,6 @@ export class Page {
    * @param {string} name
    */
   async screenshot(name) {
-    await mkdir(PICTURES, { recursive: true });
-    await writeFile(new URL(`${this.browser}-${name}.png`, PICTURES), await this.send('GET', '/screenshot'), 'base64');
+    await writeFile(new URL(`${this.browser}-${name}.png`, OUTPUT), await this.send('GET', '/screenshot'), 'base64');
   }
 }

@@ -19,9 +19,18 @@ export async function waitFor(description, attempt) {
       const value = await attempt();
       if (value) return value;
     } catch (error) {
+      if (isCrash(error)) throw error;
       cause = error;
     }
     await sleep(100);
   }
   throw new Error(`Timed out waiting for ${description}`, { cause });
+}
+
+/**
+ * Whether `error` means that the browser or its tab has crashed.
+ * @param {unknown} error
+ */
+function isCrash(error) {
+  return /invalid session id|session deleted/i.test(String(error));
 }
