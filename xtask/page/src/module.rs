@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use xshell::Shell;
 
-use crate::gzip;
+use crate::{gzip, sources::code_hash};
 
 pub(crate) const BINDINGS: &str = "lab-web.js";
 pub(crate) const COMPRESSED: &str = "lab-web_bg.wasm.gz";
@@ -64,7 +64,10 @@ pub(crate) fn provide(sh: &Shell, kind: Kind, target: &Path, sources: &str) -> R
     if sh.read_file(&stamp).ok().as_deref() != Some(sources) {
         sh.remove_path(&stamp)?;
         compile::compile(sh, kind, target, &directory)?;
-        sh.write_file(stamp, sources)?;
+        // After an edit during the build, the module may belong to neither version of the sources.
+        if code_hash(&crate::root())? == sources {
+            sh.write_file(stamp, sources)?;
+        }
     }
     Ok(directory)
 }

@@ -65,7 +65,6 @@ pub fn page(args: &[String]) -> Result<()> {
 
 fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let begun = Instant::now();
-    // Hashed before the build, so that an edit during it causes another.
     let code = sources::code_hash(&crate::root())?;
     let kind = choose_module(profile, &code);
     let stamp = format!("{code} {} {profile:?} {}", sources::content_hash(&crate::root())?, kind.name());
@@ -75,6 +74,11 @@ fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     }
 
     let module = Module::read(&module::provide(sh, kind, target, &code)?)?;
+    if kind != Kind::Committed && sources::code_hash(&crate::root())? != code {
+        print_status("the sources were edited during the build");
+        return build_in(sh, profile, target);
+    }
+
     // A running server reads the directory and browsers cache its files indefinitely, so no file appears until all are
     // complete.
     let new = target.join(format!("page.{}", std::process::id()));
