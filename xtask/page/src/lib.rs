@@ -14,8 +14,11 @@ use std::{
 
 /// Returns the workspace root, regardless of the current directory.
 pub fn root() -> PathBuf {
-    let mut directories = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-    directories.nth(2).expect("this crate is in xtask/page").to_path_buf()
+    // Cargo does not compile again after a checkout is moved or copied, so the compiled-in path comes second.
+    let running = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
+    let packages = running.iter().map(PathBuf::as_path).chain([Path::new(env!("CARGO_MANIFEST_DIR"))]);
+    let root = packages.flat_map(Path::ancestors).find(|directory| directory.join("xtask/page/Cargo.toml").is_file());
+    root.expect("Cargo runs the tasks from a checkout").to_path_buf()
 }
 
 /// Returns Cargo's target directory, which `CARGO_TARGET_DIR` or a configuration file may have moved.
