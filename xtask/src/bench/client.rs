@@ -5,8 +5,6 @@ use std::path::PathBuf;
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::tools::print_status;
-
 /// Compiles the librdkafka client `xtask/bench/{name}.c` and returns the executable's path. If compilation fails,
 /// prints a hint to install librdkafka and returns `None`.
 pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
@@ -15,9 +13,8 @@ pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let sh = Shell::new()?;
     let compiled = cmd!(sh, "cc -O2 -o {output} {source} -lrdkafka -lpthread").quiet().ignore_stderr().run();
     if compiled.is_err() {
-        print_status(&format!(
-            "no librdkafka to compile {name}.c against (Debian: apt-get install librdkafka-dev): skipped"
-        ));
+        // Among the figures, so that a recorded result names the skip.
+        println!("no librdkafka to compile {name}.c against (Debian: apt-get install librdkafka-dev): skipped");
         return Ok(None);
     }
     Ok(Some(output))
