@@ -181,8 +181,8 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures the rebalance caused by a consumer joining a group of 100. Returns (mean duration, mean extra broker CPU
-/// time) in seconds.
+/// Measures the rebalance caused by a consumer joining a group of 100. Returns (mean duration, mean broker CPU time) in
+/// seconds. The CPU time includes the members' fetches, because a JVM's cost at rest varies too much to be subtracted.
 ///
 /// The parameter `members` is the path of the program that runs the consumers. `pids` are the brokers' process IDs, and
 /// `who` is the cluster's name in the printed results.
@@ -210,7 +210,7 @@ fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &
         seconds += took;
         // Wait a little longer to include the work that the last responses trigger.
         thread::sleep(Duration::from_secs(1));
-        cpu += cpu_seconds(pids) - before - at_rest * begun.elapsed().as_secs_f64();
+        cpu += cpu_seconds(pids) - before;
     }
     let (seconds, cpu) = (seconds / REBALANCES as f64, cpu / REBALANCES as f64);
     println!(
