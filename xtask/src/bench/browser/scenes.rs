@@ -120,7 +120,8 @@ fn try_times(page: &Chromium) -> Result<()> {
     Ok(())
 }
 
-/// Returns the free steps of all lessons, as (lesson, step).
+/// Returns the free steps of all lessons, as (lesson, step), except those whose result waits until the learner has
+/// chosen a moment.
 fn free_steps() -> Result<Vec<(String, String)>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(crate::root().join("lessons/course"))? {
@@ -129,7 +130,9 @@ fn free_steps() -> Result<Vec<(String, String)>> {
         let lesson: Table = toml::from_str(&text)?;
         for step in lesson.get("step").and_then(Value::as_array).into_iter().flatten() {
             let field = |key: &str| step.get(key).and_then(Value::as_str);
-            if let (Some("play"), Some(name)) = (field("kind"), field("name")) {
+            let mut knobs = step.get("knob").and_then(Value::as_array).into_iter().flatten();
+            let has_moment = knobs.any(|knob| knob.get("on").and_then(Value::as_str) == Some("time"));
+            if let (Some("play"), Some(name), false) = (field("kind"), field("name"), has_moment) {
                 found.push((entry.file_name().to_string_lossy().into_owned(), name.to_owned()));
             }
         }
