@@ -29,7 +29,7 @@ pub(crate) enum Processor {
     Aarch64,
 }
 
-/// What a binary needs of the operating system.
+/// The operating system and C library that a binary requires.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum System {
     /// Any Linux, because musl is linked statically.
