@@ -13,6 +13,7 @@ const DEFAULT_PORTS: [u16; 10] = [8080, 8082, 8083, 8084, 8085, 8086, 8087, 8088
 /// Binds the `HOST:PORT` of `--http`, or else the first free default. The first socket has the address to announce.
 pub(crate) fn listen(http: Option<&str>) -> Result<Vec<TcpListener>> {
     let Some(http) = http else { return first_free(&DEFAULT_PORTS) };
+    anyhow::ensure!(http.contains(':'), "--http needs HOST:PORT, such as 127.0.0.1:8080, but got {http:?}");
     bind(http).with_context(|| format!("cannot listen on {http}; choose another address with --http HOST:PORT"))
 }
 

@@ -18,6 +18,13 @@ use xtask_page::{
 /// The tasks that need the feature `comparisons`, which a test run does not compile.
 const COMPARISONS: [&str; 7] = ["bench", "compare", "exactly-once", "librdkafka", "monitoring", "peers", "releases"];
 
+const LAB_HELP: &str = "\
+cargo xtask lab serves the page. A reload shows your edits.
+
+  --http HOST:PORT   listen on this address (default: 127.0.0.1:8080, or the next free port)
+  --build            compile the page even if the committed module matches the sources
+  --check            check that the page is served, and exit";
+
 fn main() -> ExitCode {
     let args: Vec<String> = env::args().skip(1).collect();
     let result = match args.split_first() {
@@ -44,6 +51,11 @@ fn lab(args: &[String]) -> Result<()> {
         match arg.as_str() {
             "--build" => profile = Profile::Quick,
             "--http" => http = Some(args.next().context("--http needs HOST:PORT")?.as_str()),
+            joined if joined.starts_with("--http=") => http = joined.strip_prefix("--http="),
+            "--help" | "-h" => {
+                println!("{LAB_HELP}");
+                return Ok(());
+            }
             other => bail!("unknown option {other}; lab takes --build, --check and --http HOST:PORT"),
         }
     }

@@ -5,8 +5,10 @@ mod challenges;
 mod embed;
 mod lessons;
 pub mod server;
+mod stamp;
 
 use std::{
+    fs,
     hash::{DefaultHasher, Hash, Hasher},
     path::{Path, PathBuf},
     time::Instant,
@@ -39,9 +41,6 @@ const MAX_DIST_BYTES: u64 = 3_800_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
 const MAX_QUICK_BYTES: u64 = 23_000_000;
 
-/// The file beside the page that has the hashes of its sources, and then its profile and the kind of its module.
-const STAMP: &str = "page.sources";
-
 /// Returns the directory into which the page is built.
 pub fn directory() -> PathBuf {
     crate::target().join("page")
@@ -64,11 +63,16 @@ pub fn page(args: &[String]) -> Result<()> {
 }
 
 fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
+    let _lock = stamp::lock(target).with_context(|| format!("cannot write to {}", target.display()))?;
+    build_locked(sh, profile, target)
+}
+
+fn build_locked(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let begun = Instant::now();
     let code = sources::code_hash(&crate::root())?;
     let kind = choose_module(profile, &code);
-    let stamp = format!("{code} {} {profile:?} {}", sources::content_hash(&crate::root())?, kind.name());
-    if read_stamp(target) == stamp {
+    let stamp = format!("{} {profile:?} {}", stamp::hashes(&code)?, kind.name());
+    if stamp::read(target) == stamp {
         print_status("the page is up to date");
         return Ok(());
     }
@@ -76,24 +80,24 @@ fn build_in(sh: &Shell, profile: Profile, target: &Path) -> Result<()> {
     let module = Module::read(&module::provide(sh, kind, target, &code)?)?;
     if kind != Kind::Committed && sources::code_hash(&crate::root())? != code {
         print_status("the sources were edited during the build");
-        return build_in(sh, profile, target);
+        return build_locked(sh, profile, target);
     }
 
     // A running server reads the directory and browsers cache its files indefinitely, so no file appears until all are
     // complete.
-    let new = target.join(format!("page.{}", std::process::id()));
+    let new = target.join("page.new");
     if let Err(error) = make(sh, &new, &module).and_then(|()| compress(sh, &new, &module, profile)) {
         sh.remove_path(new)?;
-        return Err(error);
+        return Err(error.context(format!("cannot assemble the page in {}", target.display())));
     }
 
-    sh.remove_path(target.join(STAMP))?;
+    sh.remove_path(target.join(stamp::FILE))?;
     sh.remove_path(target.join("page"))?;
-    std::fs::rename(new, target.join("page"))?;
+    fs::rename(new, target.join("page"))?;
     if profile == Profile::Dist {
         check_size(profile)?;
     }
-    sh.write_file(target.join(STAMP), stamp)?;
+    stamp::write(target, &stamp)?;
     print_status(&format!("built the page in {:.0} s", begun.elapsed().as_secs_f64()));
     Ok(())
 }
@@ -117,23 +121,17 @@ fn choose_module(profile: Profile, code: &str) -> Kind {
     }
 }
 
-/// Returns the [`STAMP`] of the page in `target`, or an empty string if there is no page.
-fn read_stamp(target: &Path) -> String {
-    let stamp = std::fs::read_to_string(target.join(STAMP)).ok();
-    stamp.filter(|_| target.join("page/index.html").exists()).unwrap_or_default()
-}
-
 /// Brings the page up to date for a reload. A current page of another profile stays, because tests may be using it.
 fn refresh(sh: &Shell, profile: Profile) -> Result<()> {
-    let hashes = format!("{} {}", sources::code_hash(&crate::root())?, sources::content_hash(&crate::root())?);
-    if read_stamp(&crate::target()).starts_with(&hashes) { Ok(()) } else { build(sh, profile) }
+    let hashes = stamp::hashes(&sources::code_hash(&crate::root())?)?;
+    if stamp::read(&crate::target()).starts_with(&hashes) { Ok(()) } else { build(sh, profile) }
 }
 
 /// Checks that the WASM module of the page, which was built with `profile`, is within its size limit.
 pub fn check_size(profile: Profile) -> Result<()> {
     let is_dist = profile == Profile::Dist;
     let (ending, limit) = if is_dist { (".wasm.br", MAX_DIST_BYTES) } else { (".wasm", MAX_QUICK_BYTES) };
-    let mut files = std::fs::read_dir(directory())?.flatten();
+    let mut files = fs::read_dir(directory())?.flatten();
     let module = files.find(|file| file.file_name().to_string_lossy().ends_with(ending));
     let bytes = module.context("the page has no WASM module")?.metadata()?.len();
     println!("the WASM module has {bytes} bytes, of at most {limit}");
@@ -146,12 +144,12 @@ pub fn check_size(profile: Profile) -> Result<()> {
 /// is written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
 fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
     let web = crate::root().join("web");
-    let source = std::fs::read_to_string(web.join("index.html"))?;
+    let source = read(&web.join("index.html"))?;
     sh.remove_path(folder)?;
     sh.create_dir(folder)?;
     let add = |path: &Path, content: Vec<u8>| -> Result<String> {
         let name = hashed_name(path, &content)?;
-        std::fs::write(folder.join(&name), content)?;
+        fs::write(folder.join(&name), content)?;
         Ok(name)
     };
     let (mut page, mut styles) = (String::new(), Vec::new());
@@ -168,7 +166,7 @@ fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
         }
         let (rel, value) = (attribute(link, "rel")?, |name| attribute(link, name));
         match rel {
-            "css" => styles.extend(sh.read_binary_file(web.join(value("href")?))?),
+            "css" => styles.extend(read(&web.join(value("href")?))?.into_bytes()),
             "icon" => {
                 let path = web.join(value("href")?);
                 let name = add(&path, sh.read_binary_file(&path)?)?;
@@ -198,12 +196,12 @@ fn make(sh: &Shell, folder: &Path, program: &Module) -> Result<()> {
     let files = lessons::write(folder)?;
     embed::write(folder, &page, &program_files.context("index.html does not name its program")?, &files)?;
     let (begin, end) = page.rsplit_once("</body>").context("index.html has no </body>")?;
-    std::fs::write(folder.join("index.html"), format!("{begin}{files}</body>{end}"))?;
+    fs::write(folder.join("index.html"), format!("{begin}{files}</body>{end}"))?;
     Ok(())
 }
 
-/// Reads a text file of the checkout, with Unix line ends.
-fn read(path: &Path) -> Result<String> {
+/// Reads a text file of the checkout, without a byte order mark and with Unix line ends.
+pub fn read(path: &Path) -> Result<String> {
     lab_catalog::files::read_text(path).with_context(|| path.display().to_string())
 }
 
@@ -244,7 +242,11 @@ fn compress(sh: &Shell, directory: &Path, module: &Module, profile: Profile) -> 
 
     if profile == Profile::Dist {
         print_status("compressing the page with Brotli, which takes about a minute");
-        cmd!(sh, "cargo run --release --quiet --package xtask-brotli -- {files...}").quiet().run()?;
+        // A release build may have locked the usual directory, and be waiting for this page.
+        let target = crate::target().join("brotli");
+        cmd!(sh, "cargo run --release --quiet --package xtask-brotli --target-dir {target} -- {files...}")
+            .quiet()
+            .run()?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use std::{fs, path::Path};
 use anyhow::{Context, Result};
 use sha2::{Digest, Sha256};
 
-/// The sources of the WASM module. Of a directory, only the files with one of [`CODE_EXTENSIONS`] count.
+/// The sources of the WASM module. Of a directory, only the files for which [`is_code`] holds count.
 const CODE: [&str; 16] = [
     ".cargo/config.toml",
     "Cargo.lock",
@@ -25,10 +25,9 @@ const CODE: [&str; 16] = [
     "xtask/bindings",
     "xtask/page/src/module/compile.rs",
 ];
-const CODE_EXTENSIONS: [&str; 3] = [".rs", ".toml", ".txt"];
 
 /// The page's other sources, which need no compiler.
-const CONTENT: [&str; 4] = ["lessons", "static", "web", "xtask/page"];
+const CONTENT: [&str; 3] = ["lessons", "static", "web"];
 
 /// The content that `lessons/build.rs` reads for native programs. The page downloads it instead.
 const DOWNLOADED: [&str; 6] = ["asked.md", "course", "designs", "errors", "handbook", "worked-designs"];
@@ -44,6 +43,11 @@ pub(crate) fn code_hash(root: &Path) -> Result<String> {
 /// Returns the hash of the page's other sources.
 pub(crate) fn content_hash(root: &Path) -> Result<String> {
     hash(root, &list(root, &CONTENT)?)
+}
+
+/// Returns the hash of this crate's sources, which decide how the page is assembled.
+pub(crate) fn launcher_hash(root: &Path) -> Result<String> {
+    hash(root, &list(root, &["xtask/page"])?)
 }
 
 /// Returns the files that the compiler read from the checkout, but that [`code_hash`] leaves out. An edit to one of
@@ -63,8 +67,14 @@ pub(crate) fn unhashed(root: &Path, target: &Path, dependencies: &str) -> Result
 
 fn code(root: &Path) -> Result<Vec<String>> {
     let mut names = list(root, &CODE)?;
-    names.retain(|name| CODE.contains(&name.as_str()) || CODE_EXTENSIONS.iter().any(|it| name.ends_with(it)));
+    names.retain(|name| CODE.contains(&name.as_str()) || is_code(name));
     Ok(names)
+}
+
+/// Whether the compiler may read the file `name`. A name with a space is a file manager's copy, such as `main copy.rs`.
+fn is_code(name: &str) -> bool {
+    let is_included_text = name.ends_with(".txt") && name.contains("/src/");
+    (name.ends_with(".rs") || name.ends_with(".toml") || is_included_text) && !name.contains(' ')
 }
 
 /// Returns the files at or below `paths` in order, relative to `root` and with `/` as the separator.
@@ -80,7 +90,9 @@ fn list(root: &Path, paths: &[&str]) -> Result<Vec<String>> {
         let is_in_src = path.split('/').any(|part| part == "src");
         for entry in fs::read_dir(root.join(&path)).with_context(|| format!("cannot list {path}"))? {
             let name = entry?.file_name().to_string_lossy().into_owned();
-            if !name.starts_with('.') && (is_in_src || !UNRELATED.contains(&name.as_str())) {
+            // A broken link, or a name that is not Unicode, cannot be a source.
+            let is_litter = name.starts_with('.') || !root.join(&path).join(&name).exists();
+            if !is_litter && (is_in_src || !UNRELATED.contains(&name.as_str())) {
                 pending.push(format!("{path}/{name}"));
             }
         }
@@ -129,6 +141,12 @@ mod tests {
         for litter in ["core/.DS_Store", "web/src/._lib.rs", "web/src/lib.rs~", "core/Thumbs.db"] {
             write(other.path(), litter, [0xff, 0]);
         }
+        for stray in ["core/notes.txt", "web/src/lib copy.rs"] {
+            write(other.path(), stray, "");
+        }
+        #[cfg(unix)]
+        std::os::unix::fs::symlink("gone", other.path().join("core/link.rs")).unwrap();
+
         assert_eq!(code_hash(other.path()).unwrap(), code_hash(checkout("one\ntwo\n").path()).unwrap());
     }
 

@@ -72,7 +72,7 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
         ensure!(body.is_some_and(|it| it.contains(&format!(" id=\"{anchor}\""))), "{parent} lacks the entry {anchor}");
         sh.write_file(directory.join(&entry.path).join("index.html"), document::redirect(entry))?;
     }
-    let styles = STYLES.iter().map(|name| sh.read_file(format!("static/css/{name}.css")));
+    let styles = STYLES.iter().map(|name| page::read(&crate::root().join(format!("static/css/{name}.css"))));
     sh.write_file(directory.join("plain.css"), styles.collect::<Result<String, _>>()?)?;
     sh.write_file(directory.join("index.html"), site.home(&index)?)?;
     sh.write_file(directory.join("embed.html"), site.embed(&embed)?)?;

@@ -2,38 +2,37 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use lab_catalog::Catalog;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{hashed_name, json_element, read};
+use crate::tools::print_status;
 
 /// Writes each lesson, the cluster quiz, the model answers, the handbook, the design exercises and the challenges to `folder`
 /// with content-hashed names. Returns the HTML elements that list those file names, and the catalog.
 pub(super) fn write(folder: &Path) -> Result<String> {
-    let mut names = serde_json::Map::new();
-    let mut lessons = vec![("cluster".to_owned(), crate::root().join("lessons/cluster-quiz"))];
-    for entry in std::fs::read_dir(crate::root().join("lessons/course"))? {
-        let entry = entry?;
-        lessons.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
+    let root = crate::root().join("lessons");
+    let catalog = Catalog::read(&root);
+    let mut lessons = vec![("cluster".to_owned(), root.join("cluster-quiz"))];
+    lessons.extend(catalog.lessons.iter().map(|it| (it.name.clone(), root.join("course").join(&it.name))));
+
+    for entry in std::fs::read_dir(root.join("course"))? {
+        let path = entry?.path();
+        if path.join("lesson.toml").is_file() && lessons.iter().all(|(_, listed)| *listed != path) {
+            print_status(&format!("the page leaves out {path:?} until lessons/course.toml lists it"));
+        }
     }
 
+    let mut names = serde_json::Map::new();
     for (lesson, path) in lessons {
-        if !path.join("lesson.toml").is_file() {
-            continue;
-        }
-        let text = |file: &str| read(&path.join(file));
-        let mut content =
-            json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": text("quiz.toml")? });
-        if path.join("exercise.toml").is_file() {
-            content["exercise"] = text("exercise.toml")?.into();
-        }
-        let content = content.to_string();
+        let content = read_lesson(&path).with_context(|| format!("cannot read the lesson {lesson}"))?.to_string();
         let name = hashed_name(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
         std::fs::write(folder.join(&name), content)?;
         names.insert(lesson, name.into());
     }
-    let answers = json!(read(&crate::root().join("lessons/asked.md"))?).to_string();
+
+    let answers = json!(read(&root.join("asked.md"))?).to_string();
     let name = hashed_name(Path::new("answers.json"), answers.as_bytes())?;
     std::fs::write(folder.join(&name), answers)?;
     names.insert("asked.md".into(), name.into());
@@ -41,8 +40,21 @@ pub(super) fn write(folder: &Path) -> Result<String> {
         names.insert(format!("{directory}/"), write_directory(directory, folder)?.into());
     }
     let challenges = super::challenges::write(folder, &mut names)?;
-    let catalog = Catalog::read(&crate::root().join("lessons"));
     Ok([json_element("lessons", &names)?, challenges, json_element("catalog", &catalog)?].concat())
+}
+
+/// Returns the files of the lesson in `directory`, as the page downloads them.
+fn read_lesson(directory: &Path) -> Result<Value> {
+    let text = |file: &str| read(&directory.join(file));
+    let mut content = json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": "" });
+
+    for optional in ["quiz", "exercise"] {
+        let file = format!("{optional}.toml");
+        if directory.join(&file).exists() {
+            content[optional] = text(&file)?.into();
+        }
+    }
+    Ok(content)
 }
 
 /// Combines the files in `lessons/<directory>` into one JSON object that maps file names to their text. Writes it to
@@ -56,4 +68,19 @@ fn write_directory(directory: &str, folder: &Path) -> Result<String> {
     let name = hashed_name(Path::new(&format!("{directory}.json")), content.as_bytes())?;
     std::fs::write(folder.join(&name), content)?;
     Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lesson_needs_its_text_but_no_quiz() {
+        let lesson = tempfile::tempdir().unwrap();
+        std::fs::write(lesson.path().join("lesson.toml"), "steps").unwrap();
+        assert!(read_lesson(lesson.path()).unwrap_err().to_string().ends_with("en.md"));
+
+        std::fs::write(lesson.path().join("en.md"), "\u{feff}text\r\n").unwrap();
+        assert_eq!(read_lesson(lesson.path()).unwrap(), json!({ "lesson": "steps", "words": "text\n", "quiz": "" }));
+    }
 }

@@ -119,7 +119,8 @@ fn respond(directory: &Path, request: &Request<'_>, refresh: impl FnOnce() -> Re
 
     let refreshed = if name.ends_with(".html") { refresh() } else { Ok(()) };
     if let Err(error) = refreshed {
-        let text = format!("The page does not build: {error:#}\nThe terminal of `cargo xtask lab` has the details.\n");
+        eprintln!("xtask: {error:#}");
+        let text = format!("The page does not build: {error:#}\nAny compiler errors are in the terminal.\n");
         return Response::text("500 Internal Server Error", &text);
     }
     file(directory, name, request.accepts_gzip)
