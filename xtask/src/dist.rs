@@ -27,6 +27,16 @@ use crate::{
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+/// The text that comes with a package, where the README's relative links would not work.
+const DESCRIPTION: &str = "\
+Kafka Lab implements Apache Kafka's behaviour, as a simulation in a browser and as a real cluster.
+This package contains the program `kafka-lab`.
+
+    kafka-lab serve                     # serve the course
+    kafka-lab up                        # start a local cluster
+    kafka-lab dev --port 0 -- pytest    # run tests against a temporary cluster
+";
+
 pub(crate) fn dist(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     let (url, flags) = site::take_url(args)?;

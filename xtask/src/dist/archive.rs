@@ -5,10 +5,15 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use super::{VERSION, platform::Platform};
+use super::{DESCRIPTION, VERSION, platform::Platform};
 
 /// Each shell that gets a completion script, with the file name that it expects.
 const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
+
+const INSTALLATION: &str = "\
+Copy `kafka-lab` to a directory on your PATH. `kafka-lab --help` lists the commands.
+For manual pages, add `man` to MANPATH. `completions` has scripts for bash, zsh and fish.
+";
 
 /// Writes the archive into the directory `output`, and returns its path.
 pub(crate) fn write(sh: &Shell, binary: &Path, platform: Platform, output: &Path) -> Result<PathBuf> {
@@ -18,7 +23,7 @@ pub(crate) fn write(sh: &Shell, binary: &Path, platform: Platform, output: &Path
 
     sh.copy_file(binary, contents.join("kafka-lab"))?;
     sh.copy_file("LICENSE", &contents)?;
-    sh.copy_file("README.md", &contents)?;
+    sh.write_file(contents.join("README.md"), format!("# Kafka Lab {VERSION}\n\n{DESCRIPTION}\n{INSTALLATION}"))?;
     for (shell, file) in COMPLETIONS {
         let script = cmd!(sh, "{binary} completions {shell}").quiet().output()?.stdout;
         sh.write_file(contents.join("completions").join(file), script)?;

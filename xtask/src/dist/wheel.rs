@@ -11,18 +11,9 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use sha2::{Digest, Sha256};
 use zip::{ZipWriter, write::SimpleFileOptions};
 
-use super::{VERSION, platform::Platform};
+use super::{DESCRIPTION, VERSION, platform::Platform};
 
 const LICENSE: &str = include_str!("../../../LICENSE");
-/// The package's text on an index, where the README's relative links would not work.
-const DESCRIPTION: &str = "\
-Kafka Lab implements Apache Kafka's behaviour, as a simulation in a browser and as a real cluster.
-This package installs the program `kafka-lab`.
-
-    kafka-lab serve                     # serve the course
-    kafka-lab up                        # start a local cluster
-    kafka-lab dev --port 0 -- pytest    # run tests against a temporary cluster
-";
 
 /// Writes the wheel into the directory `output`, and returns its path.
 pub(crate) fn write(binary: &[u8], platform: Platform, output: &Path) -> Result<PathBuf> {
