@@ -121,7 +121,9 @@ pub(super) fn run(args: &DevArgs, page: http::Files) -> Outcome {
         let child = command.spawn().map_err(|error| {
             // The statuses that shells use.
             let status = if error.kind() == ErrorKind::NotFound { 127 } else { 126 };
-            Failure::new(format!("cannot run {}: {error}", program.display())).escaped().with_code(status)
+            let is_looked_up = !program.to_string_lossy().contains('/');
+            let hint = if status == 127 && is_looked_up { "; check that it is on PATH" } else { "" };
+            Failure::new(format!("cannot run {}: {error}{hint}", program.display())).escaped().with_code(status)
         })?;
         let status = wait(child, &mut signals).await.doing(|| format!("cannot wait for {}", program.display()))?;
         match status.code().or(status.signal().map(|number| 128 + number)) {

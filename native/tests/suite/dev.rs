@@ -169,6 +169,7 @@ fn bad_input_names_the_cause_and_leaves_nothing() {
         ("--port 0 --config log.dirs=data", 2, "log.dirs cannot be set"),
         ("--port 0 --config offsets.topic.replication.factor=3", 2, "needs 3 brokers"),
         ("--port 0 -- no-such-program", 127, "cannot run no-such-program"),
+        ("--port 0 -- no-such-program", 127, "on PATH"),
     ] {
         let output = dev(tmp.path(), &args.split(' ').collect::<Vec<_>>()).output().unwrap();
         assert!(stderr(&output).contains(cause), "{args}: {}", stderr(&output));
