@@ -9,7 +9,7 @@ use std::{
 
 use lab_picture::Order;
 
-use crate::{Lesson, catalog, cluster_quiz, course_entries, merged};
+use crate::{Diagnostic, Lesson, catalog, cluster_quiz, course_entries, merged};
 
 /// The unparsed contents of a lesson's files: `lesson.toml` in `lesson`, `en.md` in `words`, and `quiz.toml` in `quiz`.
 /// `name` is the lesson's directory name.
@@ -144,8 +144,9 @@ pub fn lessons() -> Vec<Lesson> {
 /// suggests the nearest lesson.
 pub fn lesson(name: &str) -> Result<Lesson, String> {
     if let Some(folder) = files(name) {
-        return Lesson::read(&folder)
-            .map_err(|troubles| troubles.first().map_or_else(String::new, ToString::to_string));
+        // The path starts at the lesson's directory, because the library does not know where that is.
+        let describe = |it: &Diagnostic| format!("{}:{}: {}; {}", it.file, it.line, it.problem, it.cure);
+        return Lesson::read(&folder).map_err(|troubles| troubles.first().map(describe).unwrap_or_default());
     }
     if entry(name).is_some() || name == cluster_quiz::NAME {
         return Err(format!("the file of lesson {name:?} was not loaded"));
@@ -211,5 +212,12 @@ mod tests {
             assert_eq!((entry.minutes, entry.steps, entry.boss), (lesson.minutes, lesson.steps.len(), lesson.boss));
             assert!(lesson.steps.iter().enumerate().all(|(index, step)| entry.step_index(&step.name) == Some(index)));
         }
+    }
+
+    #[test]
+    fn an_invalid_lesson_names_its_file_and_line() {
+        super::register("draft", ["\n[[step", "", ""].map(String::from));
+        let error = super::lesson("draft").err().unwrap();
+        assert!(error.starts_with("draft/lesson.toml:2: "), "{error}");
     }
 }
