@@ -216,8 +216,8 @@ mod tests {
 
     #[test]
     fn an_invalid_lesson_names_its_file_and_line() {
-        super::register("draft", ["\n[[step", "", ""].map(String::from));
-        let error = super::lesson("draft").err().unwrap();
+        register("draft", ["\n[[step", "", ""].map(String::from));
+        let error = lesson("draft").unwrap_err();
         assert!(error.starts_with("draft/lesson.toml:2: "), "{error}");
     }
 }
