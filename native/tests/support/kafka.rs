@@ -78,6 +78,9 @@ impl Kafka {
         for jar in reference.iter().chain([&files]) {
             symlink(jar, home.join("libs").join(jar.file_name().unwrap())).unwrap();
         }
+
+        // The console consumer loads MirrorMaker's formatters.
+        reference.extend(worker.iter().filter(|jar| jar.to_string_lossy().contains("/connect-mirror-")).cloned());
         fs::create_dir(home.join("bin")).unwrap();
         for (name, class) in SCRIPTS {
             // The connectors may be of an older release, and then need that release's worker.

@@ -33,6 +33,11 @@ const CLUSTER: &[&str] = &[
 /// The exceptions to [`CLUSTER`], which use kcat or an S3 server.
 const EXCEPTIONS: &[&str] = &["cluster::kcat_", "cluster::tiered::"];
 
+/// The tests that run after all others. They run commands as a reader types them, with timeouts that a JVM misses if it
+/// starts beside many others.
+const LAST: [&str; 2] =
+    ["error_pages::the_java_clients_print_their_messages", "practice::every_exercise_shows_what_it_promises"];
+
 /// The `cluster` stage: real clusters with the lab's own clients.
 pub(super) fn cluster(sh: &Shell) -> Result<()> {
     let suite = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(cluster_tests(sh)?).run();
@@ -47,11 +52,13 @@ pub(super) fn remaining(sh: &Shell) -> Result<()> {
     let mut executables = integration_tests(sh, "native".as_ref())?;
     executables.retain(|name| name != SUITE && name != LIBRARY && !IN_CHROMIUM.contains(&name.as_str()));
     let others = test(sh, &executables).run();
-    let skipped = cluster_tests(sh)?.into_iter().map(|name| format!("--skip={name}"));
+
+    let skipped = cluster_tests(sh)?.into_iter().chain(LAST.map(String::from)).map(|name| format!("--skip={name}"));
     // These tests mostly wait for timeouts and elections, so one for each core would leave the machine idle.
     let threads = format!("--test-threads={}", 2 * std::thread::available_parallelism()?.get());
     let suite = test(sh, &[SUITE.into()]).args(["--", "--exact", &threads]).args(skipped).run();
-    Ok(others.and(suite)?)
+    let last = test(sh, &[SUITE.into()]).args(["--", "--exact"]).args(LAST).run();
+    Ok(others.and(suite).and(last)?)
 }
 
 fn test<'a>(sh: &'a Shell, executables: &[String]) -> Cmd<'a> {
@@ -62,7 +69,7 @@ fn test<'a>(sh: &'a Shell, executables: &[String]) -> Cmd<'a> {
 fn cluster_tests(sh: &Shell) -> Result<Vec<String>> {
     let list = test(sh, &[SUITE.into()]).args(["--", "--list"]).read()?;
     let names: Vec<&str> = list.lines().filter_map(|line| line.strip_suffix(": test")).collect();
-    for start in CLUSTER.iter().chain(EXCEPTIONS) {
+    for start in CLUSTER.iter().chain(EXCEPTIONS).chain(&LAST) {
         let exists = names.iter().any(|name| name.starts_with(start));
         ensure!(exists, "no test's name starts with {start}; update the lists in xtask/src/test/native.rs");
     }
