@@ -7,6 +7,8 @@ use std::{
     os::unix::fs::{PermissionsExt, symlink},
     path::PathBuf,
     process::{Child, Command, Stdio},
+    thread,
+    time::{Duration, Instant},
 };
 
 use super::{
@@ -21,6 +23,8 @@ const HOSTS: [usize; 3] = [1, 2, 3];
 const SWITCH: usize = 0;
 const LAB: &str = "kafka-lab node";
 const KAFKA: &str = "kafka-server-start.sh";
+/// How long Kafka's last combined node waits for a controller if the others have stopped first (`KafkaBroker.shutdown`).
+const CONTROLLED_SHUTDOWN_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Returns the guide's shell block that contains `text`.
 fn block(text: &str) -> &'static str {
@@ -125,10 +129,13 @@ impl Network {
     /// Shuts all servers down cleanly.
     fn stop(&mut self) {
         self.servers.iter().for_each(|server| signal(server.id(), "TERM"));
-        until("the servers to stop", || {
+
+        let began = Instant::now();
+        while !self.servers.is_empty() {
+            assert!(began.elapsed() < CONTROLLED_SHUTDOWN_TIMEOUT + lab::DEADLINE, "the servers did not stop");
+            thread::sleep(Duration::from_millis(100));
             self.servers.retain_mut(|server| server.try_wait().unwrap().is_none());
-            self.servers.is_empty().then_some(())
-        });
+        }
     }
 
     fn await_full_isr(&self) {
