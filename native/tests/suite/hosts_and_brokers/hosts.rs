@@ -163,7 +163,7 @@ impl Drop for Network {
         for child in self.servers.iter_mut().chain(&mut self.holders) {
             let _ = child.kill().and_then(|()| child.wait());
         }
-        for host in HOSTS.into_iter().filter(|_| std::thread::panicking()) {
+        for host in HOSTS.into_iter().filter(|_| thread::panicking()) {
             let log = fs::read_to_string(self.path(&format!("{host}/server.log"))).unwrap_or_default();
             let lines: Vec<_> = log.lines().collect();
             eprintln!("host {host}:\n{}", lines[lines.len().saturating_sub(15)..].join("\n"));
