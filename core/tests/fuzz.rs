@@ -45,3 +45,14 @@ fn assert_busy_and_correct(seed: u64, scenario: &str) {
     assert!(outcome.acknowledged > 100, "too few batches were acknowledged: {outcome:?}");
     assert_eq!(outcome.violations, [""; 0], "seed {seed}: {}", outcome.link);
 }
+
+#[test]
+fn three_seeds_in_four_run_as_real_nodes_do_unless_the_scenario_chooses() {
+    let guarded = |text: &str| (0..8).filter(|seed| fuzz::scenario(*seed, text).unwrap().has_safeguards).count();
+    for family in [fuzz::ALL, fuzz::ANY, fuzz::ANY_QUORUM, fuzz::ANY_SECURITY, fuzz::ANY_TIERED, fuzz::PIPELINES] {
+        assert_eq!(guarded(family), 6, "{family}");
+        assert_eq!(guarded(&format!("{family},safeguards=on")), 8, "{family}");
+        assert_eq!(guarded(&format!("{family},safeguards=off")), 0, "{family}");
+    }
+    assert!(fuzz::run(0, fuzz::BUILT).unwrap().scenario.contains("safeguards=on"));
+}

@@ -176,10 +176,23 @@ fn resolve_name(seed: u64, name: &str) -> &str {
     }
 }
 
+/// Splits a scenario's text into the name of its family, and the options that follow, with their leading comma.
+fn split_family(text: &str) -> (&str, &str) {
+    text.split_at(text.find(',').unwrap_or(text.len()))
+}
+
+/// Returns the option with which three seeds in four run as real nodes do. The others run as in lessons, which must show
+/// Kafka's losses. The scenario `text` may make that choice itself.
+fn safeguards(seed: u64, text: &str) -> &'static str {
+    if seed % 4 == 2 || text.contains("safeguards=") { "" } else { ",safeguards=on" }
+}
+
 /// Builds the scenario (cluster and clients) that the fuzzer runs for `seed`. `name` is a scenario name, `any` for a
-/// randomly generated one, or `all` to choose by seed. Fails if the name is invalid.
+/// randomly generated one, or `all` to choose by seed. Options may follow it. Fails if the name is invalid.
 pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
-    let name = resolve_name(seed, name);
+    let safeguards = safeguards(seed, name);
+    let (family, options) = split_family(name);
+    let name = resolve_name(seed, family);
     if name == BUILT {
         return Ok(Scenario::cluster(name, 3, 3));
     }
@@ -196,12 +209,9 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
         _ => None,
     };
-    // Most seeds run as real nodes do, and the others as in lessons.
-    let safeguards = if seed % 4 == 2 { "" } else { ",safeguards=on" };
-    let drawn = drawn
-        .map(|text| if STORAGE_FAMILIES.contains(&name) { intervals::vary(seed, text) + safeguards } else { text });
+    let drawn = drawn.map(|text| if STORAGE_FAMILIES.contains(&name) { intervals::vary(seed, text) } else { text });
     // Background traffic would keep the logs from ever becoming quiescent.
-    let scenario = Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))?;
+    let scenario = Scenario::parse(&format!("{}{options}{safeguards},quiet", drawn.as_deref().unwrap_or(name)))?;
     if scenario.mirror.is_some() {
         return Err("the fuzzer cannot check a mirrored cluster; remove the mirror statement".into());
     }
@@ -212,8 +222,9 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
 /// for the cluster to recover. Invariant violations are reported in the `Outcome`; `Err` means that the name is
 /// invalid.
 pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
-    if scenario == BUILT {
-        return Ok(built::run(seed));
+    if let (BUILT, options) = split_family(scenario) {
+        Scenario::parse(&format!("sandbox{options}"))?;
+        return Ok(built::run(seed, options));
     }
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.set_tracing(false);
@@ -300,7 +311,8 @@ struct Fuzz {
 type Inject = fn(&mut Fuzz) -> Vec<Action>;
 
 impl Fuzz {
-    fn new(seed: u64, name: &str, until: Time) -> Result<Self, String> {
+    fn new(seed: u64, text: &str, until: Time) -> Result<Self, String> {
+        let (name, _) = split_family(text);
         let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_STREAMS_GROUPS, ANY_OPERATIONS]
             .contains(&resolve_name(seed, name));
         let family_fault: Option<Inject> = match name {
@@ -318,7 +330,7 @@ impl Fuzz {
             migrates: name == ANY_CONSUMER_GROUPS,
             operates: name == ANY_OPERATIONS,
             disturbs_starts: STORAGE_FAMILIES.contains(&name),
-            ..Self::of(World::new(scenario(seed, name)?, seed))
+            ..Self::of(World::new(scenario(seed, text)?, seed))
         })
     }
 

@@ -48,8 +48,8 @@ pub(super) fn generate(seed: u64) -> Draft {
     draft
 }
 
-pub(super) fn run(seed: u64) -> Outcome {
-    let text = generate(seed).text().to_owned();
+pub(super) fn run(seed: u64, options: &str) -> Outcome {
+    let text = format!("{}{options}{}", generate(seed).text().trim_end(), super::safeguards(seed, options));
     let nothing = Outcome {
         seed,
         scenario: text.replace('\n', ","),
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn what_is_built_serves_or_says_what_to_change() {
         let builds = std::env::var("BUILDS").ok().and_then(|text| text.parse().ok()).unwrap_or(8);
-        let outcomes: Vec<Outcome> = (0..builds).map(run).collect();
+        let outcomes: Vec<Outcome> = (0..builds).map(|seed| run(seed, "")).collect();
         for outcome in &outcomes {
             let (seed, text) = (outcome.seed, &outcome.scenario);
             assert!(outcome.violations.is_empty(), "{seed}: {:?}\n{text}\n{}", outcome.violations, outcome.link);
