@@ -1,6 +1,10 @@
 //! Every kind of damage to every file and directory of a small stopped cluster (`lab_sim::sim::survival`).
 
-use lab_sim::sim::{Scenario, World, read_action, survival};
+use lab_common::id::NodeId;
+use lab_sim::sim::{
+    Scenario, World, read_action,
+    survival::{self, Conditions},
+};
 
 /// A group that commits offsets, logs of several segments with index entries, and a retention check in each start.
 const CLUSTER: &str = "groups,quiet,safeguards=on,partitions=1,min=1,offsets.topic.num.partitions=1,metadata.max.idle.interval.ms=5000,\
@@ -9,7 +13,10 @@ const CLUSTER: &str = "groups,quiet,safeguards=on,partitions=1,min=1,offsets.top
 /// The simulator runs the two halves of a combined node as two nodes.
 const ONE_NODE: &str = "brokers=1,controllers=1,rf=1,offsets.topic.replication.factor=1";
 
-fn act_on(world: &mut World, line: &str, nodes: &[lab_common::id::NodeId]) {
+const TWO_BROKERS: &str = "brokers=2,controllers=1,rf=2,offsets.topic.replication.factor=2";
+const TIERED: &str = "remote-storage=1,remote.storage.enable=true,local.retention.bytes=1";
+
+fn act_on(world: &mut World, line: &str, nodes: &[NodeId]) {
     for node in nodes {
         world.act(&read_action(&line.replace("ID", &node.to_string())).unwrap()).unwrap();
     }
@@ -31,9 +38,11 @@ fn produce(world: &mut World) {
     world.run_for(12_000);
 }
 
-/// Writes records before and after a backup of the stopped cluster, and then searches.
-fn search(options: &str, is_crash: bool, least_trials: usize) {
-    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{options}")).unwrap(), 1);
+/// Returns a cluster with records from before and after a backup. The `stale` brokers have missed the later ones.
+/// `DAMAGE_SEED` selects other bits, second damages and orders of the brokers.
+fn written(options: &str, stale: &[NodeId]) -> World {
+    let seed = std::env::var("DAMAGE_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let mut world = World::new(Scenario::parse(&format!("{CLUSTER},{options}")).unwrap(), seed);
     let Scenario { brokers, controllers, .. } = world.scenario().clone();
     let all = [&controllers[..], &brokers].concat();
     produce(&mut world);
@@ -41,12 +50,33 @@ fn search(options: &str, is_crash: bool, least_trials: usize) {
     act_on(&mut world, "stop ID", &controllers);
     act_on(&mut world, "change-path ID . backup", &all);
     act_on(&mut world, "start ID", &all);
+    act_on(&mut world, "stop ID", stale);
     produce(&mut world);
     let headline = world.view().headline();
     assert!(headline.iter().filter(|it| it.high_watermark >= 6).count() >= 2, "{headline:?}");
+    world
+}
 
-    let (trials, violations) = survival::search(world, is_crash);
-    assert!(violations.is_empty(), "{} of {trials} trials:\n{}", violations.len(), violations.join("\n"));
+fn search(options: &str, is_crash: bool, least_trials: usize) {
+    search_in(written(options, &[]), Conditions { is_crash, ..Conditions::default() }, least_trials);
+}
+
+/// Searches the brokers' segments and directories, after a clean stop and after a crash.
+fn search_records(options: &str, stale: &[NodeId], conditions: Conditions) {
+    let world = written(options, stale);
+    for is_crash in [false, true] {
+        search_in(world.clone(), Conditions { is_crash, only_records: true, ..conditions }, 30);
+    }
+}
+
+fn search_in(world: World, conditions: Conditions, least_trials: usize) {
+    let (trials, violations) = survival::search(world, conditions);
+    assert!(
+        violations.is_empty(),
+        "{} of {trials} trials with {conditions:?}:\n{}",
+        violations.len(),
+        violations.join("\n")
+    );
     assert!(trials >= least_trials, "only {trials} trials");
 }
 
@@ -73,16 +103,39 @@ fn three_brokers_and_controllers_after_a_crash() {
 #[test]
 fn two_log_directories_with_metadata_snapshots() {
     let snapshots = "metadata.log.max.record.bytes.between.snapshots=1000";
-    search(
-        &format!("brokers=2,controllers=1,rf=2,min=2,offsets.topic.replication.factor=2,disks=2,{snapshots}"),
-        false,
-        300,
-    );
+    search(&format!("{TWO_BROKERS},min=2,disks=2,{snapshots}"), false, 300);
 }
 
 #[test]
 fn a_tiered_topic() {
-    search(&format!("{ONE_NODE},remote-storage=1,remote.storage.enable=true,local.retention.bytes=1"), false, 120);
+    search(&format!("{ONE_NODE},{TIERED}"), false, 120);
+}
+
+#[test]
+fn a_replicated_tiered_topic() {
+    search_records(&format!("{TWO_BROKERS},{TIERED}"), &[], Conditions::default());
+}
+
+#[test]
+fn the_only_other_replica_is_stale() {
+    search_records(TWO_BROKERS, &[NodeId(2)], Conditions::default());
+}
+
+#[test]
+fn an_eligible_leader_stays_stopped() {
+    search_records(&format!("{TWO_BROKERS},min=2"), &[], Conditions { has_late_broker: true, ..Conditions::default() });
+}
+
+#[test]
+fn two_damaged_files_beside_a_stale_replica() {
+    let conditions = Conditions { has_second_damage: true, ..Conditions::default() };
+    search_records("brokers=3,controllers=1,min=2", &[NodeId(3)], conditions);
+}
+
+#[test]
+fn two_damaged_files_of_a_compacted_topic_and_a_stopped_broker() {
+    let conditions = Conditions { has_second_damage: true, has_late_broker: true, ..Conditions::default() };
+    search_records(&format!("{TWO_BROKERS},cleanup.policy=compact,min.compaction.lag.ms=86400000"), &[], conditions);
 }
 
 /// `testdata/sim/safeguards.txt` follows the error's other remedies.

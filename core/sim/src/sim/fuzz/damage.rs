@@ -1,4 +1,4 @@
-//! The last fault of a run with safeguards: damage to any file or directory of the stopped cluster (`survival`).
+//! The last fault of a run with safeguards: damage to any files or directories of the stopped cluster (`survival`).
 
 use lab_common::{id::NodeId, random, sorted::SortedSet};
 use lab_runtime::{
@@ -9,7 +9,7 @@ use lab_runtime::{
 use super::Fuzz;
 use crate::sim::{
     paths::ROOT,
-    survival::{DAMAGES, Stopped, is_checked},
+    survival::{Conditions, Damage, Stopped, is_checked},
 };
 
 /// The settings with which a topic deletes no more records by itself.
@@ -18,6 +18,9 @@ const KEEP_ALL: [(&str, &str); 3] =
 
 /// The time in which the brokers apply those settings, and finish the deletions that they have begun.
 const SETTLE_MS: u64 = 30_000;
+
+/// The time for which producers write while the broker with the stale replicas is down.
+const STALE_MS: u64 = 3000;
 
 impl Fuzz {
     /// Keeps a copy of the files of `node`, which the last fault may put back.
@@ -40,28 +43,42 @@ impl Fuzz {
             }
         }
         self.advance_to(self.world.now().plus_ms(SETTLE_MS)).ok_or("stopped before the end")?;
+        if self.rng.u8(..3) == 0 {
+            self.leave_broker_behind().ok_or("stopped before the end")?;
+        }
 
-        let is_crash = self.rng.u8(..4) == 0;
-        let stopped = Stopped::after(&mut self.world, is_crash);
+        let conditions = Conditions {
+            is_crash: self.rng.u8(..4) == 0,
+            has_late_broker: self.rng.u8(..4) == 0,
+            has_second_damage: self.rng.u8(..3) == 0,
+            only_records: false,
+        };
+        let stopped = Stopped::after(&mut self.world, conditions);
         self.faults += 1;
         while self.world.halted().is_none() {
-            let servers = self.servers();
-            let node = servers[random::index(&mut self.rng, servers.len())];
-            let path = self.random_path(node);
-            let change = DAMAGES[random::index(&mut self.rng, DAMAGES.len())];
-            if let Some(result) = stopped.trial(&mut self.world, node, &path, change) {
+            let damage = Damage::random(&self.world, &self.servers(), &mut self.rng);
+            if let Some(result) = stopped.trial(&mut self.world, &damage, &mut self.rng) {
                 return result;
             }
         }
         Ok(())
     }
 
-    /// Returns any path of `node`. Most are indexes, so directories and segments are preferred.
-    fn random_path(&mut self, node: NodeId) -> String {
-        let mut paths = self.world.paths(node);
-        if self.rng.bool() {
-            paths.retain(|path| path == ROOT || path.ends_with(".log") || path.ends_with(char::is_numeric));
+    /// Stops one of several brokers, and writes records that its replicas miss.
+    fn leave_broker_behind(&mut self) -> Option<()> {
+        let brokers = &self.world.scenario().brokers;
+        if brokers.len() < 2 {
+            return Some(());
         }
-        paths.swap_remove(random::index(&mut self.rng, paths.len()))
+        let node = brokers[random::index(&mut self.rng, brokers.len())];
+        self.act(Action::Stop { node });
+
+        for records_per_second in [5, 0] {
+            for producer in self.producers() {
+                self.load(producer, records_per_second);
+            }
+            self.advance_to(self.world.now().plus_ms(STALE_MS))?;
+        }
+        Some(())
     }
 }

@@ -1,11 +1,14 @@
-//! Invariant: damage to one file or directory of a stopped cluster costs no record that is still intact on some disk.
+//! Invariants of a stopped cluster whose files are damaged. Committed offsets count as records.
 //!
-//! A trial damages a path, starts the cluster, stops it, undoes the damage, and starts it again. After each start, every
-//! committed record that was intact must still be on a disk, and must be served unless a warning names its partition.
-//! Committed offsets are such records too. [`search`] tries every path, and the fuzzer a random one.
+//! 1. Kafka's behaviour is the floor: once the same nodes are back, the cluster serves every committed record that it
+//!    serves without safeguards, at the same offset. Only a node that stays down to keep committed metadata is excused.
+//! 2. A record that was intact stays on some disk.
+//! 3. After damage to one path, such a record is served, unless a warning names its partition. After a clean stop with a
+//!    second in-sync replica, only an error that keeps a node or replica down excuses it.
+//! 4. The cluster recovers or says why not: after damage to one path, and whenever it recovers without safeguards.
 //!
-//! After a clean stop with a second in-sync replica, only an error that keeps a node or replica down excuses an
-//! unserved record.
+//! A trial damages one or two paths, and starts the cluster. One broker may follow much later. Damage to one path is then
+//! undone, for another start. [`search`] tries every path, and the fuzzer random ones.
 //!
 //! In a scripted test, the action is `change-path ID PATH CHANGE`, with `remove`, `empty`, `cut`, `flip`, `backup`,
 //! `older` or `undo`. Damage turns the other checkers off, because they assume intact batches.
@@ -13,36 +16,61 @@
 mod records;
 mod restart;
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    random,
+};
 use lab_runtime::view::{Action, PathChange};
 
 use self::{
-    records::Records,
+    records::{Record, Records},
     restart::{Messages, have_markers, servers, start, stop},
 };
 use super::{World, paths::ROOT, print_action};
 
-pub(super) const DAMAGES: [PathChange; 5] =
+const CHANGES: [PathChange; 5] =
     [PathChange::Remove, PathChange::Empty, PathChange::Cut, PathChange::Flip, PathChange::Older];
 
+const FLOOR: &str = "safeguards serve every record that is served without them";
 const STAYS: &str = "an intact record stays on some disk";
 const IS_SERVED: &str = "an intact record is served or named";
 const RECOVERS: &str = "a damaged cluster recovers or says why not";
 
+/// The circumstances of the trials in a [`search`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Conditions {
+    /// Whether the cluster is killed instead of shut down.
+    pub is_crash: bool,
+    /// Whether one broker starts only after the others have been checked.
+    pub has_late_broker: bool,
+    /// Whether a second, random path of a broker is damaged too.
+    pub has_second_damage: bool,
+    /// Whether the first path is always a broker's segment, or a directory with segments.
+    pub only_records: bool,
+}
+
 /// Stops the cluster of `world`, and runs a trial for each kind of damage to each of its files and directories. Returns
 /// the number of trials, and the violations. Neither retention nor compaction may be due for its records.
-pub fn search(mut world: World, is_crash: bool) -> (usize, Vec<String>) {
-    let stopped = Stopped::after(&mut world, is_crash);
+pub fn search(mut world: World, conditions: Conditions) -> (usize, Vec<String>) {
+    let stopped = Stopped::after(&mut world, conditions);
+    let mut rng = fastrand::Rng::with_seed(world.seed());
     let mut trials = 0;
     let mut violations = Vec::new();
     for node in servers(&world) {
-        for path in world.paths(node) {
-            for change in DAMAGES {
+        let mut paths = world.paths(node);
+        if conditions.only_records {
+            let is_broker = world.scenario.brokers.contains(&node);
+            paths.retain(|path| is_broker && holds_records(path) && !path.starts_with("__cluster_metadata"));
+        }
+
+        for path in paths {
+            for change in CHANGES {
                 // Each trial draws another position for its damage.
                 world.fault_rng.u8(..);
-                if let Some(result) = stopped.trial(&mut world.without_history(), node, &path, change) {
+                let damage = Damage { node, path: path.clone(), change };
+                if let Some(result) = stopped.trial(&mut world.without_history(), &damage, &mut rng) {
                     trials += 1;
                     violations.extend(result.err());
                 }
@@ -52,8 +80,49 @@ pub fn search(mut world: World, is_crash: bool) -> (usize, Vec<String>) {
     (trials, violations)
 }
 
+/// A change to one file or directory.
+pub(super) struct Damage {
+    node: NodeId,
+    path: String,
+    change: PathChange,
+}
+
+impl Damage {
+    /// Returns any change to any path of one of `nodes`. Most paths are indexes, so the others are preferred.
+    pub(super) fn random(world: &World, nodes: &[NodeId], rng: &mut fastrand::Rng) -> Self {
+        let node = nodes[random::index(rng, nodes.len())];
+        let mut paths = world.paths(node);
+        if rng.bool() {
+            paths.retain(|path| holds_records(path));
+        }
+
+        let path = paths.swap_remove(random::index(rng, paths.len()));
+        Self { node, path, change: CHANGES[random::index(rng, CHANGES.len())] }
+    }
+
+    /// Returns the action as text, or `None` if it changed nothing.
+    fn apply(&self, world: &mut World) -> Option<String> {
+        let action = Action::ChangePath { node: self.node, path: self.path.clone(), change: self.change };
+        world.act(&action).ok()?;
+        Some(print_action(&action))
+    }
+
+    /// Whether a broker cannot tell the result from that of a power loss. That holds for an older copy of a log
+    /// directory that was in use, and for any if a metadata snapshot hides the broker's previous registration.
+    fn resembles_power_loss(&self, world: &World) -> bool {
+        let may_snapshot = world.scenario.node_config.metadata_log_max_record_bytes_between_snapshots < 1 << 20;
+        let is_log_dir = self.path == ROOT || (self.path.starts_with('@') && !self.path.contains('/'));
+        self.change == PathChange::Older && is_log_dir && (may_snapshot || !have_markers(world))
+    }
+}
+
+fn holds_records(path: &str) -> bool {
+    path == ROOT || path.ends_with(".log") || path.ends_with(char::is_numeric)
+}
+
 /// The state of a cluster at shutdown.
 pub(super) struct Stopped {
+    conditions: Conditions,
     committed: Records,
     /// The partitions that must be served after any damage, unless a node or replica reports that it stays down. They
     /// had a second in-sync replica, allow no unclean election, and were shut down cleanly.
@@ -62,8 +131,8 @@ pub(super) struct Stopped {
 
 impl Stopped {
     /// Notes the committed records of the users' topics and of the groups, and stops every process.
-    pub(super) fn after(world: &mut World, is_crash: bool) -> Self {
-        let mut stopped = Self { committed: Records::new(), redundant: BTreeSet::new() };
+    pub(super) fn after(world: &mut World, conditions: Conditions) -> Self {
+        let mut stopped = Self { conditions, committed: Records::new(), redundant: BTreeSet::new() };
         for partition in world.view().headline().into_iter().map(|it| it.partition) {
             if is_checked(&partition.name.topic) {
                 // Each replica compacts its log at its own pace.
@@ -75,65 +144,146 @@ impl Stopped {
             }
         }
 
-        let is_clean = stop(world, is_crash);
+        let is_clean = stop(world, conditions.is_crash);
         stopped.redundant.retain(|_| is_clean);
         stopped
     }
 
-    /// Runs one trial in the stopped `world`. Returns `None` if `change` would not change `path`.
+    /// Runs one trial in the stopped `world`. Returns `None` if `damage` would change nothing.
     pub(super) fn trial(
         &self,
         world: &mut World,
-        node: NodeId,
-        path: &str,
-        change: PathChange,
+        damage: &Damage,
+        rng: &mut fastrand::Rng,
     ) -> Option<Result<(), String>> {
-        let action = |change| Action::ChangePath { node, path: path.into(), change };
-        world.act(&action(change)).ok()?;
+        let mut brokers = world.scenario.brokers.clone();
+        let mut cause = damage.apply(world)?;
+        while self.conditions.has_second_damage && world.halted().is_none() {
+            if let Some(second) = Damage::random(world, &brokers, rng).apply(world) {
+                cause += &format!(" and {second}");
+                break;
+            }
+        }
         world.set_tracing(false);
         world.nodes.iter_mut().for_each(|node| node.out.set_noting(true));
 
-        let damage = print_action(&action(change));
+        let first = random::index(rng, brokers.len());
+        brokers.rotate_left(first);
         let mut messages = Messages::default();
-        // An older copy of a log directory that was in use looks like the result of a power loss. So does any, if a
-        // metadata snapshot during the start hides the broker's previous registration.
-        let may_snapshot = world.scenario.node_config.metadata_log_max_record_bytes_between_snapshots < 1 << 20;
-        let is_log_dir = path == ROOT || (path.starts_with('@') && !path.contains('/'));
-        let mut is_clean = change != PathChange::Older || !is_log_dir || (have_markers(world) && !may_snapshot);
-        if let Err(violation) = self.start(world, &mut messages, is_clean) {
-            return Some(Err(format!("{violation}, after {damage}")));
+        let mut is_clean = !damage.resembles_power_loss(world);
+        if let Err(violation) = self.restart(world, &brokers, &mut messages, is_clean) {
+            return Some(Err(format!("{violation}, after {cause}")));
+        }
+        if self.conditions.has_second_damage {
+            return Some(Ok(()));
         }
 
         is_clean &= stop(world, false);
-        world.act(&action(PathChange::Undo)).ok()?;
-        let result = self.start(world, &mut messages, is_clean);
-        Some(result.map_err(|violation| format!("{violation}, after {damage} was undone")))
+        Damage { path: damage.path.clone(), change: PathChange::Undo, ..*damage }.apply(world)?;
+        let result = self.restart(world, &brokers, &mut messages, is_clean);
+        Some(result.map_err(|violation| format!("{violation}, after {cause} was undone")))
     }
 
-    /// Starts the cluster, and checks the records that are intact now.
-    fn start(&self, world: &mut World, messages: &mut Messages, is_clean: bool) -> Result<(), String> {
+    /// Starts the controllers and then the `brokers` in their order, and checks the invariants.
+    fn restart(
+        &self,
+        world: &mut World,
+        brokers: &[NodeId],
+        messages: &mut Messages,
+        is_clean: bool,
+    ) -> Result<(), String> {
         let intact = records::stored(world);
-        let problem = start(world, messages);
-        let stored = records::stored(world);
-        let headline = world.view().headline();
+        let mut unguarded = world.without_history();
+        Arc::make_mut(&mut unguarded.scenario).has_safeguards = false;
+        *messages = Messages { named: std::mem::take(&mut messages.named), ..Messages::default() };
 
+        let punctual = brokers.len() - usize::from(self.conditions.has_late_broker && brokers.len() > 1);
+        let mut problem = None;
+        for count in punctual..=brokers.len() {
+            problem = start(world, &brokers[..count], messages);
+            self.compare(world, problem.as_deref(), messages, || {
+                let mut baseline = unguarded.clone();
+                let mut problem = None;
+                for count in punctual..=count {
+                    problem = start(&mut baseline, &brokers[..count], &mut Messages::default());
+                }
+                (baseline, problem)
+            })
+            .map_err(|violation| format!("{violation}, with the brokers {:?}", &brokers[..count]))?;
+        }
+
+        let stored = records::stored(world);
         for (name, committed) in &self.committed {
             if let Some((offset, _)) = committed.intersection(&intact).find(|record| !stored.contains(record)) {
                 return Err(format!("{STAYS}: offset {offset} of {name} is gone"));
             }
+        }
 
+        // The second damage may have removed the only sign of the first.
+        if self.conditions.has_second_damage {
+            return Ok(());
+        }
+        self.check_explained(world, &intact, messages, problem.is_some(), is_clean && punctual == brokers.len())?;
+        problem.filter(|_| !messages.is_refused).map_or(Ok(()), |problem| Err(format!("{RECOVERS}: {problem}")))
+    }
+
+    /// Checks that `world` does no worse than the run without safeguards, which `run_baseline` returns with its problem.
+    fn compare(
+        &self,
+        world: &World,
+        problem: Option<&str>,
+        messages: &Messages,
+        run_baseline: impl FnOnce() -> (World, Option<String>),
+    ) -> Result<(), String> {
+        let unserved = self.unserved(world);
+        if (unserved.is_empty() && problem.is_none()) || (problem.is_some() && messages.keeps_metadata) {
+            return Ok(());
+        }
+
+        let (baseline, baseline_problem) = run_baseline();
+        if let Some((name, (offset, _))) = unserved.difference(&self.unserved(&baseline)).next() {
+            return Err(format!("{FLOOR}: offset {offset} of {name} is not served"));
+        }
+        match (problem, baseline_problem) {
+            (Some(problem), None) if !messages.is_refused => Err(format!("{RECOVERS}: {problem}")),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that a message explains each `intact` record that is not served.
+    fn check_explained(
+        &self,
+        world: &World,
+        intact: &BTreeSet<Record>,
+        messages: &Messages,
+        has_problem: bool,
+        is_clean: bool,
+    ) -> Result<(), String> {
+        let headline = world.view().headline();
+        for (name, (offset, _)) in self.unserved(world).into_iter().filter(|(_, record)| intact.contains(record)) {
             let partition = headline.iter().map(|it| &it.partition).find(|it| it.name == *name);
-            let served = partition.map(|it| records::served(world, name, NodeId(it.leader))).unwrap_or_default();
-            let is_down = problem.is_some() || partition.is_none_or(|it| it.isr.len() < it.replicas.len());
+            let is_down = has_problem || partition.is_none_or(|it| it.isr.len() < it.replicas.len());
             let is_explained = (is_down && (messages.is_refused || messages.offline.contains(name)))
                 || (messages.named.contains(name) && !(is_clean && self.redundant.contains(name)));
-            if let Some((offset, _)) = committed.intersection(&intact).find(|record| !served.contains(record))
-                && !is_explained
-            {
+            if !is_explained {
                 return Err(format!("{IS_SERVED}: offset {offset} of {name} is not served"));
             }
         }
-        problem.filter(|_| !messages.is_refused).map_or(Ok(()), |problem| Err(format!("{RECOVERS}: {problem}")))
+        Ok(())
+    }
+
+    /// Returns the committed records that the leaders in `world` do not serve.
+    fn unserved(&self, world: &World) -> BTreeSet<(&TopicPartition, Record)> {
+        let view = world.view();
+        let headline = view.headline();
+        let mut unserved = BTreeSet::new();
+        for (name, committed) in &self.committed {
+            let leader = headline.iter().find(|it| it.partition.name == *name).map(|it| NodeId(it.partition.leader));
+            let leader = leader.filter(|id| view.replica(*id, name).is_some_and(|replica| replica.is_leader));
+            let served = leader.map(|id| records::served(world, name, id)).unwrap_or_default();
+            unserved.extend(committed.difference(&served).map(|record| (name, *record)));
+        }
+        unserved
     }
 }
 

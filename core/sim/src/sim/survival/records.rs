@@ -12,6 +12,9 @@ use lab_protocol::wire::batch::Batch;
 
 use crate::{program::Process, sim::World};
 
+/// Bounds the search for readable offsets, because a damaged header can raise the end of a log by billions.
+const MAX_FAILED_READS: usize = 10_000;
+
 /// A record's offset, and a hash of its timestamp, key and value.
 pub(super) type Record = (i64, u64);
 
@@ -47,11 +50,16 @@ pub(super) fn served(world: &World, name: &TopicPartition, id: NodeId) -> BTreeS
         records.extend(of_batch(&batch));
     }
 
-    // One batch at a time, so that every entry of the offset index is used.
-    while let Some(batch) = log.read_batches(&node.disk, offset, 1).unwrap_or_default().first() {
-        if batch.check_crc().is_err() || batch.header.next_offset() <= offset {
-            break;
-        }
+    // One batch at a time, so that every entry of the offset index is used. A consumer can seek past a damaged one.
+    let mut failures = 0;
+    while offset < replica.high_watermark() && failures < MAX_FAILED_READS {
+        let batches = log.read_batches(&node.disk, offset, 1).unwrap_or_default();
+        let Some(batch) = batches.first().filter(|it| it.check_crc().is_ok() && it.header.next_offset() > offset)
+        else {
+            failures += 1;
+            offset += 1;
+            continue;
+        };
         // The cleaner removes an aborted record whatever its age.
         if !(log.config().compacted && batch.header.is_transactional()) {
             records.extend(of_batch(batch));
