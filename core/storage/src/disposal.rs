@@ -32,7 +32,8 @@ pub enum Evidence {
     RemoteTier,
     /// A durable metadata snapshot covers the records (KIP-630).
     Snapshot,
-    /// This node has the records in other files: the other end of a move, a compaction's source, or files set aside.
+    /// This node has the records in other files: the other end of a move, a compaction's source, files set aside, or the
+    /// log from which they were set aside.
     Duplicate,
     /// The name shows that a deletion with other evidence has begun.
     DeletionBegun,
@@ -73,6 +74,8 @@ pub enum Target<'a> {
     Path(&'a str),
     /// The part of a segment file from the byte `position` on.
     Tail { file: FileId, position: u64 },
+    /// The content that the segment file at `path` may have, which `new` durably replaces.
+    Content { path: &'a str, new: &'a [u8] },
     /// Whatever a rename destroys: the file that it replaces, or the renamed one if `to` marks it for deletion.
     Rename { from: &'a str, to: &'a str },
 }
@@ -83,6 +86,7 @@ pub fn destroy(disk: &mut dyn Disk, target: Target<'_>, evidence: Evidence) -> D
     match target {
         Target::Path(path) => disk.remove(path),
         Target::Tail { file, position } => disk.truncate(file, position),
+        Target::Content { path, new } => disk.replace(path, new, true),
         Target::Rename { from, to } => disk.rename(from, to),
     }
 }

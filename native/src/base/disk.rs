@@ -390,6 +390,14 @@ impl Disk for FileDisk {
         }
     }
 
+    #[cfg(target_os = "linux")]
+    fn may_have_lost_writes(&self, file: FileId) -> bool {
+        use rustix::time::{ClockId, clock_gettime};
+
+        let booted_s = clock_gettime(ClockId::Realtime).tv_sec - clock_gettime(ClockId::Boottime).tv_sec;
+        self.modified_ms(file).is_none_or(|modified_ms| modified_ms / 1000 <= booted_s)
+    }
+
     fn has_safeguards(&self) -> bool {
         true
     }

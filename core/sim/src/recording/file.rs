@@ -41,6 +41,9 @@ pub struct Header {
     /// recorded, this value takes the place of its disk's.
     #[serde(default)]
     pub has_safeguards: bool,
+    /// Whether those safeguards included `Disk::repairs_logs`, which those of 0.6.0 did not.
+    #[serde(default)]
+    pub repairs_logs: bool,
 }
 
 fn first_release() -> Release {
@@ -58,6 +61,7 @@ impl Header {
             release: out.release(),
             marks_segments: true,
             has_safeguards: false,
+            repairs_logs: true,
         }
     }
 }

@@ -36,12 +36,13 @@ pub(super) struct Watch {
     /// The value of `Disk::replays_old_recording`.
     is_old: bool,
     has_safeguards: bool,
+    repairs_logs: bool,
     pub(super) outputs: u64,
 }
 
 impl Watch {
     pub(super) fn of(header: &Header) -> Self {
-        Self { has_safeguards: header.has_safeguards, ..Self::default() }
+        Self { has_safeguards: header.has_safeguards, repairs_logs: header.repairs_logs, ..Self::default() }
     }
 
     pub(super) fn for_replay_of(header: &Header) -> Self {
@@ -254,6 +255,21 @@ impl Disk for WatchedDisk<'_> {
 
     fn has_safeguards(&self) -> bool {
         self.watch.has_safeguards
+    }
+
+    fn repairs_logs(&self) -> bool {
+        self.watch.has_safeguards && self.watch.repairs_logs
+    }
+
+    // The answer depends on the machine, so it is recorded among the times.
+    fn may_have_lost_writes(&self, file: FileId) -> bool {
+        if !self.repairs_logs() {
+            return true;
+        }
+        let planned = self.watch.planned_times.borrow_mut().pop_front();
+        let answer = planned.map_or_else(|| self.disk.may_have_lost_writes(file), |value| value != Some(0));
+        self.watch.times.borrow_mut().push(Some(answer.into()));
+        answer
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

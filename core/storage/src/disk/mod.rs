@@ -115,6 +115,15 @@ pub trait Disk {
     fn has_safeguards(&self) -> bool {
         false
     }
+    /// Whether the safeguards also compare logs with other replicas, and repair them. They do, except in the replay of a
+    /// recording of release 0.6.0.
+    fn repairs_logs(&self) -> bool {
+        self.has_safeguards()
+    }
+    /// Whether the page cache may have been lost since `file` was last written, as it is in a power loss.
+    fn may_have_lost_writes(&self, _file: FileId) -> bool {
+        true
+    }
     /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
     /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;

@@ -88,6 +88,12 @@ impl AbortedTxns {
         &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]
     }
 
+    /// Drops the entries that are not `valid`. The next write replaces the file.
+    pub(super) fn retain(&mut self, valid: impl Fn(&AbortedTxn) -> bool) {
+        self.entries.retain(valid);
+        self.written = usize::MAX;
+    }
+
     /// Continues the index at `path`, which is an exact copy of its file.
     pub(super) fn relocate(&mut self, path: String) {
         self.path = path;

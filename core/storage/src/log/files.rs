@@ -1,6 +1,6 @@
 //! Segment file names, defined once for all code that creates, finds, renames or removes them (`LogFileUtils`).
 
-use super::{cleaner::swap, unflushed::Unflushed};
+use super::{checkpoint::LOG_START_OFFSET, cleaner::swap, unflushed::Unflushed};
 use crate::{
     disk::{Disk, DiskError, DiskResult},
     disposal::{Evidence, Target, destroy, remove_file},
@@ -25,6 +25,19 @@ const ALL: [&str; 3] = [LOG, OFFSET_INDEX, TIME_INDEX];
 /// The file that marks a log as having segments in remote storage. Kafka has no such file, because it reads the
 /// topic's configuration before it opens the log. It is empty, or repeats the first offset of the leader epochs.
 const TIER_MARKER: &str = "remote-storage-enabled";
+
+/// The file that lists a log's holes (`holes.rs`).
+pub(super) const HOLES: &str = "lost-offsets";
+
+/// Whether `name` is that of a file which a log keeps beside its segments, and which holds no records.
+pub fn is_derived_file(name: &str) -> bool {
+    let name = name.strip_suffix(".tmp").unwrap_or(name);
+    let of_log =
+        ["partition.metadata", "leader-epoch-checkpoint", "aborted-checkpoint", LOG_START_OFFSET, TIER_MARKER, HOLES];
+    let of_segment = [OFFSET_INDEX, TIME_INDEX, ABORTED, PRODUCER_SNAPSHOT, "unflushed", "deleted", "cleaned"];
+    let has_offset = name.split_once('.').is_some_and(|(base, _)| base.len() == 20 && base.parse::<u64>().is_ok());
+    of_log.contains(&name) || (has_offset && name.rsplit('.').next().is_some_and(|kind| of_segment.contains(&kind)))
+}
 
 pub(super) fn tier_marker(dir: &str) -> String {
     format!("{dir}/{TIER_MARKER}")
@@ -100,6 +113,7 @@ pub(super) struct Listing {
     /// The segments in ascending order, as (base offset, whether both its offset and time index files exist).
     pub bases: Vec<(i64, bool)>,
     pub is_tiered: bool,
+    pub has_holes: bool,
     /// The base offsets of the segments whose deletion had begun.
     pub deleted: Vec<i64>,
     /// The base offsets of the other segments of which only an index was left.
@@ -131,6 +145,7 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Listing> {
     Ok(Listing {
         bases: bases.into_iter().map(|base| (base, is_whole(base))).collect(),
         is_tiered: names.iter().any(|name| name == TIER_MARKER),
+        has_holes: names.iter().any(|name| name == HOLES),
         deleted,
         orphans,
         unflushed: Unflushed::among(&names),

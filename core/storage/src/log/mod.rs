@@ -15,9 +15,11 @@ pub mod validator;
 
 // Components of a log.
 mod aborted;
+mod aborted_check;
 mod aborted_checkpoint;
 mod epoch_cache;
 mod files;
+mod holes;
 mod index;
 mod offset_index;
 mod producer_state;
@@ -32,6 +34,8 @@ mod unflushed;
 mod append;
 mod audit;
 mod copy;
+mod excision;
+mod inspection;
 mod read;
 mod recovery;
 mod retention;
@@ -48,15 +52,20 @@ pub use self::{
     copy::{CopyError, LogCopy},
     epoch_cache::EpochCache,
     error::{AppendError, LookupError, ReadError},
+    files::is_derived_file,
+    inspection::Inspection,
     partition_log::{Flush, Log},
     producer_state::{BatchMetadata, ProducerEntry, ProducerStates},
     read::{Backlog, Fetched, TimestampOffset},
     recovery::{OpenFrom, Recovery},
     retention::RetentionResult,
+    salvage::is_torn_write,
     tier::{ClosedSegment, RemoteState, SegmentData},
     validator::{Origin, RecordRules, ValidBatch},
 };
 
+#[cfg(test)]
+mod inspection_tests;
 #[cfg(test)]
 mod property_tests;
 #[cfg(test)]

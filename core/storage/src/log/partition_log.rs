@@ -1,5 +1,7 @@
 //! The `Log` type: its segments and offset range, and rolling, flushing and closing.
 
+use std::ops::Range;
+
 use lab_common::{bug, id::Uuid};
 use lab_protocol::wire::batch::BatchHeader;
 
@@ -29,6 +31,10 @@ pub struct Log {
     pub(super) log_start_offset: i64,
     pub(super) recovery_point: i64,
     pub(super) unflushed: Unflushed,
+    /// The offsets whose records are lost, in order (`holes.rs`).
+    pub(super) holes: Vec<Range<i64>>,
+    /// The log end offset that remained after a loss of later records.
+    pub(super) lost_end: Option<i64>,
     /// The offset up to which the log has been compacted, or `None` if it never was. Each key has at most one value
     /// before this offset.
     pub(super) cleaned_to: Option<i64>,
@@ -72,6 +78,8 @@ impl Log {
             log_start_offset: 0,
             recovery_point: 0,
             unflushed: Unflushed::default(),
+            holes: Vec::new(),
+            lost_end: None,
             cleaned_to: None,
             epochs: EpochCache::new(dir).in_memory(),
             producers: ProducerStates::default(),
@@ -242,7 +250,11 @@ impl Log {
         if self.active().size == 0 {
             return Ok(());
         }
-        let base = self.log_end_offset();
+        self.roll_to(disk, self.log_end_offset())
+    }
+
+    /// Closes the active segment, and starts one at the offset `base`.
+    pub(super) fn roll_to(&mut self, disk: &mut dyn Disk, base: i64) -> DiskResult<()> {
         self.active_mut().seal(disk)?;
         self.checkpoint_aborted(disk)?;
         self.producers.write_snapshot(disk, &self.dir, base)?;

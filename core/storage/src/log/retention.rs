@@ -139,7 +139,11 @@ impl Log {
         let first = self.segments[0].base_offset;
         self.unflushed.remove(disk, &self.dir, |base| base == first)?;
         remove_file(disk, &snapshot_path(&self.dir, first))?;
-        self.delete_segment(disk, 0, now_ms, evidence)
+        self.delete_segment(disk, 0, now_ms, evidence)?;
+
+        let start = self.segments[0].base_offset;
+        self.retain_holes(disk, |hole| hole.end > start);
+        Ok(())
     }
 
     /// Removes the segment at index `at` from the log, and renames its files to `.deleted`. They are removed from disk

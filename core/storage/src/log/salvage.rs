@@ -82,7 +82,7 @@ impl Removal {
         let invalid = disk.read_at(segment.file, position, PIECE_BYTES.min((next - position) as usize))?;
 
         let is_last = position + invalid.len() as u64 == segment.size;
-        if may_be_torn && is_last && is_partial_batch(&invalid) {
+        if may_be_torn && is_last && is_torn_write(&invalid) {
             Self::new(disk, &self.dir, Some(Evidence::NoRecords)).tail(disk, segment, position)?;
             return Ok(false);
         }
@@ -145,6 +145,14 @@ impl Removal {
     }
 }
 
+/// Whether `bytes`, which end a segment and are no intact batch, are what an interrupted write leaves: the start of a
+/// batch, perhaps followed by the zeros of pages that were never written.
+pub fn is_torn_write(bytes: &[u8]) -> bool {
+    let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+    // A whole record without headers ends with one zero.
+    is_partial_batch(bytes) || (written + 1 < bytes.len() && is_partial_batch(&bytes[..=written]))
+}
+
 /// Whether `bytes` are only the start of a batch. The checksum does not cover the length, which may itself be wrong.
 fn is_partial_batch(bytes: &[u8]) -> bool {
     match BatchHeader::parse(bytes) {
@@ -173,7 +181,7 @@ impl Segment {
 
     /// Returns the first byte position from `position` on at which a batch of this segment could start, or else the
     /// segment's size.
-    fn next_header(&self, disk: &dyn Disk, position: u64) -> DiskResult<u64> {
+    pub(super) fn next_header(&self, disk: &dyn Disk, position: u64) -> DiskResult<u64> {
         for from in (position..self.size).step_by(LARGE_WINDOW) {
             let window = disk.read_at(self.file, from, LARGE_WINDOW + HEADER_LEN - 1)?;
             if window.iter().all(|byte| *byte == 0) {

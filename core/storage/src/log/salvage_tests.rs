@@ -10,14 +10,14 @@ use crate::{
     disposal::Evidence,
 };
 
-const DIR: &str = "orders-0";
-const TOPIC: Uuid = Uuid([7; 16]);
+pub(super) const DIR: &str = "orders-0";
+pub(super) const TOPIC: Uuid = Uuid([7; 16]);
 
-fn config() -> LogConfig {
+pub(super) fn config() -> LogConfig {
     LogConfig { segment_bytes: 230, index_interval_bytes: 0, retention_ms: -1, ..LogConfig::default() }
 }
 
-fn batch(number: u8) -> Bytes {
+pub(super) fn batch(number: u8) -> Bytes {
     let mut batch = BatchBuilder::new();
     batch.push(number.into(), None, Some(&[number; 4]), &[]);
     batch.build()

@@ -46,6 +46,7 @@ impl Log {
             // The producer state at `offset` is not on this disk, so a tiered log starts over from remote storage.
             return self.remove_all(disk, offset.min(self.log_start_offset), removal);
         }
+        let offset = self.start_of_holes_before(offset);
         // This needs space, so it comes first: a full disk then leaves the log unchanged.
         removal.prepare_tail(disk, &self.segments[self.segment_at(offset)], offset)?;
 
@@ -74,6 +75,7 @@ impl Log {
         // Sync the directory at the next flush, or a power loss could restore truncated data ahead of new segments.
         self.active_mut().name_synced = false;
         let end = self.log_end_offset();
+        self.retain_holes(disk, |hole| hole.start < end);
         self.recovery_point = self.recovery_point.min(end);
         self.cleaned_to = self.cleaned_to.map(|cleaned_to| cleaned_to.min(end));
         self.log_start_offset = self.log_start_offset.min(end);
@@ -123,6 +125,7 @@ impl Log {
         self.make_files(disk)?;
         self.truncations += 1;
         self.tier = self.tier.map(|_| Tier::UNKNOWN);
+        self.retain_holes(disk, |_| false);
         for segment in &self.segments {
             removal.segment(disk, segment)?;
         }
@@ -144,6 +147,8 @@ impl Log {
         // The snapshot before a tiered log's first segment was synced before the earlier segments were deleted.
         let trusted = if self.tier.is_some() { trusted.max(self.segments[0].base_offset) } else { trusted };
         let mut later = if lacks_remote_state { self.first_snapshot_after(disk, trusted) } else { None };
+        // A replay misses the markers in a hole, so the snapshots and indexes behind one know more than it does.
+        let behind_hole = self.holes().next().map_or(i64::MAX, |hole| hole.end)..=self.log_end_offset();
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
             if later.as_ref().is_some_and(|(base, _)| *base == offset) {
                 continue;
@@ -160,6 +165,7 @@ impl Log {
                     later = None;
                     break;
                 }
+                None if behind_hole.contains(&offset) => {}
                 // The snapshot is for deleted or truncated records, or is corrupt.
                 None => remove_file(disk, &snapshot_path(&self.dir, offset))?,
             }
@@ -169,17 +175,30 @@ impl Log {
             if let Some((_, states)) = later.take_if(|(offset, _)| *offset == base) {
                 self.producers = states;
                 lacks_remote_state = false;
+            } else if base > from && behind_hole.contains(&base) {
+                self.load_producers(disk, base);
             } else if self.tier.is_some() && base > from && later.is_none() {
                 // Copies and local retention need a snapshot at each segment, and rebuild one that is missing.
                 let _ = self.producers.write_snapshot(disk, &self.dir, base);
             }
             let mut aborted = self.producers.replay(disk, &self.segments[at], from, &self.dir)?;
-            if lacks_remote_state {
-                aborted = self.segments[at].with_indexed_aborts(aborted);
+            if lacks_remote_state || !behind_hole.is_empty() {
+                aborted = self.with_indexed_aborts(at, aborted);
+                aborted.retain(|txn| txn.last_offset >= from);
             }
             self.segments[at].aborted.replace_from(disk, from, &aborted)?;
         }
+        if !behind_hole.is_empty() {
+            self.load_producers(disk, *behind_hole.end());
+        }
         Ok(())
+    }
+
+    /// Replaces the producer state with the snapshot at `offset`, if there is an intact one.
+    fn load_producers(&mut self, disk: &dyn Disk, offset: i64) {
+        if let Some(states) = ProducerStates::read_snapshot(disk, &self.dir, offset) {
+            self.producers = states;
+        }
     }
 
     /// Returns the first intact snapshot at a segment's base offset, if it follows the offset `trusted`.
@@ -193,13 +212,12 @@ impl Log {
         let read = |base| Some((base, ProducerStates::read_snapshot(disk, &self.dir, base)?));
         self.segment_base_offsets().find_map(read).filter(|(base, _)| *base > trusted)
     }
-}
 
-impl Segment {
-    /// Adds the segment's transaction index to the `replayed` transactions. A replay without a producer snapshot does
-    /// not know where a transaction began in remote storage, so it must not replace the index's entries.
-    fn with_indexed_aborts(&self, replayed: Vec<AbortedTxn>) -> Vec<AbortedTxn> {
-        let indexed = self.aborted.entries().iter().copied().filter(|txn| txn.last_offset < self.next_offset);
+    /// Adds the transaction index of the segment at index `at` to the `replayed` transactions. A replay does not know the
+    /// parts of a transaction that are in a hole or in remote storage, so it must not replace the index's entries.
+    pub(super) fn with_indexed_aborts(&self, at: usize, replayed: Vec<AbortedTxn>) -> Vec<AbortedTxn> {
+        let end = self.segments.get(at + 1).map_or(self.log_end_offset(), |next| next.base_offset);
+        let indexed = self.segments[at].aborted.entries().iter().copied().filter(|txn| txn.last_offset < end);
         let by_marker: SortedMap<i64, AbortedTxn> =
             replayed.into_iter().chain(indexed).map(|txn| (txn.last_offset, txn)).collect();
         by_marker.into_values().collect()

@@ -58,6 +58,7 @@ impl MemDisk {
         self.failed_syncs.clear();
         for file in self.files.values_mut() {
             let Some(unwritten) = file.unwritten.take() else { continue };
+            self.lost_writes_ms = self.clock_ms;
             let mut bytes = file.content.read(0, usize::MAX).to_vec();
             bytes[unwritten.clone()].fill(0);
             file.content = Content::default();

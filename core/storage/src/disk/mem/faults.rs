@@ -22,6 +22,7 @@ impl MemDisk {
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.evict_unwritten();
         self.handles.clear();
+        self.lost_writes_ms = self.clock_ms;
         let kept = random::index(rng, self.journal.len() + 1);
         self.sync_names(kept);
         if let Some(begun) = self.renames.first().filter(|rename| rename.start < self.synced_changes) {

@@ -56,6 +56,8 @@ pub struct MemDisk {
     /// Whether every change and every sync fails.
     read_only: bool,
     has_safeguards: bool,
+    /// The latest value of `clock_ms` at which unsynced writes were lost.
+    lost_writes_ms: Option<i64>,
     /// The other volumes, each with its path prefix. They store whole paths, and have no mounts of their own.
     mounts: Vec<(String, Self)>,
 }
@@ -433,6 +435,10 @@ impl Disk for MemDisk {
         if let Some(file) = volume.handles.get(&file).and_then(|file| volume.files.get_mut(file)) {
             file.modified_ms = Some(ms);
         }
+    }
+
+    fn may_have_lost_writes(&self, file: FileId) -> bool {
+        self.modified_ms(file) <= self.volume_of(file).lost_writes_ms
     }
 
     fn has_safeguards(&self) -> bool {

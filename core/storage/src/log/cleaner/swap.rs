@@ -78,7 +78,9 @@ impl Log {
             bytes <= self.config.segment_index_bytes as usize
         };
         let is_near = next.size == 0 || end - 1 - group[0].base_offset <= i64::from(i32::MAX);
-        size <= u64::from(self.config.segment_bytes) && index_fits(0) && index_fits(1) && is_near
+        // A hole can be filled only between two segments.
+        let spans_hole = self.holes().any(|hole| (group[0].base_offset..next.base_offset).contains(&hole.start));
+        !spans_hole && size <= u64::from(self.config.segment_bytes) && index_fits(0) && index_fits(1) && is_near
     }
 
     /// Replaces the segments `old` with their compacted copy. The copy is the `.cleaned` segment that has the same base

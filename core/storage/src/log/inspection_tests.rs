@@ -1,0 +1,219 @@
+//! Tests that damage costs only the batches that it hits, and that filling the holes restores the log.
+
+use lab_protocol::wire::batch::{Batch, BatchBuilder, ControlType};
+
+use super::{
+    AbortedTxn, Inspection, Log, LogConfig, OpenFrom, files,
+    salvage_tests::{DIR, TOPIC, batch, config},
+};
+use crate::disk::{Disk, MemDisk};
+
+/// Returns a disk with a closed log of `batches`. The leader epoch changes at offset 4.
+fn written(config: LogConfig, batches: impl Iterator<Item = bytes::Bytes>) -> MemDisk {
+    let mut disk = MemDisk::new();
+    disk.set_safeguards(true);
+    disk.set_clock(1);
+    let mut log = Log::of_new_partition(DIR, config, TOPIC);
+    for batch in batches {
+        log.append_internal(&mut disk, &batch, if log.log_end_offset() < 4 { 2 } else { 5 }).unwrap();
+    }
+    log.close(&mut disk).unwrap();
+    disk
+}
+
+/// Nine batches, in the segments 0, 3 and 6.
+fn plain() -> MemDisk {
+    written(config(), (0..9).map(batch))
+}
+
+/// One producer aborts the offsets 0 to 3, commits 5, and aborts 7.
+fn transactional() -> MemDisk {
+    let batch = |(offset, sequence): (usize, i32)| {
+        let builder = BatchBuilder::new().transactional().producer(5, 0, sequence);
+        let mut builder = if sequence < 0 { builder.control() } else { builder };
+        let marker = if offset == 6 { ControlType::Commit } else { ControlType::Abort };
+        builder.push(offset as i64, Some(&marker.key()), Some(&[0; 6]), &[]);
+        builder.build()
+    };
+    written(
+        LogConfig { segment_bytes: 250, ..config() },
+        [0, 1, 2, 3, -1, 4, -1, 5, -1].into_iter().enumerate().map(batch),
+    )
+}
+
+fn open(disk: &mut MemDisk, clean_shutdown: bool) -> (Log, Vec<String>) {
+    let from = OpenFrom { clean_shutdown, topic_id: Some(TOPIC), ..OpenFrom::default() };
+    let mut inspection = Inspection::new(Some(9), None);
+    let (log, _) = inspection.open(disk, DIR, config(), from, &mut (1 << 30)).unwrap();
+    (log, inspection.losses)
+}
+
+fn all(log: &Log, disk: &MemDisk) -> Vec<Batch> {
+    log.read_batches(disk, 0, usize::MAX).unwrap()
+}
+
+fn offsets(log: &Log, disk: &MemDisk) -> Vec<i64> {
+    all(log, disk).iter().map(|batch| batch.header.base_offset).collect()
+}
+
+fn holes(log: &Log) -> Vec<(i64, i64)> {
+    log.holes().map(|hole| (hole.start, hole.end)).collect()
+}
+
+fn contents(disk: &MemDisk) -> (Vec<Batch>, Vec<AbortedTxn>) {
+    let mut disk = disk.clone();
+    let (log, _) = open(&mut disk, true);
+    (all(&log, &disk), log.aborted_between(0, 9))
+}
+
+fn flip(disk: &mut MemDisk, path: &str, at: usize, bit: u8) {
+    disk.corrupt(path, at as u64, disk.read(path).unwrap()[at] ^ bit);
+}
+
+#[test]
+fn a_flipped_bit_anywhere_costs_at_most_its_batch_until_the_hole_is_filled() {
+    let intact = plain();
+    let (batches, _) = contents(&intact);
+    let len = batch(0).len();
+    for at in 0..9 * len {
+        for (bit, is_clean) in [(1, true), (1, false), (0x40, true), (0x80, false)] {
+            let mut disk = intact.clone();
+            let damaged = (at / len) as i64;
+            flip(&mut disk, &files::path(DIR, damaged / 3 * 3, files::LOG), at % (3 * len), bit);
+            let case = format!("bit {bit} of byte {} at offset {damaged}, clean: {is_clean}", at % len);
+
+            let (mut log, losses) = open(&mut disk, is_clean);
+            let found = offsets(&log, &disk);
+            // Kafka serves a batch with a wrong leader epoch.
+            let is_kept = (12..16).contains(&(at % len));
+            assert_eq!(found, Vec::from_iter((0..9).filter(|offset| is_kept || *offset != damaged)), "{case}");
+            assert_eq!(losses.is_empty(), is_kept, "{case}: {losses:?}");
+
+            log.fill_hole(&mut disk, damaged, &batches[damaged as usize..]).unwrap();
+            log.close(&mut disk).unwrap();
+            let (log, _) = open(&mut disk, true);
+            assert!(offsets(&log, &disk).starts_with(&[0, 1, 2, 3, 4, 5, 6, 7]) && holes(&log).is_empty(), "{case}");
+        }
+    }
+}
+
+#[test]
+fn only_a_power_loss_ends_the_log_at_a_short_unflushed_segment() {
+    for kept_bytes in [batch(0).len(), batch(0).len() + 9] {
+        let mut disk = plain();
+        let path = files::path(DIR, 3, files::LOG);
+        disk.damage(&path, Some(&disk.read(&path).unwrap()[..kept_bytes]));
+        // These files have no time, so they may be from before a power loss.
+        let mut rebooted = MemDisk::with_files(disk.image());
+        rebooted.set_safeguards(true);
+
+        assert_eq!(offsets(&open(&mut disk, false).0, &disk), [0, 1, 2, 3, 6, 7, 8]);
+        assert_eq!(offsets(&open(&mut rebooted, false).0, &rebooted), [0, 1, 2, 3]);
+    }
+}
+
+#[test]
+fn a_repair_within_one_large_segment_needs_little_space() {
+    let large = |number| {
+        let mut batch = BatchBuilder::new();
+        batch.push(number, None, Some(&[1; 20_000]), &[]);
+        batch.build()
+    };
+    let mut disk = written(LogConfig::default(), (0..200).map(large));
+    let used: u64 = disk.files().map(|(_, len)| len).sum();
+    flip(&mut disk, &files::path(DIR, 0, files::LOG), 30_000, 1);
+
+    // Without any space, the log opens as it does in Kafka.
+    disk.set_capacity(Some(used + 1000));
+    let (mut log, losses) = open(&mut disk, true);
+    assert_eq!(offsets(&log, &disk).len(), 200, "{losses:?}");
+    log.close_files(&mut disk);
+
+    disk.set_capacity(Some(used + used / 10));
+    let (log, _) = open(&mut disk, true);
+    assert_eq!((holes(&log), offsets(&log, &disk).len()), (vec![(1, 2)], 199));
+}
+
+#[test]
+fn a_hole_outlasts_a_restart_and_takes_only_batches_of_its_own_history() {
+    let mut disk = plain();
+    let (batches, _) = contents(&disk);
+    disk.damage(&files::path(DIR, 3, files::LOG), None);
+    let (mut log, losses) = open(&mut disk, true);
+    assert_eq!(losses, ["no segment has the offsets 3 to 5"]);
+
+    let mut diverged = batches[4].clone();
+    diverged.header.partition_leader_epoch = 2;
+    assert!(log.fill_hole(&mut disk, 4, &[diverged]).unwrap().is_empty());
+    assert_eq!(log.fill_hole(&mut disk, 4, &batches[4..5]), Ok(4..5));
+
+    let (mut log, losses) = open(&mut disk, false);
+    assert_eq!((holes(&log), losses), (vec![(3, 4), (5, 6)], vec![]));
+    log.truncate_to(&mut disk, 6).unwrap();
+    assert_eq!((holes(&log), log.log_end_offset()), (vec![(3, 4)], 5));
+}
+
+#[test]
+fn a_segment_that_returns_after_its_repair_costs_nothing() {
+    let path = files::path(DIR, 3, files::LOG);
+    for is_intact in [true, false] {
+        let mut disk = plain();
+        let intact = disk.read(&path).unwrap();
+        flip(&mut disk, &path, 65, 1);
+        let damaged = disk.read(&path).unwrap();
+        open(&mut disk, true).0.close(&mut disk).unwrap();
+
+        // An interrupted repair leaves the damaged file beside the new one too.
+        disk.damage(&path, Some(if is_intact { &intact } else { &damaged }));
+        let (log, _) = open(&mut disk, true);
+        assert_eq!(offsets(&log, &disk), Vec::from_iter((0..9).filter(|offset| is_intact || *offset != 3)));
+    }
+}
+
+#[test]
+fn a_damaged_batch_or_marker_changes_the_outcome_of_no_transaction() {
+    let intact = transactional();
+    let (batches, aborted) = contents(&intact);
+    assert_eq!(aborted.iter().map(|txn| (txn.first_offset, txn.last_offset)).collect::<Vec<_>>(), [(0, 4), (7, 8)]);
+    for offset in 0..8 {
+        for is_clean in [true, false] {
+            let mut disk = intact.clone();
+            let at = offset % 3 * batches[0].bytes.len() + 65;
+            flip(&mut disk, &files::path(DIR, offset as i64 / 3 * 3, files::LOG), at, 1);
+
+            let (mut log, _) = open(&mut disk, is_clean);
+            assert_eq!((&log.aborted_between(0, 9), log.last_stable_offset(9)), (&aborted, 9), "offset {offset}");
+            log.fill_hole(&mut disk, offset as i64, &batches[offset..]).unwrap();
+            assert_eq!((&log.aborted_between(0, 9), holes(&log)), (&aborted, vec![]), "offset {offset}");
+        }
+    }
+}
+
+#[test]
+fn a_filled_hole_gets_its_aborted_transactions_back() {
+    let mut disk = transactional();
+    let (batches, aborted) = contents(&disk);
+    disk.damage(&files::path(DIR, 3, files::LOG), None);
+
+    let (mut log, _) = open(&mut disk, true);
+    log.fill_hole(&mut disk, 3, &batches[3..5]).unwrap();
+    assert_eq!(log.aborted_between(0, 9), aborted);
+}
+
+#[test]
+fn a_flipped_bit_in_a_transaction_index_changes_the_outcome_of_no_transaction() {
+    let intact = transactional();
+    let path = files::path(DIR, 6, files::ABORTED);
+    for at in 0..intact.read(&path).unwrap().len() {
+        for bit in [1, 4, 0x80] {
+            let mut disk = intact.clone();
+            flip(&mut disk, &path, at, bit);
+
+            let (_, aborted) = contents(&disk);
+            let found: Vec<_> =
+                aborted.iter().map(|txn| (txn.producer_id, txn.first_offset, txn.last_offset)).collect();
+            assert_eq!(found, [(5, 0, 4), (5, 7, 8)], "bit {bit} of byte {at}");
+            assert!(aborted[1].last_stable_offset <= 9, "bit {bit} of byte {at}");
+        }
+    }
+}
