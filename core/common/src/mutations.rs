@@ -272,7 +272,7 @@ bugs! {
         OneMarkerSuffices,
         /// Injected bug: A broker accepts metadata that has lost records, and deletes the replicas that it lacks.
         AbsentTopicDeleted,
-        /// Injected bug: A replica that has less than its checkpoints show stays eligible for leadership.
+        /// Injected bug: A leader that has lost records serves without comparing its log with the others.
         ShortLogTrusted,
         /// Injected bug: A follower deletes the committed records that its leader lacks, instead of setting them aside.
         CommittedRecordsDeleted,

@@ -281,6 +281,13 @@ pub enum EventKind {
         to: i64,
         why: String,
     },
+    /// A follower emptied its log, which ended at `end_offset`, because its leader has deleted all those records.
+    LogRestarted {
+        partition: TopicPartition,
+        end_offset: i64,
+        start_offset: i64,
+        why: String,
+    },
     Recovered {
         partition: TopicPartition,
         end_offset: i64,

@@ -16,6 +16,7 @@ mod reduce;
 mod remote_storage;
 mod replicas;
 mod security;
+mod set_aside;
 mod state;
 mod tasks;
 mod terminal;
@@ -45,6 +46,7 @@ pub use self::{
     remote_storage::{RemoteObject, RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
     replicas::{FollowerView, InTransaction, RecordView, ReplicaView},
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
+    set_aside::{SetAsideView, UnservedRecords},
     state::{BrokerState, NodeState, replication_factor},
     tasks::{MemberTasks, TaskId, Tasks},
     terminal::TerminalCommand,
@@ -264,6 +266,9 @@ pub struct BrokerView {
     /// The log directories. Empty if the broker has only one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub directories: Vec<DirectoryView>,
+    /// The directories with records that were set aside, and that their topics lack.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub set_aside: Vec<SetAsideView>,
 }
 
 /// A simulated broker's network traffic over the last three whole seconds, in bytes per second.

@@ -14,6 +14,7 @@ pub mod raft;
 pub mod remote;
 pub mod replica;
 pub mod security;
+pub mod set_aside;
 pub mod share;
 pub mod transaction;
 

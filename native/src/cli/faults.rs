@@ -158,6 +158,9 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
     for dir in &status.offline_dirs {
         println!("offline log directory: {dir}");
     }
+    if set_aside.iter().any(set_aside::SetAside::is_counted) || status.unserved_records > 0 {
+        println!("records that the topics lack: {}", status.unserved_records);
+    }
     for dir in &set_aside {
         println!("{dir}");
     }

@@ -6,7 +6,7 @@ use super::{
     Metric,
     Read::{
         self, Active, Broker, CommittedOffset, Controller, Group, Lag, MinIsr, MinIsrCount, Partition,
-        PartitionsOfTopic, QuorumRole, Replica, Tiered, Traffic,
+        PartitionsOfTopic, QuorumRole, Replica, Tiered, Traffic, Unserved,
     },
 };
 use crate::{
@@ -68,6 +68,7 @@ pub static METRICS: &[Metric] = &[
         "Replicas in offline log directories",
         Broker(|b| Some(b.directories.iter().map(|d| d.offline.len() as i64).sum())),
     ),
+    metric("kafka_lab_unserved_records", "Records that are set aside, and that their topics lack", Unserved),
     metric(
         "kafka_server_replicaalterlogdirsmanager_maxlag",
         "Maximum lag in records of a replica's copy in another log directory",

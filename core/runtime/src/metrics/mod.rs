@@ -23,7 +23,7 @@ use crate::{
     stats::TopicTraffic,
     view::{
         ActiveView, BrokerView, ClusterView, ControllerView, GroupView, NodeView, PartitionView, ProcessState,
-        ReplicaView, TieredView,
+        ReplicaView, SetAsideView, TieredView,
     },
 };
 
@@ -86,6 +86,7 @@ enum Read {
     Group(fn(&GroupView) -> usize),
     CommittedOffset,
     Lag,
+    Unserved,
 }
 
 type Emit<'e, 'a> = &'e mut dyn FnMut(Labels<'a>, i64);
@@ -101,8 +102,10 @@ impl Metric {
 
     /// Calls `emit` with the labels and the value of each series.
     pub fn for_each<'a>(&self, sources: &[Source<'a>], emit: Emit<'_, 'a>) {
-        if matches!(self.read, Read::Lag) {
-            return lags(sources, emit);
+        match self.read {
+            Read::Lag => return lags(sources, emit),
+            Read::Unserved => return unserved(sources, emit),
+            _ => {}
         }
         for source in sources {
             let node = Labels { node: source.node, ..Labels::default() };
@@ -220,5 +223,19 @@ fn lags<'a>(sources: &[Source<'a>], emit: Emit<'_, 'a>) {
                 emit(labels.of(name), LagSample { committed: *offset, end: leader.high_watermark }.lag());
             }
         }
+    }
+}
+
+/// Emits each broker's records that no earlier one has set aside too, so that the sum counts a record once.
+fn unserved<'a>(sources: &[Source<'a>], emit: Emit<'_, 'a>) {
+    let mut directories = Vec::new();
+    let mut counted = 0;
+    for source in sources {
+        let Some(broker) = source.broker.filter(|broker| broker.stats.is_some()) else { continue };
+        directories.extend(&broker.set_aside);
+        let count = SetAsideView::count_unserved(directories.iter().copied());
+
+        emit(Labels { node: source.node, ..Labels::default() }, count.saturating_sub(counted) as i64);
+        counted = count;
     }
 }

@@ -67,6 +67,7 @@ impl EventKind {
                     | Self::AppendRefused { .. }
                     | Self::OutOfSpace { .. }
                     | Self::Truncated { .. }
+ | Self::LogRestarted { .. }
                     | Self::MemberLeft { .. }
                     | Self::RebalanceStarted { .. }
                     | Self::GroupStable { .. }
@@ -106,6 +107,7 @@ impl EventKind {
             | Self::IsrShrinkAsked { partition, .. }
             | Self::IsrExpandAsked { partition, .. }
             | Self::Truncated { partition, .. }
+            | Self::LogRestarted { partition, .. }
             | Self::Recovered { partition, .. }
             | Self::FetchFailed { partition, .. }
             | Self::LogCleaned { partition, .. }

@@ -1,6 +1,6 @@
 //! Events of a broker's log directories (KIP-858, KIP-113).
 
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use serde::{Deserialize, Serialize};
 
 use super::EventKind;
@@ -85,6 +85,23 @@ pub enum DirectoryChange {
         path: String,
         why: String,
     },
+    /// The elected leader may have lost records, and compares its log with the other replicas' before it serves.
+    Comparing,
+    /// The leader has lost records, and serves without having heard from the `absent` replicas.
+    NotCompared {
+        absent: Vec<NodeId>,
+    },
+    /// The replica has fetched the offsets `first..=last`, which it lacked, from broker `from`.
+    Restored {
+        from: NodeId,
+        first: i64,
+        last: i64,
+    },
+    /// The broker has deleted what it had set aside at `path`.
+    SetAsideDeleted {
+        path: String,
+        why: String,
+    },
 }
 
 impl From<DirectoryEvent> for EventKind {
@@ -100,7 +117,10 @@ impl DirectoryEvent {
 
     /// Whether the event needs no attention. A power loss often tears a checkpoint file.
     pub(super) fn is_routine(&self) -> bool {
-        matches!(self.change, DirectoryChange::Placed | DirectoryChange::CheckpointIgnored { .. })
+        matches!(
+            self.change,
+            DirectoryChange::Placed | DirectoryChange::Comparing | DirectoryChange::CheckpointIgnored { .. }
+        )
     }
 
     pub(super) fn rule(&self) -> &'static str {
@@ -118,6 +138,10 @@ impl DirectoryEvent {
             | DirectoryChange::TakenBack { .. }
             | DirectoryChange::Incomplete { .. }
             | DirectoryChange::DamagedSetAside => "LogManager.loadLog",
+            DirectoryChange::Comparing | DirectoryChange::NotCompared { .. } | DirectoryChange::Restored { .. } => {
+                "KIP-966"
+            }
+            DirectoryChange::SetAsideDeleted { .. } => "",
             DirectoryChange::MetadataLost { .. } => "KafkaRaftClient, KIP-595",
             DirectoryChange::CompactionStopped { .. } => "LogCleanerManager.markPartitionUncleanable",
             _ => "ReplicaAlterLogDirsThread, KIP-113",
@@ -146,9 +170,7 @@ impl DirectoryEvent {
             DirectoryChange::Halted { why } | DirectoryChange::MetadataLost { why } => format!("{who} stops: {why}"),
             DirectoryChange::Placed => format!("{who} placed {partition} in {directory}"),
             DirectoryChange::Recreated => {
-                format!(
-                    "{who} has no log of {partition} after a directory failed or was removed, and starts it empty in {directory}"
-                )
+                format!("{who} has no log of {partition} where it had one, and starts it empty in {directory}")
             }
             DirectoryChange::MoveStarted { from } => {
                 format!("{who} began to copy {partition} from log directory {from} to {directory}")
@@ -176,6 +198,18 @@ impl DirectoryEvent {
             DirectoryChange::RecordsSetAside { path, why } => {
                 format!("{who} keeps records of {partition} in {path}, and no longer serves them: {why}")
             }
+            DirectoryChange::Comparing => {
+                format!("{who} was elected leader of {partition}, and first compares its log with the other replicas'")
+            }
+            DirectoryChange::NotCompared { absent } => format!(
+                "{who} leads {partition} without having heard from broker {}. It can fetch a lost end of its log from \
+                 there only until the next write",
+                absent.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ")
+            ),
+            DirectoryChange::Restored { from, first, last } => {
+                format!("{who} fetched the missing offsets {first} to {last} of {partition} from broker {from}")
+            }
+            DirectoryChange::SetAsideDeleted { path, why } => format!("{who} deleted {path}, because {why}"),
             DirectoryChange::TakenBack { path } => {
                 format!("{who} took {path} back as {partition}, because the metadata assigns that topic ID to it again")
             }

@@ -1,6 +1,6 @@
 //! The level at which a node logs each event. No match here has a default arm, so a new event must declare its level.
 
-use super::{DirectoryChange, EventKind, GroupEvent, SecurityEvent, TieredChange, TransactionEvent};
+use super::{DirectoryChange, ElectionBasis, EventKind, GroupEvent, SecurityEvent, TieredChange, TransactionEvent};
 
 /// The severity of a line in a node's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +47,9 @@ impl EventKind {
             Self::BrokerFenced { silent_ms, .. } => LogLevel::warn_if(*silent_ms > 0),
             Self::Recovered { cut_bytes, .. } => LogLevel::warn_if(*cut_bytes > 0),
             Self::ConfigChanged { without_effect, .. } => LogLevel::warn_if(without_effect.is_some()),
+            Self::PartitionChanged { elected, .. } => {
+                LogLevel::warn_if(elected.is_some_and(|it| it.claim == ElectionBasis::Unclean))
+            }
             Self::OutOfSpace { full } => LogLevel::warn_if(*full),
             Self::Killed
             | Self::PowerLost
@@ -81,7 +84,7 @@ impl EventKind {
             | Self::TopicCreated { .. }
             | Self::AssignmentChanged { .. }
             | Self::TopicDeleted { .. }
-            | Self::PartitionChanged { .. }
+            | Self::LogRestarted { .. }
             | Self::BecameLeader { .. }
             | Self::BecameFollower { .. }
             | Self::Appended { .. }
@@ -132,11 +135,15 @@ impl DirectoryChange {
             | Self::DamagedSetAside
             | Self::RecordsSetAside { .. }
             | Self::Incomplete { .. }
+            | Self::NotCompared { .. }
             | Self::CompactionStopped { .. }
             | Self::MoveFailed { .. } => LogLevel::Warn,
             Self::Injected { .. }
             | Self::Placed
             | Self::TakenBack { .. }
+            | Self::Comparing
+            | Self::Restored { .. }
+            | Self::SetAsideDeleted { .. }
             | Self::MoveStarted { .. }
             | Self::Moved { .. }
             | Self::MoveCancelled => LogLevel::Info,

@@ -60,6 +60,7 @@ impl EventKind {
             Self::FollowerCaughtUp { .. } => "Replica.updateFetchStateOrThrow",
             Self::IsrShrinkAsked { .. } => "Partition.maybeShrinkIsr, KIP-497",
             Self::IsrExpandAsked { .. } => "Partition.maybeExpandIsr, KIP-497",
+            Self::LogRestarted { .. } => "AbstractFetcherThread.fetchOffsetAndTruncate",
             Self::Truncated { .. } => "AbstractFetcherThread, KIP-101",
             Self::Recovered { .. } => "LogLoader",
             Self::LogCleaned { .. } => "LogCleaner, KIP-534",

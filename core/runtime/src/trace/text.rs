@@ -223,6 +223,10 @@ impl EventKind {
             Self::Truncated { partition, from, to, why } => {
                 format!("{who} truncated {} of {partition}{}", span(*to, *from - 1), because(why))
             }
+            Self::LogRestarted { partition, end_offset, start_offset, why } => format!(
+                "{who} emptied its log of {partition}, which ended at offset {end_offset}, and continues at {start_offset}{}",
+                because(why)
+            ),
             Self::Recovered { partition, end_offset, cut_bytes: 0 } => {
                 format!("{who} checked {partition} after an unclean shutdown: intact up to offset {end_offset}")
             }

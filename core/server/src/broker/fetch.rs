@@ -17,6 +17,7 @@ use lab_runtime::{machine::Ctx, reply::Reply};
 use super::{Broker, api::Api};
 use crate::replica::{
     fetch::{FetchPlan, PlannedPartition, Replica},
+    refill::REFILL_EPOCH,
     selector::ClientLocation,
     session::{self, AuthorizedFor, Requester},
 };
@@ -34,6 +35,10 @@ impl Api for FetchRequest {
         if let Some(replica) = replica.filter(|_| broker.access(&reply).quietly().may(Resource::Cluster)) {
             broker.conns.identify(ctx, reply.conn, replica.id);
             broker.conns.exempt(reply.conn);
+            if replica.epoch == REFILL_EPOCH && ctx.disk.repairs_logs() {
+                let response = broker.replicas.serve_refill(ctx.disk, &broker.image, &self);
+                return broker.conns.respond::<Self>(ctx, &reply, &response);
+            }
         }
         let session_id = self.session_id;
         if !session::has_shard(session_id) {

@@ -165,7 +165,7 @@ impl Broker {
         let partition =
             self.replicas.find(&self.image, PartitionKey { topic_id, partition: requested.partition_index })?;
         // With the debugging replica ID, any replica responds from its own log (`ReplicaManager.fetchOffset`).
-        let epoch_start = if replica_id == DEBUGGING_REPLICA {
+        let epoch_start = if replica_id == DEBUGGING_REPLICA || partition.serves_leader(replica_id) {
             partition.check_local(requested.current_leader_epoch)?;
             -1
         } else {

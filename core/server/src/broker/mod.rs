@@ -24,6 +24,7 @@ mod shutdown;
 mod coordinators;
 mod groups;
 mod remote;
+mod repair;
 mod replicas;
 mod share;
 mod transactions;
@@ -113,6 +114,7 @@ pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
+    &repair::RepairComponent,
     &remote::RemoteComponent,
     &init_producer_id::ProducerIdsComponent,
     &groups::GroupsComponent,
@@ -138,6 +140,7 @@ pub struct Broker {
     authorizer: Authorizer,
 
     replicas: ReplicaManager,
+    repair: repair::Repair,
     /// Set with `remote.log.storage.system.enable`.
     remote: Option<Box<remote::Remote>>,
     /// The Produce requests whose records a background job is validating, keyed by the ID (token) of that job.
@@ -183,13 +186,14 @@ impl Broker {
         dirs.iter_mut().filter(|dir| dir.mount.is_empty()).try_for_each(|dir| dir.take_marker(ctx.disk))?;
         let raft = Raft::observer(&config, METADATA_DIR, ctx)?;
         let replicas = ReplicaManager::open_in(dirs, Arc::clone(&config), ctx)?;
-        let previous_broker_epoch = replicas.previous_broker_epoch(ctx.disk);
+        let previous_broker_epoch = replicas.previous_broker_epoch();
         let mut broker = Self {
             raft,
             loader: MetadataLoader::new(),
             image: MetadataImage::default(),
             authorizer: Authorizer::new(&config),
             replicas,
+            repair: repair::Repair::new(&config),
             remote: remote::Remote::new(&config),
             validating: SortedMap::new(),
             checking_stores: SortedMap::new(),

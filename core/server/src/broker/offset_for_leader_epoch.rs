@@ -23,7 +23,7 @@ impl Api for OffsetForLeaderEpochRequest {
             let allowed = is_node || broker.may(&reply, Resource::Topic(&topic.topic));
             let partitions = topic.partitions.iter().map(|requested| {
                 let found = match allowed {
-                    true => broker.epoch_end(&topic.topic, requested),
+                    true => broker.epoch_end(self.replica_id, &topic.topic, requested),
                     false => Err(ErrorCode::TopicAuthorizationFailed),
                 };
                 let result = EpochEndOffset { partition: requested.partition, ..Default::default() };
@@ -41,10 +41,18 @@ impl Api for OffsetForLeaderEpochRequest {
 }
 
 impl Broker {
-    fn epoch_end(&self, topic: &str, requested: &OffsetForLeaderPartition) -> Result<Option<(i32, i64)>, ErrorCode> {
+    fn epoch_end(
+        &self,
+        replica_id: i32,
+        topic: &str,
+        requested: &OffsetForLeaderPartition,
+    ) -> Result<Option<(i32, i64)>, ErrorCode> {
         let topic_id = self.image.topic_id(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let partition = self.replicas.find(&self.image, PartitionKey { topic_id, partition: requested.partition })?;
-        partition.check_leader(requested.current_leader_epoch)?;
+        partition.check_local(requested.current_leader_epoch)?;
+        if !partition.serves_leader(replica_id) {
+            partition.check_leader(requested.current_leader_epoch)?;
+        }
         Ok(partition.log.end_offset_for_epoch(requested.leader_epoch))
     }
 }

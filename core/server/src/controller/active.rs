@@ -200,7 +200,6 @@ impl Controller {
             index: &active.index,
             raft: &self.raft,
             sessions: &mut active.sessions,
-            succession: &mut self.succession,
             rng: &mut self.rng,
             now: ctx.now.mono,
             next_offset: self.raft.log_end_offset(),

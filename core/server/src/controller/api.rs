@@ -29,7 +29,6 @@ pub(super) struct State<'a> {
     pub index: &'a Index,
     pub raft: &'a crate::raft::Raft,
     pub sessions: &'a mut Sessions,
-    pub succession: &'a mut super::succession::Succession,
     pub rng: &'a mut fastrand::Rng,
     pub now: Time,
     /// The metadata log offset that the first record produced by this request will get.

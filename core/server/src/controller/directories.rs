@@ -22,12 +22,11 @@ use lab_runtime::trace::ElectionTrigger;
 use super::{
     api::{Command, Decision, State},
     election::PartitionChange,
-    succession,
     write::Batch,
 };
 use crate::metadata::{
     image::TopicImage,
-    registration::{BrokerRegistration, INCOMPLETE_LOG, LOST_DIRECTORY},
+    registration::{BrokerRegistration, LOST_DIRECTORY},
 };
 
 impl Command for AssignReplicasToDirsRequest {
@@ -48,9 +47,7 @@ impl Command for AssignReplicasToDirsRequest {
             }
             // A second change of the partition would be computed from the state before the first.
             let is_first = seen.insert((topic_id, index));
-            if is_first && directory == INCOMPLETE_LOG {
-                succession::pass_over(broker.id, topic, index, state, &mut batch);
-            } else if is_first {
+            if is_first {
                 let is_online = directory.is_zero() || broker.log_dirs.contains(&directory);
                 assign(broker.id, topic, index, if is_online { directory } else { LOST_DIRECTORY }, state, &mut batch);
             }

@@ -317,7 +317,7 @@ fn is_no_op(record: &PartitionChangeRecord) -> bool {
 }
 
 /// Returns the record that changes nothing about a partition.
-pub(super) fn unchanged(topic_id: Uuid, partition_id: i32) -> PartitionChangeRecord {
+fn unchanged(topic_id: Uuid, partition_id: i32) -> PartitionChangeRecord {
     PartitionChangeRecord {
         topic_id,
         partition_id,

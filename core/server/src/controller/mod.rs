@@ -23,7 +23,6 @@ mod index;
 mod partitions;
 mod placement;
 mod reassignment;
-mod succession;
 
 // Admin requests.
 mod acls;
@@ -165,7 +164,6 @@ pub struct Controller {
     bootstrap: Arc<Vec<MetadataRecord>>,
     /// The cluster metadata built from the committed records of the metadata log.
     committed: MetadataImage,
-    succession: succession::Succession,
     /// The quorum epoch of the last committed batch.
     committed_epoch: i32,
     authorizer: Authorizer,
@@ -207,7 +205,6 @@ impl Controller {
             raft,
             bootstrap: Arc::new(bootstrap),
             committed: MetadataImage::default(),
-            succession: Default::default(),
             committed_epoch: 0,
             active: None,
             voter_change: None,
@@ -540,7 +537,6 @@ impl Controller {
             RaftEvent::Snapshot { end_offset, epoch, records } => {
                 self.committed_epoch = epoch;
                 self.committed = MetadataImage::default();
-                self.succession = Default::default();
                 for value in &records {
                     self.replay(end_offset - 1, value);
                 }
@@ -558,8 +554,6 @@ impl Controller {
         let applied = MetadataRecord::decode(value)
             .map_err(|error| format!("metadata record {offset}: {error}"))
             .and_then(|record| self.committed.apply(&record, offset).map_err(|error| error.to_string()));
-        let change = applied.map_err(|why| self.failure.get_or_insert(why)).ok()?;
-        self.succession.apply_change(&change, &self.committed);
-        Some(change)
+        applied.map_err(|why| self.failure.get_or_insert(why)).ok()
     }
 }

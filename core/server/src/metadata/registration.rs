@@ -22,9 +22,6 @@ pub const RECOVERED: i8 = 0;
 pub const RECOVERING: i8 = 1;
 /// The reserved ID of the log directory of an offline replica (Kafka: `DirectoryId.LOST`).
 pub(crate) const LOST_DIRECTORY: Uuid = Uuid(2u128.to_be_bytes());
-/// The reserved directory ID with which a broker reports that a replica has lost committed records. It is never stored.
-/// Kafka does not use this ID.
-pub(crate) const INCOMPLETE_LOG: Uuid = Uuid(99u128.to_be_bytes());
 const NO_RECOVERY_CHANGE: i8 = -1;
 
 /// One registered listener of a broker or controller: the listener's name, its host and port, and its security

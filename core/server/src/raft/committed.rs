@@ -3,7 +3,10 @@
 //! Kafka keeps the high watermark only in memory. A quorum whose logs were damaged or replaced then starts with older
 //! metadata, and the nodes that still have the newer records truncate them.
 
-use lab_common::{bug, id::TopicPartition};
+use lab_common::{
+    bug,
+    id::{TopicPartition, Uuid},
+};
 use lab_protocol::wire::batch::{BatchHeader, batches};
 use lab_runtime::{
     machine::{Ctx, Time},
@@ -11,16 +14,22 @@ use lab_runtime::{
 };
 use lab_storage::{
     disk::{Disk, DiskResult},
-    disposal,
+    disposal::{self, STRAY_SUFFIX},
 };
 
 use super::{Raft, respond::TOPIC, snapshot};
-use crate::{node::StartError, replica::log_dir::event};
+use crate::{
+    node::StartError,
+    replica::log_dir::event,
+    set_aside::{Note, Review, Served, SetAside},
+};
 
 pub const FILE: &str = "committed-offset";
 
 /// The least time between two writes of the file, except at shutdown. A loss of later records stops no node.
 const WRITE_INTERVAL_MS: u64 = 5000;
+/// The steps by which each such write advances the review of a directory that was set aside.
+const REVIEW_STEPS: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) struct Committed {
@@ -28,6 +37,8 @@ pub(super) struct Committed {
     /// The offset in the file, or `None` if that is missing or damaged.
     offset: Option<i64>,
     next_write: Time,
+    /// What was set aside from this log, until it has those records again.
+    set_aside: Vec<SetAside>,
 }
 
 impl Committed {
@@ -35,7 +46,16 @@ impl Committed {
         let offset = if is_kept(disk) { read(disk, dir) } else { None };
         // A new log has no file yet, and its first leader can be deposed before anything is committed.
         let offset = offset.or((end_offset == 0).then_some(0));
-        Self { dir: dir.into(), offset, next_write: Time::ZERO }
+
+        let names = if disk.repairs_logs() { disk.list("").unwrap_or_default() } else { Vec::new() };
+        let strays = names.iter().filter(|name| name.starts_with(&format!("{dir}.")) && name.ends_with(STRAY_SUFFIX));
+        let set_aside = strays.map(|path| SetAside::open(disk, path)).filter(|it| it.note.is_some()).collect();
+        Self { dir: dir.into(), offset, next_write: Time::ZERO, set_aside }
+    }
+
+    /// Returns the offset before which the records are known to be committed.
+    pub(super) fn end(&self) -> Option<i64> {
+        self.offset
     }
 
     /// Whether the record at `offset` is known to be committed.
@@ -117,6 +137,23 @@ impl Raft {
             committed.next_write = self.now.plus_ms(WRITE_INTERVAL_MS);
             // The next interval brings another attempt.
             let _ = write(disk, &committed.dir, offset);
+            self.review_set_aside(disk, offset);
+        }
+    }
+
+    /// Deletes what was set aside, if the log has it again below the committed `offset`.
+    fn review_set_aside(&mut self, disk: &mut dyn Disk, offset: i64) {
+        let served = Served { log: self.log.stored(), topic_id: Uuid::METADATA_TOPIC, high_watermark: offset };
+        for mut files in std::mem::take(&mut self.committed.set_aside) {
+            let mut review = Review::Unfinished;
+            for _ in 0..REVIEW_STEPS {
+                if review == Review::Unfinished {
+                    review = files.review(disk, Some(served)).unwrap_or(Review::Kept);
+                }
+            }
+            if matches!(review, Review::Unfinished | Review::Kept) {
+                self.committed.set_aside.push(files);
+            }
         }
     }
 
@@ -161,7 +198,13 @@ impl Raft {
     }
 
     /// Reports that records of the metadata log were set aside in the directory `stray`.
-    pub(super) fn note_set_aside(&self, ctx: &mut Ctx<'_>, stray: &str, why: String) {
+    pub(super) fn note_set_aside(&mut self, ctx: &mut Ctx<'_>, stray: &str, why: String) {
+        if ctx.disk.repairs_logs() {
+            let end = self.log.end_offset();
+            let damaged = std::iter::once(end..end + 1).collect();
+            let note = Note { damaged, last_epoch: self.election.epoch, ..Note::new(Some(Uuid::METADATA_TOPIC), &why) };
+            self.committed.set_aside.push(SetAside::create(ctx.disk, stray, note));
+        }
         note(ctx, DirectoryChange::RecordsSetAside { path: self.real_path(stray), why });
     }
 

@@ -72,7 +72,7 @@ impl Raft {
             replica_directory_id: self.config.directory_id,
             high_watermark: self.high_watermark.unwrap_or(-1),
         };
-        let request = FetchRequest {
+        let mut request = FetchRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica_state: ReplicaState { replica_id: self.config.node_id.0, replica_epoch: -1 },
             max_wait_ms: FETCH_WAIT_MS,
@@ -84,7 +84,12 @@ impl Raft {
             }],
             ..Default::default()
         };
-        self.send_request(ctx, to, RequestKind::Fetch, &request);
+
+        let sample = self.sample(ctx.disk);
+        if let Some(sample) = sample {
+            sample.select(&mut request);
+        }
+        self.send_request(ctx, to, sample.map_or(RequestKind::Fetch, RequestKind::FetchSample), &request);
     }
 
     pub(super) fn handle_fetch_response(
@@ -124,7 +129,11 @@ impl Raft {
         if partition.current_leader.leader_epoch != self.election.epoch {
             return self.back_off(from);
         }
-        match self.apply_fetch_response(ctx, &partition) {
+        let applied = match request.ask {
+            RequestKind::FetchSample(sample) => self.compare_history(sample, &partition),
+            _ => self.apply_fetch_response(ctx, &partition),
+        };
+        match applied {
             Ok(()) => {
                 self.reset_backoff(from);
                 let deadline = self.fetch_deadline();

@@ -137,6 +137,11 @@ impl MetadataLog {
         Ok((Self { dir, log, backlog, is_full, flush, snapshots, writing, written, serving }, newest))
     }
 
+    /// Returns the batches that are on disk.
+    pub(super) fn stored(&self) -> &Log {
+        &self.log
+    }
+
     pub(super) fn start_offset(&self) -> i64 {
         self.log.log_start_offset()
     }

@@ -27,6 +27,7 @@ mod election;
 mod event;
 mod fetch;
 mod follower;
+mod history;
 mod leader;
 mod membership;
 mod metadata_log;
@@ -104,6 +105,8 @@ pub struct Raft {
     /// The number of role changes so far, such as from follower to candidate. A response is stale if this number has
     /// changed since its request was sent. A stale response is used only to learn of a newer epoch or leader.
     round: u64,
+    /// The last `round` in which the leader was found to have the same history.
+    compared_round: Option<u64>,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
 

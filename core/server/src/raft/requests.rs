@@ -37,6 +37,8 @@ pub(super) enum RequestKind {
     BeginQuorumEpoch,
     EndQuorumEpoch,
     Fetch,
+    /// A Fetch of one batch that this replica already has.
+    FetchSample(super::history::Sample),
     FetchSnapshot,
     UpdateVoter,
     /// AddRaftVoter or RemoveRaftVoter.
@@ -241,7 +243,7 @@ impl Raft {
                 let (_, response) = frame::parse_response::<EndQuorumEpochRequest>(version, bytes).ok()?;
                 self.handle_end_quorum_epoch_response(ctx, from, request, &response);
             }
-            RequestKind::Fetch => {
+            RequestKind::Fetch | RequestKind::FetchSample(_) => {
                 let (_, response) = frame::parse_response::<FetchRequest>(version, bytes).ok()?;
                 self.handle_fetch_response(ctx, from, request, response);
             }

@@ -152,6 +152,7 @@ impl Raft {
             shutdown: None,
             shutdown_complete: false,
             failure: None,
+            compared_round: None,
             was_full: false,
             now: ctx.now.mono,
         };

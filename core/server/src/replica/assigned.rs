@@ -9,8 +9,8 @@ use lab_runtime::{machine::Ctx, trace::DirectoryChange};
 use lab_storage::{disk::DiskError, log::Log};
 
 use super::{
-    PartitionKey, incomplete,
-    log_dir::event,
+    PartitionKey,
+    log_dir::{NO_TOPIC_ID, event},
     manager::ReplicaManager,
     partition::{Partition, Transition},
     placement::DirError,
@@ -91,13 +91,17 @@ impl ReplicaManager {
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
-        partition.unclean_epoch = self.replayed.unclean_epochs.get(&key).copied();
+        partition.unclean_epochs = self.replayed.unclean_epochs.get(&key).cloned().unwrap_or_default();
         let previous_isr = partition.registration.isr.clone();
         let is_flush_due = partition.is_flush_due();
         let is_tiered = partition.log.config().tiering.is_some();
         match partition.apply(ctx, self.local, registration) {
             Ok(Transition::None) => return,
             Ok(Transition::BecameLeader) => {
+                if partition.comparison.is_some() {
+                    self.comparing.insert(key);
+                    self.note_replica(ctx, key, DirectoryChange::Comparing);
+                }
                 self.unfollow(key);
                 self.advance_high_watermark(ctx, image, key);
             }
@@ -108,10 +112,13 @@ impl ReplicaManager {
                 }
                 self.advance_high_watermark(ctx, image, key);
             }
-            Ok(Transition::BecameFollower) => self.follow(key),
+            Ok(Transition::BecameFollower) => {
+                self.follow(key);
+                self.drop_unknown_epochs(ctx, key);
+            }
             Err(error) => self.take_offline(ctx, key, &error),
         }
-        self.refetch_lost(ctx, key);
+        self.begin_refill(key);
         if is_tiered {
             self.check_remote_storage(ctx, key);
         }
@@ -170,7 +177,8 @@ impl ReplicaManager {
         let assigned = registration.directory(self.local);
         let settings = Settings::of_topic(&name.topic, image, &self.config);
         let mut existing = self.existing_log(ctx, (key, name), assigned)?;
-        let mut is_lost = existing.is_none() && self.had_log(name, assigned);
+        let mut is_lost = existing.is_none()
+            && (self.had_log(name, assigned) || self.dirs.iter().any(|dir| dir.displaced.contains(name)));
         // A reassignment starts afresh, because an old log may have values whose tombstones have expired since.
         if existing.is_none() && !registration.adding_replicas.contains(&self.local) {
             existing = self.take_back(ctx, (key, name))?;
@@ -190,7 +198,8 @@ impl ReplicaManager {
             None if self.awaits_source(key) => return Ok(false),
             None => {
                 let Some(at) = self.place(ctx, image, name, assigned) else { return Ok(false) };
-                let has_renamed = self.dirs[at].make_room(ctx, name, key.topic_id).map_err(|error| (at, error))?;
+                let has_renamed =
+                    self.dirs[at].make_room(ctx, name, key.topic_id, NO_TOPIC_ID).map_err(|error| (at, error))?;
                 if has_renamed {
                     is_lost = true;
                     let path = self.dirs[at].real_path(name);
@@ -199,16 +208,18 @@ impl ReplicaManager {
                 (at, Log::of_new_partition(&self.dirs[at].file(name), settings.log.clone(), key.topic_id), 0)
             }
         };
-        self.dirs.iter_mut().for_each(|dir| dir.checkpointed.discard(name));
+        for dir in &mut self.dirs {
+            dir.checkpointed.discard(name);
+            dir.displaced.remove(name);
+        }
         self.dirs[at].logs += 1;
         self.cleaner.configured(key, settings.log.compacted);
         let mut partition = Partition::new(key, name.clone(), self.dirs[at].file(name), log, high_watermark, settings);
         partition.last_flush = ctx.now.mono;
         self.partitions.insert(key, partition);
 
-        if incomplete::is_checked(ctx.disk) {
-            self.incomplete.extend(is_lost.then_some(key));
-            self.report_loss(ctx, key, registration);
+        if ctx.disk.repairs_logs() {
+            self.report_loss(ctx, key, registration, is_lost);
         }
         self.resume_move(ctx, key, is_new);
         Ok(true)
@@ -227,7 +238,6 @@ impl ReplicaManager {
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);
         self.cleaner.configured(key, false);
-        self.incomplete.remove(&key);
 
         for at in 0..self.dirs.len() {
             self.remove_unclaimed(ctx, at, key);

@@ -332,8 +332,8 @@ impl ReplicaManager {
         self.changed(key);
         let at = self.dir_of(key);
         let Some(partition) = self.partitions.get_mut(&key) else { return };
-        if let Some((stray, why)) = partition.set_aside.take().map(|boxed| *boxed) {
-            self.dirs[at].note_set_aside(ctx, &partition.name, &stray, why);
+        if let Some((stray, note)) = partition.set_aside.take().map(|boxed| *boxed) {
+            self.dirs[at].note_set_aside(ctx, &partition.name, &stray, note);
         }
 
         let has_lost_committed = std::mem::take(&mut partition.has_lost_committed);

@@ -6,8 +6,7 @@
 //! The result of each missing or damaged file at startup:
 //!
 //! - The whole log directory, or a partition's: The replica starts empty, and copies the leader's log.
-//! - A segment: The log is fetched again from the damage on, and the later records are set aside. After a crash,
-//!   recovery also ends the only replica's log there.
+//! - A segment: The damaged batches are set aside, and the missing offsets are fetched from another replica.
 //! - `partition.metadata`: The replica is offline, and the broker's log gives the remedy. If another broker leads, or
 //!   the checkpoints show no flushed records, it is set aside instead.
 //! - An index, a producer snapshot or `leader-epoch-checkpoint`: It is rebuilt from the segments. A tiered replica
@@ -17,7 +16,7 @@
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{machine::Ctx, trace::DirectoryChange};
-use lab_storage::disk::DiskError;
+use lab_storage::{disk::DiskError, log::checkpoint::read_partition_metadata};
 
 use super::{PartitionKey, log_dir::event, manager::ReplicaManager};
 use crate::metadata::registration::PartitionRegistration;
@@ -45,14 +44,21 @@ impl ReplicaManager {
         registration: &PartitionRegistration,
     ) -> bool {
         // The controller counts on the members of the ISR and the ELR to have every committed record (KIP-966).
-        let is_needed = registration.isr.contains(&self.local) || registration.elr.contains(&self.local);
+        // With safeguards, a member of the ELR that has lost its topic ID starts over, and compares its log if it is elected.
+        let may_compare = ctx.disk.repairs_logs()
+            && self.dirs.iter().all(|dir| read_partition_metadata(ctx.disk, &dir.file(name)).is_none());
+        let is_needed =
+            registration.isr.contains(&self.local) || (registration.elr.contains(&self.local) && !may_compare);
         if is_needed || registration.leader().is_none_or(|leader| leader == self.local) {
             return false;
         }
         for at in self.online_dirs() {
             self.dirs[at].release(ctx.disk, key, name);
-            match self.dirs[at].make_room(ctx, name, key.topic_id) {
-                Ok(true) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::DamagedSetAside)),
+            match self.dirs[at].make_room(ctx, name, key.topic_id, "the log could not be opened") {
+                Ok(true) => {
+                    self.dirs[at].displaced.insert(name.clone());
+                    ctx.out.note(|| event(at, Some(name), DirectoryChange::DamagedSetAside));
+                }
                 Ok(false) => {}
                 Err(DiskError::Damaged(_)) => return false,
                 Err(error) => {

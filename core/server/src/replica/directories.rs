@@ -61,6 +61,11 @@ pub(super) fn future_of(dir: &str) -> Option<TopicPartition> {
     without_suffix(dir, FUTURE_SUFFIX)
 }
 
+/// Returns the partition of a directory named `TOPIC-N.ID-stray`, unless it is from the metadata log.
+pub(super) fn stray_of(dir: &str) -> Option<TopicPartition> {
+    without_suffix(dir, disposal::STRAY_SUFFIX).filter(|name| !name.topic.starts_with("__cluster_metadata"))
+}
+
 fn without_suffix(dir: &str, suffix: &str) -> Option<TopicPartition> {
     let (name, id) = dir.strip_suffix(suffix)?.rsplit_once('.')?;
     let is_hex = id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());

@@ -238,7 +238,7 @@ impl ReplicaManager {
             if disk.has_safeguards() {
                 let mut kept = dir.checkpointed.size.clone();
                 kept.insert(broker_epoch_entry(), broker_epoch);
-                let size = |p: &Partition| p.loss.as_ref().and_then(|it| it.size).or(Some(p.log.size().cast_signed()));
+                let size = |p: &Partition| Some(p.log.size().cast_signed());
                 let _ = self.write_checkpoint(disk, dir, (checkpoint::LOG_SIZE, &kept), size, false);
             }
             let _ = checkpoint::write_clean_shutdown_at(disk, &dir.file(checkpoint::CLEAN_SHUTDOWN), broker_epoch);
@@ -246,12 +246,8 @@ impl ReplicaManager {
     }
 
     /// Returns the broker epoch at the last shutdown, if that was clean in every directory
-    /// (`LogManager.readBrokerEpochFromCleanShutdownFiles`). Unlike in Kafka, the logs must also have all that their
-    /// checkpoints show.
-    pub(crate) fn previous_broker_epoch(&self, disk: &dyn Disk) -> Option<i64> {
-        if super::incomplete::is_checked(disk) && self.has_lost_records() {
-            return None;
-        }
+    /// (`LogManager.readBrokerEpochFromCleanShutdownFiles`).
+    pub(crate) fn previous_broker_epoch(&self) -> Option<i64> {
         let epoch = self.dirs[0].clean_epoch;
         epoch.filter(|_| {
             self.dirs.iter().all(|dir| dir.is_online() && dir.clean_epoch == epoch) || bug!(OneMarkerSuffices)

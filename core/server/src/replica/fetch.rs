@@ -32,6 +32,7 @@ use super::{
     manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::ParkedFetch,
+    refill::hole_at,
     session::{CaughtUp, Requester, SessionContext},
 };
 use crate::metadata::image::MetadataImage;
@@ -121,6 +122,9 @@ impl ReplicaManager {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
         self.leader_quota.measure(ctx.now.mono);
+        if let Some(replica) = plan.replica.filter(|_| self.has_doubts) {
+            plan.partitions.iter().for_each(|planned| self.hear(replica.id, planned));
+        }
         let slices = self.read(ctx.disk, image, &plan);
         if let Some(replica) = plan.replica {
             for (planned, slice) in plan.partitions.iter().zip(&slices) {
@@ -263,6 +267,7 @@ impl ReplicaManager {
         let partition = self.readable(image, plan, planned)?;
         if let Some(replica) = plan.replica
             && partition.leadership().is_none_or(|l| l.follower(replica.id).is_none())
+            && !partition.serves_leader(replica.id.0)
         {
             // The follower knows of an assignment that this leader has not applied yet (KAFKA-9835), and will retry.
             return Err(match planned.current_leader_epoch {
@@ -293,6 +298,17 @@ impl ReplicaManager {
         }
         if planned.fetch_offset < partition.log.local_log_start_offset() {
             return self.read_remote(disk, plan, partition, planned, (left, min_one));
+        }
+        if let Some(hole) = plan.replica.and_then(|_| hole_at(&partition.log, planned.fetch_offset)) {
+            data.snapshot_id = hole;
+            return Ok(PartitionRead {
+                data,
+                bytes: 0,
+                urgent: true,
+                is_level: false,
+                position: Ordering::Equal,
+                remote: None,
+            });
         }
         let limit = planned.max_bytes.min(left);
         let end = end_for(partition, plan);
@@ -355,7 +371,12 @@ impl ReplicaManager {
         planned: &PlannedPartition,
     ) -> Result<&Partition, ErrorCode> {
         let partition = self.find(image, planned.key?)?;
-        if plan.replica.is_none() && plan.version >= RACK_SINCE {
+        // A consumer would reset its position if it is beyond the log of a leader that is still comparing.
+        let is_comparing = partition.comparison.is_some() && partition.leadership().is_none();
+        if is_comparing || plan.replica.is_some_and(|replica| partition.will_fetch_from(replica.id)) {
+            return Err(ErrorCode::NotLeaderOrFollower);
+        }
+        if plan.replica.map_or(plan.version >= RACK_SINCE, |replica| partition.serves_leader(replica.id.0)) {
             partition.check_local(planned.current_leader_epoch)?;
         } else {
             partition.check_leader(planned.current_leader_epoch)?;
@@ -423,7 +444,7 @@ impl ReplicaManager {
             if slice.is_level && plan.client.is_none() {
                 self.sessions.mark_idle(&plan.session, &planned);
             }
-            if !is_news && slice.data.preferred_read_replica < 0 {
+            if !is_news && slice.data.preferred_read_replica < 0 && slice.data.snapshot_id.end_offset < 0 {
                 continue;
             }
             if planned.key.is_ok_and(|key| self.leader_quota.is_throttled(key)) {

@@ -22,11 +22,19 @@ use super::{
     PartitionKey,
     directories::{self, Deferred},
     disk_space::PROBE_FILE,
-    incomplete::{self, Loss},
+    incomplete,
     partition::Partition,
+    set_aside::Kept,
     settings::Settings,
 };
-use crate::{metadata::image::MetadataImage, node};
+use crate::{
+    metadata::image::MetadataImage,
+    node,
+    set_aside::{Note, SetAside},
+};
+
+/// The reason for setting aside a directory that has only the name of a partition.
+pub(super) const NO_TOPIC_ID: &str = "partition.metadata did not have the topic's ID";
 
 #[derive(Clone, Debug)]
 pub(crate) struct LogDir {
@@ -61,10 +69,14 @@ pub(crate) struct LogDir {
     pub(super) futures: SortedMap<PartitionKey, String>,
     /// The partitions that had records here according to the checkpoints, but no directory at startup.
     pub(super) vanished: BTreeSet<TopicPartition>,
+    /// The partitions whose log here was set aside as a whole, until they have a new one.
+    pub(super) displaced: BTreeSet<TopicPartition>,
     /// The partitions whose log here had been flushed, but had no readable topic ID at startup.
     pub(super) unidentified: BTreeSet<TopicPartition>,
     /// What each opened log has lost, until it is hosted.
-    pub(super) losses: SortedMap<TopicPartition, Loss>,
+    pub(super) losses: SortedMap<TopicPartition, Vec<String>>,
+    /// The directories that were set aside here.
+    pub(super) kept: Vec<Kept>,
     /// The bytes whose checksums may still be verified when a log is opened.
     pub(super) unverified_bytes: u64,
     /// Whether the broker has served since this directory's clean shutdown. Reset once the broker has started.
@@ -110,7 +122,9 @@ impl LogDir {
             futures: SortedMap::new(),
             vanished: BTreeSet::new(),
             unidentified: BTreeSet::new(),
+            displaced: BTreeSet::new(),
             losses: SortedMap::new(),
+            kept: Vec::new(),
             unverified_bytes: incomplete::VERIFIED_BYTES,
             is_outdated: false,
             clean_epoch: clean_shutdown.then_some(-1),
@@ -163,6 +177,7 @@ impl LogDir {
         self.unclaimed_dirs.clear();
         self.deferred.dirs.clear();
         self.futures.clear();
+        self.kept.clear();
         self.unidentified.clear();
     }
 
@@ -222,6 +237,8 @@ impl LogDir {
             let disk = &mut *ctx.disk;
             if directories::is_deleted(&entry) {
                 disposal::destroy(disk, Target::Path(&self.file(&entry)), Evidence::DeletionBegun)?;
+            } else if let Some(name) = directories::stray_of(&entry).filter(|_| disk.repairs_logs()) {
+                self.keep(&name, SetAside::open(disk, &self.file(&entry)));
             } else if let Some(name) = directories::future_of(&entry) {
                 let dir = self.file(&entry);
                 let key = checkpoint::read_partition_metadata(disk, &dir)
@@ -340,23 +357,33 @@ impl LogDir {
             log_start_offset: offset(&self.checkpointed.log_start),
             topic_id: Some(topic_id),
         };
-        let (mut log, recovery) = match Log::open_from(ctx.disk, &self.file(name), settings.log, from) {
+        let mut inspection = self.inspection(name, clean_shutdown);
+        let opened = if ctx.disk.has_safeguards() {
+            inspection.open(ctx.disk, &self.file(name), settings.log, from, &mut self.unverified_bytes)
+        } else {
+            Log::open_from(ctx.disk, &self.file(name), settings.log, from)
+        };
+
+        let (log, recovery) = match opened {
             Err(DiskError::Damaged(what)) => return Err(DiskError::Damaged(self.explain_damage(name, &what))),
             opened => opened?,
         };
-        if !clean_shutdown || recovery.cut_bytes > 0 {
+        if (!clean_shutdown && inspection.losses.is_empty()) || recovery.cut_bytes > 0 {
             let end_offset = log.log_end_offset();
             let cut_bytes = recovery.cut_bytes;
             ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
         }
         if let (Some(stray), Some(reason)) = (&recovery.set_aside, &recovery.reason) {
-            let why = format!("the log is damaged at offset {}: {reason}", recovery.log_end_offset);
-            self.note_set_aside(ctx, name, stray, why);
+            let why = match recovery.cut_bytes {
+                0 => reason.clone(),
+                _ => format!("the log is damaged at offset {}: {reason}", recovery.log_end_offset),
+            };
+            let last_epoch = inspection.last_epoch().max(log.last_epoch().unwrap_or(-1));
+            let note = Note { damaged: inspection.damaged, last_epoch, ..Note::new(Some(topic_id), why) };
+            self.note_set_aside(ctx, name, stray, note);
         }
 
-        if incomplete::is_checked(ctx.disk) {
-            self.find_loss(ctx.disk, name, &mut log, &recovery).inspect_err(|_| log.close_files(ctx.disk))?;
-        }
+        self.losses.insert(name.clone(), inspection.losses);
         Ok(log)
     }
 
@@ -397,7 +424,7 @@ impl LogDir {
         // Kafka checkpoints a future replica under its partition's name.
         let offsets = self.checkpointed.take(name);
         let is_taken = self.unclaimed_dirs.contains_key(&self.file(name));
-        self.make_room(ctx, name, topic_id)?;
+        self.make_room(ctx, name, topic_id, NO_TOPIC_ID)?;
         self.checkpointed.put(name, if is_taken { [None; 4] } else { offsets });
         disposal::rename_dir(ctx.disk, future, &self.file(name))?;
         let was_clean = std::mem::replace(&mut self.deferred.clean_shutdown, false);
@@ -418,7 +445,13 @@ impl LogDir {
 
     /// Frees the name of partition `name` for a new log. Returns whether it renamed a directory to end in `-stray`.
     /// Fails with `DiskError::Damaged` if that directory is another topic's.
-    pub(super) fn make_room(&mut self, ctx: &mut Ctx, name: &TopicPartition, topic_id: Uuid) -> DiskResult<bool> {
+    pub(super) fn make_room(
+        &mut self,
+        ctx: &mut Ctx,
+        name: &TopicPartition,
+        topic_id: Uuid,
+        why: &str,
+    ) -> DiskResult<bool> {
         if let Some(why) = self.explain_namesake(ctx.disk, name) {
             return Err(DiskError::Damaged(why));
         }
@@ -427,7 +460,7 @@ impl LogDir {
         if let Some(&stale) = self.unclaimed_dirs.get(&self.file(name)) {
             self.drop_unclaimed(ctx, stale, None);
         }
-        let stray = directories::move_aside(ctx.disk, &self.file(name), name, topic_id)?;
+        let stray = self.move_aside(ctx, &self.file(name), name, topic_id, why)?;
         self.checkpointed.discard(name);
         self.losses.remove(name);
         Ok(stray.is_some())

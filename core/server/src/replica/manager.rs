@@ -16,7 +16,7 @@ use lab_runtime::{
     machine::{Ctx, Time},
     quota::QuotaManager,
     reply::Reply,
-    trace::EventKind,
+    trace::{DirectoryChange, EventKind},
 };
 use lab_storage::disk::{DiskError, DiskResult};
 
@@ -30,11 +30,12 @@ use super::{
     durability::Flushes,
     fetcher::Fetcher,
     flush_policy::FlushPolicy,
-    log_dir::LogDir,
+    log_dir::{LogDir, event},
     moves::Moves,
     partition::Partition,
     partitions::Partitions,
     purgatory::{Expired, Purgatory},
+    refill::Refill,
     replayed::Replayed,
     session::Sessions,
     settings::Settings,
@@ -71,8 +72,13 @@ pub struct ReplicaManager {
     pub(super) offline: SortedSet<PartitionKey>,
     /// Replicas that are offline because of their own files, on a disk that works (`damage.rs`).
     pub(super) damaged: SortedSet<PartitionKey>,
-    /// Replicas that have lost records, until the controller is told (`incomplete.rs`).
-    pub(super) incomplete: SortedSet<PartitionKey>,
+    /// Whether the logs that were found at startup are still being matched with the metadata.
+    pub(super) is_starting: bool,
+    /// Whether any replica may have lost records before this start (`incomplete.rs`).
+    pub(super) has_doubts: bool,
+    /// The replicas whose comparison has work to do (`comparison.rs`).
+    pub(super) comparing: SortedSet<PartitionKey>,
+    pub(super) refills: SortedMap<PartitionKey, Refill>,
     pub(super) replayed: Replayed,
     pub(super) flushes: Flushes,
     pub(super) flush_policy: FlushPolicy,
@@ -144,7 +150,10 @@ impl ReplicaManager {
             broken: SortedMap::new(),
             offline: SortedSet::new(),
             damaged: SortedSet::new(),
-            incomplete: SortedSet::new(),
+            is_starting: true,
+            has_doubts: false,
+            comparing: SortedSet::new(),
+            refills: SortedMap::new(),
             replayed: Replayed::default(),
             flushes: Flushes::default(),
             flush_policy: FlushPolicy::new(&config, now),
@@ -177,6 +186,11 @@ impl ReplicaManager {
     pub(super) fn dir_of(&self, key: PartitionKey) -> usize {
         let partition = (self.dirs.len() > 1).then(|| self.partitions.get(&key)).flatten();
         partition.and_then(|partition| self.dirs.iter().position(|dir| dir.holds(partition))).unwrap_or(0)
+    }
+
+    /// Reports a `change` to the files of the hosted replica `key`.
+    pub(super) fn note_replica(&self, ctx: &mut Ctx, key: PartitionKey, change: DirectoryChange) {
+        ctx.out.note(|| event(self.dir_of(key), Some(&self.partitions[&key].name), change));
     }
 
     pub(super) fn online_dirs(&self) -> Vec<usize> {
@@ -301,7 +315,7 @@ impl ReplicaManager {
     pub(super) fn handle_disk_error(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
         if !error.is_transient() {
             self.take_offline(ctx, key, error);
-        } else if let Some(leader) = self.partitions.get(&key).and_then(|p| p.registration.leader()) {
+        } else if let Some(leader) = self.partitions.get(&key).and_then(Partition::source) {
             self.delay(ctx, leader, key);
         }
     }

@@ -11,7 +11,8 @@
 //! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
 //! | The log directory of a replica; its failure; moves | `placement.rs`, `dir_failure.rs`, `moves.rs` |
 //! | A replica with a damaged file, or with two logs that disagree | `damage.rs` |
-//! | A replica that has lost records | `incomplete.rs` |
+//! | A replica that has lost records | `incomplete.rs`, `refill.rs`, `comparison.rs` |
+//! | Deleting what was set aside | `set_aside.rs` |
 //! | Deleting a replica, setting it aside and taking it back | `strays.rs`, with the evidence in `replayed.rs` |
 //! | Copying segments to remote storage, and reading them | `tiered.rs`, `fetch/remote.rs`, `fetcher/rebuild.rs` |
 //! | Replication throttles | `throttle.rs` |
@@ -33,6 +34,7 @@ pub mod manager;
 pub mod alter_partition;
 mod assigned;
 mod cleaner;
+mod comparison;
 mod damage;
 pub mod delete_records;
 mod dir_failure;
@@ -46,8 +48,10 @@ mod incomplete;
 mod moves;
 mod placement;
 pub mod produce;
+pub(crate) mod refill;
 mod replayed;
 pub mod selector;
+mod set_aside;
 mod stats;
 mod strays;
 pub(crate) mod throttle;

@@ -148,7 +148,7 @@ impl ReplicaManager {
         for at in 0..self.dirs.len() {
             let Some(dir) = self.dirs[at].futures.remove(&key) else { continue };
             let name = self.partitions[&key].name.clone();
-            if is_new || self.partitions[&key].loss.is_some() {
+            if is_new || self.partitions[&key].doubt == Some(super::comparison::Doubt::Known) {
                 self.set_aside(ctx, at, &dir, (key, &name));
             } else if at == self.dir_of(key) || self.moves.contains(key) {
                 directories::delete(ctx.disk, &dir, &name, key.topic_id, Evidence::Duplicate);
@@ -292,7 +292,7 @@ impl ReplicaManager {
         let [high_watermark, flushed, start, cleaned] = offsets_of(partition);
         assert!(matches!(it.phase, Phase::Announced) && it.syncs.is_empty(), "only a synced copy is listed");
         let synced = flushed.min(it.copy.synced_to());
-        self.dirs[to].make_room(ctx, &partition.name, key.topic_id)?;
+        self.dirs[to].make_room(ctx, &partition.name, key.topic_id, "the replica has moved to this log directory")?;
         self.dirs[to].checkpointed.put(&partition.name, [high_watermark, synced, start, cleaned]);
         self.rewrite_checkpoints(ctx.disk, to)
     }

@@ -1,6 +1,6 @@
 //! A local replica of a partition: its log, its latest registration from the controller, and its high watermark.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, ops::RangeInclusive};
 
 use lab_common::{
     bug,
@@ -20,10 +20,11 @@ use lab_storage::{
 
 use super::{
     PartitionKey,
+    comparison::{Comparison, Doubt},
     leader::{ActiveEpoch, FollowerFetch, Leadership, PendingIsr},
     settings::Settings,
 };
-use crate::{metadata::registration::PartitionRegistration, remote::Operation};
+use crate::{metadata::registration::PartitionRegistration, remote::Operation, set_aside::Note};
 
 /// The largest compacted log, in bytes, that is read in full to find its last records for display. For a larger log,
 /// only the end is read.
@@ -46,12 +47,17 @@ pub struct Partition {
     high_watermark: i64,
     /// Whether a truncation has removed committed records since the checkpoints were written.
     pub(super) has_lost_committed: bool,
-    /// The directory in which the last truncation set records aside, and the reason, until that is reported.
-    pub(super) set_aside: Option<Box<(String, String)>>,
-    /// The record loss detected at startup. It is kept until the partition has a leader.
-    pub(super) loss: Option<Box<super::incomplete::Loss>>,
-    /// The latest leader epoch that may have begun with an unclean election.
-    pub(super) unclean_epoch: Option<i32>,
+    /// The directory in which the last truncation set records aside, and its note, until that is reported.
+    pub(super) set_aside: Option<Box<(String, Note)>>,
+    /// The value of `Disk::repairs_logs`.
+    pub(super) is_repairable: bool,
+    pub(super) doubt: Option<Doubt>,
+    /// Set while this replica is the elected leader, and has not compared its log with all the others.
+    pub(super) comparison: Option<Box<Comparison>>,
+    /// Whether the log had holes at startup for which no leader has been asked yet.
+    pub(super) awaits_refill: bool,
+    /// The leader epochs that may have begun with an unclean election.
+    pub(super) unclean_epochs: Vec<RangeInclusive<i32>>,
     /// The leader's high watermark, as reported in the last Fetch response that this follower received. It is used to
     /// compute the follower's lag. The value is -1 on a leader, and until the current leader's first response.
     pub(super) leader_high_watermark: i64,
@@ -69,7 +75,7 @@ pub struct Partition {
 pub enum Role {
     Leader(Leadership),
     /// The replica is not the leader. It fetches from the leader named in the partition's `registration`, if the
-    /// partition has one.
+    /// partition has one. An elected leader also has this role while it compares its log with the others.
     Follower,
 }
 
@@ -124,8 +130,11 @@ impl Partition {
             high_watermark,
             has_lost_committed: false,
             set_aside: None,
-            loss: None,
-            unclean_epoch: None,
+            is_repairable: false,
+            doubt: None,
+            comparison: None,
+            awaits_refill: false,
+            unclean_epochs: Vec::new(),
             leader_high_watermark: -1,
             last_flush: Time::ZERO,
             cut: VecDeque::new(),
@@ -216,13 +225,21 @@ impl Partition {
         }
         let leads = new.leader == local.0;
         self.registration = new.clone();
-        if same_epoch && leads == self.leadership().is_some() {
+        if !leads && new.leader().is_some() && new.isr.contains(&local) {
+            self.end_doubt(ctx);
+        }
+        if same_epoch && leads == (self.leadership().is_some() || self.comparison.is_some()) {
             if let Role::Leader(leadership) = &mut self.role {
                 leadership.confirm(local, &new.replicas, new.isr.clone());
             }
             return Ok(Transition::IsrChanged);
         }
         self.leader_high_watermark = -1;
+        // Once this leader has written at the lost offsets, no replica can restore them.
+        let comparison = self.comparison.take();
+        if comparison.is_some() && self.leadership().is_some() && !self.log.has_lost_end() {
+            self.end_doubt(ctx);
+        }
         if !leads {
             self.role = Role::Follower;
             if bug!(TruncateToHighWatermark) {
@@ -234,6 +251,18 @@ impl Partition {
             ctx.out.note(|| EventKind::BecameFollower { partition: partition.clone(), leader, leader_epoch });
             return Ok(Transition::BecameFollower);
         }
+
+        let is_comparing = self.begin_comparison(ctx);
+        if !is_comparing {
+            self.lead(ctx, local)?;
+        }
+        Ok(Transition::BecameLeader)
+    }
+
+    /// Begins to serve as the leader of the current leader epoch.
+    pub(super) fn lead(&mut self, ctx: &mut Ctx, local: NodeId) -> Result<(), DiskError> {
+        let new = &self.registration;
+        self.leader_high_watermark = -1;
         let start_offset = self.log.log_end_offset();
         // Record the epoch even if nothing is ever appended in it (KAFKA-7415): followers may query its start offset.
         self.log.assign_epoch(ctx.disk, new.leader_epoch, start_offset)?;
@@ -246,7 +275,7 @@ impl Partition {
         let partition = &self.name;
         let leader_epoch = new.leader_epoch;
         ctx.out.note(|| EventKind::BecameLeader { partition: partition.clone(), leader_epoch, start_offset });
-        Ok(Transition::BecameLeader)
+        Ok(())
     }
 
     /// Advances a leader's high watermark to the offset that its in-sync replicas have reached. Returns whether it
@@ -306,9 +335,15 @@ impl Partition {
     pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         // A follower's high watermark trails the leader's, so it alone does not show that records are uncommitted. A
         // leader that was elected cleanly has all committed records.
-        let is_uncommitted = to >= self.high_watermark && self.log.epochs().epoch_at(to) >= self.unclean_epoch;
+        let is_uncommitted =
+            to >= self.high_watermark && self.were_clean(self.log.epochs().epoch_at(to).unwrap_or(-1), i32::MAX);
         bug!(CommittedRecordsDeleted => is_uncommitted = true);
         self.truncate_with(ctx, to, is_uncommitted.then_some(Evidence::Diverged), why)
+    }
+
+    /// Whether the leaders `after` one leader epoch and `up_to` another had every committed record when they were elected.
+    pub(super) fn were_clean(&self, after: i32, up_to: i32) -> bool {
+        self.unclean_epochs.iter().all(|epochs| *epochs.end() <= after || *epochs.start() > up_to)
     }
 
     /// Like [`Self::truncate`]. Without `evidence`, the records are set aside.
@@ -330,7 +365,9 @@ impl Partition {
         let stray = self.log.truncate_with(ctx.disk, to, evidence)?;
         let why = why();
         let cause = || format!("it truncated the offsets {to} to {}, which may be committed, because {why}", from - 1);
-        self.set_aside = stray.map(|stray| Box::new((stray, cause())));
+        let note =
+            || Note { above_high_watermark: to >= self.high_watermark, ..Note::new(Some(self.key.topic_id), cause()) };
+        self.set_aside = stray.map(|stray| Box::new((stray, note())));
         if is_remote && evidence.is_none() && ctx.disk.has_safeguards() {
             let change = DirectoryChange::RecordsSetAside { path: "remote storage".into(), why: cause() };
             ctx.out.note(|| super::log_dir::event(0, Some(&self.name), change));
@@ -357,12 +394,17 @@ impl Partition {
         offset: i64,
         why: impl FnOnce() -> String,
     ) -> Result<(), DiskError> {
-        let from = self.log.log_end_offset();
+        let end_offset = self.log.log_end_offset();
         self.log.truncate_fully_and_start_at(ctx.disk, offset)?;
         self.has_lost_committed |= offset < self.high_watermark;
         self.high_watermark = offset;
         let partition = &self.name;
-        ctx.out.note(|| EventKind::Truncated { partition: partition.clone(), from, to: offset, why: why() });
+        ctx.out.note(|| EventKind::LogRestarted {
+            partition: partition.clone(),
+            end_offset,
+            start_offset: offset,
+            why: why(),
+        });
         Ok(())
     }
 
@@ -387,6 +429,11 @@ impl Partition {
     /// the log.
     pub fn log_start_moved(&mut self) {
         self.high_watermark = self.high_watermark.max(self.log.log_start_offset());
+    }
+
+    /// Lowers the high watermark to at most the log end offset.
+    pub(super) fn log_end_moved(&mut self) {
+        self.high_watermark = self.high_watermark.min(self.log.log_end_offset());
     }
 
     /// Asserts the invariants that must hold after every change. The simulator's checkers would detect a violation

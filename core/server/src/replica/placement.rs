@@ -16,12 +16,8 @@ use lab_storage::{
     log::{Log, checkpoint},
 };
 
-use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager};
-use crate::metadata::{
-    configs::Layers,
-    image::MetadataImage,
-    registration::{INCOMPLETE_LOG, LOST_DIRECTORY},
-};
+use super::{PartitionKey, log_dir::event, manager::ReplicaManager};
+use crate::metadata::{configs::Layers, image::MetadataImage, registration::LOST_DIRECTORY};
 
 /// `AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST`.
 const MAX_ASSIGNMENTS: usize = 2250;
@@ -121,7 +117,7 @@ impl ReplicaManager {
         dir: &str,
         (key, name): (PartitionKey, &TopicPartition),
     ) {
-        match directories::move_aside(ctx.disk, dir, name, key.topic_id) {
+        match self.dirs[at].move_aside(ctx, dir, name, key.topic_id, "the replica had a second log") {
             Ok(_) => _ = ctx.out.note(|| event(at, Some(name), DirectoryChange::SetAside)),
             Err(error) => _ = self.fail_directory(ctx, at, &error),
         }
@@ -191,7 +187,7 @@ impl ReplicaManager {
     }
 
     pub(crate) fn has_unreported_dirs(&self) -> bool {
-        !self.unreported.is_empty() || !self.incomplete.is_empty()
+        !self.unreported.is_empty()
     }
 
     /// Returns a request with the directories that differ from the controller's. Each change of a partition in the
@@ -199,15 +195,11 @@ impl ReplicaManager {
     pub(crate) fn next_assignments(&mut self, image: &MetadataImage) -> Option<AssignReplicasToDirsRequest> {
         let mut directories = SortedMap::<Uuid, Vec<TopicData>>::new();
         let mut count = 0;
-        // A request changes a partition only once, so the losses go first and alone.
-        let reports_losses = !self.incomplete.is_empty();
         while count < MAX_ASSIGNMENTS {
-            let queue = if reports_losses { &mut self.incomplete } else { &mut self.unreported };
-            let Some(key) = queue.pop_first() else { break };
+            let Some(key) = self.unreported.pop_first() else { break };
             let Some(partition) = image.partition_by_id(key.topic_id, key.partition) else { continue };
             let assigned = partition.directory(self.local);
-            let actual = if reports_losses { Some(INCOMPLETE_LOG) } else { self.directory_to_report(key, assigned) };
-            let Some(actual) = actual.filter(|id| *id != assigned) else { continue };
+            let Some(actual) = self.directory_to_report(key, assigned).filter(|id| *id != assigned) else { continue };
             let topics = directories.entry(actual).or_default();
             if topics.last().is_none_or(|topic| topic.topic_id != key.topic_id) {
                 topics.push(TopicData { topic_id: key.topic_id, partitions: Vec::new() });

@@ -1,6 +1,8 @@
 //! Tracks the changes in replayed metadata records that the resulting image does not show. For example, a topic that
 //! is missing from the image may have been deleted, or the metadata may have lost it.
 
+use std::ops::RangeInclusive;
+
 use lab_common::{
     bug,
     id::{TopicPartition, Uuid},
@@ -21,9 +23,9 @@ const UNTIERING_KEYS: [&str; 2] = ["remote.storage.enable", "remote.log.delete.o
 pub(super) struct Replayed {
     /// The replicas that a record has taken from this broker, until their files are deleted.
     pub removals: SortedMap<PartitionKey, Removal>,
-    /// The latest leader epoch of a replica that began, or may have begun, with an unclean election. Records of earlier
+    /// The leader epochs of a replica that began, or may have begun, with an unclean election. Records of earlier
     /// epochs can be committed although the leader lacks them.
-    pub unclean_epochs: SortedMap<PartitionKey, i32>,
+    pub unclean_epochs: SortedMap<PartitionKey, Vec<RangeInclusive<i32>>>,
     /// The topics that a record has deleted, or whose `UNTIERING_KEYS` it has set. Empty without remote storage.
     untiered: SortedSet<Uuid>,
     /// The partitions whose remote segments were reported as kept, for lack of such a record.
@@ -67,6 +69,7 @@ impl ReplicaManager {
                         .insert(key, Removal { name, evidence: Evidence::TopicDeleted, leader_epoch: i32::MAX });
                     replayed.unclean_epochs.remove(&key);
                 }
+                self.dirs.iter_mut().for_each(|dir| dir.topic_deleted(topic.id));
                 if self.remote.is_some() {
                     replayed.untiered.insert(topic.id);
                 }
@@ -84,10 +87,16 @@ impl ReplicaManager {
                     replayed.removals.insert(key, removal);
                 }
 
-                // A snapshot does not tell how the earlier leaders were elected.
-                if before.as_ref().map_or(now.leader_epoch > 0, |before| is_unclean_election(before, now)) {
-                    replayed.unclean_epochs.insert(key, now.leader_epoch);
-                }
+                // A leader from the ELR may have had damaged files while this broker was away. Only a crash of this broker
+                // gives another reason why that leader lacks its last records.
+                let trusts_elr = !(self.is_starting && self.dirs.iter().all(|dir| dir.clean_epoch.is_some()));
+                let unclean = match before {
+                    Some(before) if is_unclean_election(before, now, trusts_elr) => now.leader_epoch..=now.leader_epoch,
+                    // A snapshot does not tell how the earlier leaders were elected.
+                    None if now.leader_epoch > 0 => 1..=now.leader_epoch,
+                    _ => return,
+                };
+                replayed.unclean_epochs.entry(key).or_default().push(unclean);
             }
             Change::Config { resource, key }
                 if resource.kind == ResourceType::Topic && UNTIERING_KEYS.contains(&key.as_str()) =>
@@ -107,8 +116,8 @@ impl ReplicaManager {
     }
 }
 
-fn is_unclean_election(before: &PartitionRegistration, now: &PartitionRegistration) -> bool {
+fn is_unclean_election(before: &PartitionRegistration, now: &PartitionRegistration, trusts_elr: bool) -> bool {
     // Without the ELR, the last member stays in the ISR of an offline partition, whatever happens to its disk.
     let was_in_sync = |leader| before.leader().is_some() && before.isr.contains(&leader);
-    now.leader().is_some_and(|leader| !was_in_sync(leader) && !before.elr.contains(&leader))
+    now.leader().is_some_and(|leader| !was_in_sync(leader) && !(trusts_elr && before.elr.contains(&leader)))
 }

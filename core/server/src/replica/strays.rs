@@ -6,7 +6,7 @@
 //!
 //! Nodes learn of deletions and elections from the log's records, which a snapshot replaces, by default after an hour.
 //! A broker that was down across a snapshot therefore sets a deleted replica aside, as Kafka does, and also the records
-//! that it truncates. A controller that starts from a snapshot does not know in which order replicas had left the ISR.
+//! that it truncates.
 
 use lab_common::id::{TopicPartition, Uuid};
 use lab_runtime::{machine::Ctx, trace::DirectoryChange};
@@ -22,7 +22,10 @@ use super::{
     manager::ReplicaManager,
     placement::DirError,
 };
-use crate::metadata::image::MetadataImage;
+use crate::{
+    metadata::image::MetadataImage,
+    set_aside::{NOTE_FILE, Note},
+};
 
 const UNASSIGNED: &str = "the metadata does not assign its topic ID to this broker, and no record shows a deletion";
 
@@ -40,10 +43,11 @@ impl ReplicaManager {
     pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.remove_unassigned(ctx, image);
 
+        self.is_starting = false;
         self.replayed.removals.clear();
         for dir in &mut self.dirs {
             for name in std::mem::take(&mut dir.vanished) {
-                // The entries of a deleted replica would make every later start unclean.
+                // The entries of a deleted replica would show a later topic of its name as lost.
                 let partition = image.partition(&name.topic, name.partition);
                 if ctx.disk.has_safeguards() && !partition.is_some_and(|it| it.replicas.contains(&self.local)) {
                     dir.checkpointed.discard(&name);
@@ -51,6 +55,7 @@ impl ReplicaManager {
             }
             dir.deferred.dirs.clear();
             dir.unidentified.clear();
+            dir.displaced.clear();
             dir.is_outdated = false;
         }
     }
@@ -68,7 +73,7 @@ impl ReplicaManager {
             }
 
             for (key, path) in self.dirs[at].futures.take_if(|key, _| is_stray(key)) {
-                let dir = &self.dirs[at];
+                let dir = &mut self.dirs[at];
                 // A failure costs only disk space.
                 if let Some(evidence) = Evidence::or_unguarded(self.replayed.evidence(key, None), ctx.disk) {
                     let _ = disposal::destroy(ctx.disk, Target::Path(&path), evidence);
@@ -117,6 +122,9 @@ impl ReplicaManager {
             dir.checkpointed.log_start.extend(starts.get(name).map(|start| (name.clone(), *start)));
             let log = dir.promote(ctx, &self.config, &stray, name, key.topic_id).map_err(|error| (at, error))?;
             let _ = disposal::remove_file(ctx.disk, &log_start_file(log.dir()));
+            if ctx.disk.repairs_logs() {
+                let _ = disposal::remove_file(ctx.disk, &format!("{}/{NOTE_FILE}", log.dir()));
+            }
 
             let path = dir.real_path_of(&stray);
             ctx.out.note(|| event(at, Some(name), DirectoryChange::TakenBack { path }));
@@ -139,13 +147,13 @@ impl LogDir {
             self.checkpointed.discard(&name);
             self.losses.remove(&name);
             // If a partition of this name exists, the log may be its own, with a damaged topic ID.
-            self.vanished.extend(evidence.is_none().then_some(name));
+            self.displaced.extend(evidence.is_none().then_some(name));
         }
     }
 
     /// Deletes the closed `log` of a replica that is not assigned to this broker. Without `evidence`, it is set aside.
     pub(super) fn drop_log(
-        &self,
+        &mut self,
         ctx: &mut Ctx,
         log: &Log,
         (key, name): (PartitionKey, &TopicPartition),
@@ -160,23 +168,35 @@ impl LogDir {
         let _ = checkpoint::write_offsets(ctx.disk, &log_start_file(log.dir()), start, false);
         // After a failure the files stay where they are, and `make_room` tries again if their name is needed.
         if let Ok(stray) = directories::rename_to_stray(ctx.disk, log.dir(), name, directories::id_of(key.topic_id)) {
-            self.note_set_aside(ctx, name, &stray, UNASSIGNED.into());
+            self.note_set_aside(ctx, name, &stray, Note::new(Some(key.topic_id), UNASSIGNED));
         }
     }
 
     /// Sets the directory `path` of partition `name` aside, and reports `why`.
-    pub(super) fn set_aside(&self, ctx: &mut Ctx, path: &str, name: &TopicPartition, why: &str) -> DiskResult<()> {
-        let stray = directories::move_aside(ctx.disk, path, name, Uuid::ZERO)?;
+    pub(super) fn set_aside(&mut self, ctx: &mut Ctx, path: &str, name: &TopicPartition, why: &str) -> DiskResult<()> {
+        let stray = self.move_aside(ctx, path, name, Uuid::ZERO, why)?;
         if let Some(stray) = stray.filter(|_| ctx.disk.has_safeguards()) {
-            self.note_set_aside(ctx, name, &stray, why.into());
+            let change = DirectoryChange::RecordsSetAside { path: self.real_path_of(&stray), why: why.into() };
+            ctx.out.note(|| event(self.index, Some(name), change));
         }
         Ok(())
     }
 
-    /// Reports that records of partition `name` were set aside at the path `stray` on the node's disk.
-    pub(super) fn note_set_aside(&self, ctx: &mut Ctx, name: &TopicPartition, stray: &str, why: String) {
-        let path = self.real_path_of(stray);
-        ctx.out.note(|| event(self.index, Some(name), DirectoryChange::RecordsSetAside { path, why }));
+    /// Calls [`directories::move_aside`], and notes `why` together with the topic ID that the directory itself names.
+    pub(super) fn move_aside(
+        &mut self,
+        ctx: &mut Ctx,
+        path: &str,
+        name: &TopicPartition,
+        topic_id: Uuid,
+        why: &str,
+    ) -> DiskResult<Option<String>> {
+        let stray = directories::move_aside(ctx.disk, path, name, topic_id)?;
+        if let Some(stray) = stray.as_ref().filter(|_| ctx.disk.repairs_logs()) {
+            let note = Note::new(checkpoint::read_partition_metadata(ctx.disk, stray), why);
+            self.annotate(ctx, name, stray, note);
+        }
+        Ok(stray)
     }
 }
 

@@ -1,5 +1,5 @@
 //! The directories in which a cluster keeps records that it no longer serves: those that a node has set aside, and the
-//! contents of failed disks. Only a user deletes them.
+//! contents of failed disks.
 
 use std::{
     fmt, fs,
@@ -7,6 +7,7 @@ use std::{
 };
 
 use lab_common::printable::printable;
+use lab_server::set_aside::{NOTE_FILE, Note};
 use lab_storage::disposal::STRAY_SUFFIX;
 use serde::Serialize;
 
@@ -17,6 +18,21 @@ pub(crate) struct SetAside {
     node: u32,
     path: String,
     bytes: u64,
+    /// Why the node set it aside, if it has left a note.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+}
+
+impl SetAside {
+    fn at(node: u32, path: &Path) -> Self {
+        let note = fs::read(path.join(NOTE_FILE)).ok().and_then(|json| serde_json::from_slice::<Note>(&json).ok());
+        Self { node, path: path.display().to_string(), bytes: size(path), reason: note.map(|note| note.reason) }
+    }
+
+    /// Whether a broker compares its records with the topics'. It cannot read a failed disk.
+    pub(crate) fn is_counted(&self) -> bool {
+        self.path.ends_with(STRAY_SUFFIX)
+    }
 }
 
 impl fmt::Display for SetAside {
@@ -40,7 +56,7 @@ pub(crate) fn find(dir: &Path) -> Vec<SetAside> {
                 Some(_) => {}
             }
         }
-        found.extend(paths.iter().map(|path| SetAside { node, path: path.display().to_string(), bytes: size(path) }));
+        found.extend(paths.iter().map(|path| SetAside::at(node, path)));
     }
     found
 }

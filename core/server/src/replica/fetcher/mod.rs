@@ -235,7 +235,7 @@ impl ReplicaManager {
     pub(super) fn follow(&mut self, key: PartitionKey) {
         self.unfollow(key);
         let serving = self.partitions.get(&key).filter(|p| p.offline.is_none());
-        let Some(leader) = serving.and_then(|p| p.registration.leader()) else { return };
+        let Some(leader) = serving.and_then(Partition::source) else { return };
         debug_assert_ne!(leader, self.local);
         self.fetchers.entry(leader).or_insert_with(|| Fetcher::new(&self.config, leader)).follow(key);
     }

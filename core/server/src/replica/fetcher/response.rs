@@ -125,7 +125,7 @@ impl ReplicaManager {
     ) {
         let Some(partition) = self.partitions.get_mut(&key) else { return };
         let current = matches!(partition.role, Role::Follower)
-            && partition.registration.leader() == Some(leader)
+            && partition.source() == Some(leader)
             && partition.leader_epoch() == request.leader_epoch
             && partition.log.log_end_offset() == request.fetch_offset
             && partition.offline.is_none();
@@ -138,6 +138,17 @@ impl ReplicaManager {
         }
         let has_records = partition.log.log_start_offset() < partition.log.log_end_offset();
         match ErrorCode::from_code(data.error_code) {
+            // A leader keeps its own records.
+            ErrorCode::None if data.diverging_epoch.epoch >= 0 && partition.comparison.is_some() => {
+                self.leave_source(ctx, key);
+            }
+            ErrorCode::None if data.snapshot_id.end_offset > request.fetch_offset => {
+                match partition.log.append_hole(ctx.disk, data.snapshot_id.epoch, data.snapshot_id.end_offset) {
+                    Ok(()) => self.begin_refill(key),
+                    Err(error) => self.handle_disk_error(ctx, key, &error),
+                }
+                self.changed(key);
+            }
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 self.truncate_to_leader(ctx, key, data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
             }
@@ -281,6 +292,9 @@ impl ReplicaManager {
             | OffsetResetStep::AsksPendingUpload
             | OffsetResetStep::AsksEpochEnds { .. }
             | OffsetResetStep::ReadsState { .. } => return self.end_rebuild(ctx, leader, key, true),
+            OffsetResetStep::AsksLatest if offset < end && partition.comparison.is_some() => {
+                return self.leave_source(ctx, key);
+            }
             // The local log is longer than the leader's, which was elected uncleanly.
             OffsetResetStep::AsksLatest if offset < end => {
                 fetcher.set_reset_step(key, None);
