@@ -37,6 +37,16 @@ crash() {
   stop
 }
 
+# Waits until both brokers are in the ISR of the topic $1.
+await_isr() {
+  until "$LAB" topics describe "$1" --json | grep -Eq '"isr":\[[12],[12]\]'; do sleep 1; done
+}
+
+# Waits until a broker has set records of the topic $1 aside.
+await_set_aside() {
+  until "$LAB" status --json | grep -q "/$1-0\."; do sleep 1; done
+}
+
 post() {
   curl --silent --show-error --fail --header 'Content-Type: application/json' --data "$2" "$registry/$1"
 }
@@ -114,6 +124,77 @@ for node in 1 101; do
   mv replicated/node-$node/recording recordings/restarted-$node.recording
 done
 rm replicated/node-*/recording
+
+# Two brokers, of which the first sets three directories aside.
+pair=(--brokers 2 --controllers 1)
+start set-aside "${pair[@]}"
+stop
+
+# Every node's metadata is restored from a backup that lacks a topic, so its whole replica is set aside.
+tar cf metadata.tar --sparse set-aside/node-*/data/__cluster_metadata-*
+start set-aside "${pair[@]}"
+"$LAB" tool kafka-topics --create --topic unknown --replica-assignment 1
+seq -f 'whole %g' 1 2 | "$LAB" produce unknown
+stop
+rm -r set-aside/node-*/data/__cluster_metadata-*
+tar xf metadata.tar
+rm metadata.tar
+start set-aside "${pair[@]}"
+await_set_aside unknown
+
+# Each record of `repaired` has its own segment.
+"$LAB" topics create unclean --replication-factor 2 --config retention.ms=-1 --config unclean.leader.election.enable=true
+"$LAB" tool kafka-topics --create --topic repaired --replica-assignment 2:1 --config retention.ms=-1 \
+  --config internal.segment.bytes=100
+"$LAB" produce unclean --value before
+for number in 1 2 3; do
+  "$LAB" produce repaired --value "duplicate $number"
+done
+
+# Broker 2 misses three records, and wins an unclean election.
+"$LAB" stop 2
+seq -f 'lost %g' 1 3 | "$LAB" produce unclean
+"$LAB" stop 1
+"$LAB" start 2 --wait
+"$LAB" produce unclean --value after
+"$LAB" start 1 --wait
+await_set_aside unclean
+await_isr unclean
+await_isr repaired
+
+# A follower loses its oldest segment, so it sets the others aside and fetches every record again.
+"$LAB" stop 1
+rm set-aside/node-1/data/repaired-0/00000000000000000000.*
+"$LAB" start 1 --wait
+await_set_aside repaired
+await_isr unclean
+await_isr repaired
+stop
+
+# A broker that starts with those directories.
+start set-aside "${pair[@]}" --record
+await_isr unclean
+await_isr repaired
+stop
+mv set-aside/node-1/recording recordings/set-aside-1.recording
+rm set-aside/node-*/recording
+
+# A broker and a controller that recover their logs after a kill. Only the recordings are kept.
+start killed "${pair[@]}"
+"$LAB" topics create orders --replication-factor 2
+seq -f 'order %g' 1 10 | "$LAB" produce orders
+for node in 1 2 101; do
+  "$LAB" kill $node
+done
+stop
+start killed "${pair[@]}" --record
+await_isr orders
+seq -f 'order %g' 11 20 | "$LAB" produce orders
+stop
+for node in 1 101; do
+  mv killed/node-$node/recording recordings/killed-$node.recording
+done
+rm -r killed
 unset KAFKA_LAB_DIR
 
 "$LAB" sim --scenario groups --seed 7 --for 6s --record simulated

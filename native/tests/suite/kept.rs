@@ -1,7 +1,7 @@
 //! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
 //!
-//! The archives were written by the commits da5608a (0.1.0), 2addba7 (0.2.0), 59d0acb6 (0.3.0), 3313c242 (0.4.0) and
-//! 5428dcc1 (0.5.0).
+//! The archives were written by the commits da5608a (0.1.0), 2addba7 (0.2.0), 59d0acb6 (0.3.0), 3313c242 (0.4.0),
+//! 5428dcc1 (0.5.0) and f2eb7eb1 (0.6.0).
 //!
 //! `kafka-4.3-recordings.tgz` has two recordings of a node of the last build that followed Kafka 4.3, which calls
 //! itself 0.4.0. Java's 4.4.0 clients and the lab's tools sent it the requests whose responses Kafka 4.4 changed.
@@ -11,14 +11,25 @@
 //! - `cluster`, since 0.1.0: A cluster directory whose processes were killed. From 0.3.0 it has a group of the consumer
 //!   protocol, a share group and a quota.
 //! - `recordings`, since 0.1.0: The recordings of that node, and of a simulated cluster with its clients. From 0.5.0,
-//!   also of a broker and a controller that restart on existing logs.
+//!   also of a broker and a controller that restart on existing logs. From 0.6.0, also of two that restart after a
+//!   kill, and of a broker that starts with set-aside directories.
 //! - `link.txt`, `link.json`, since 0.1.0: A link, and the result of its replay.
 //! - `secure`, since 0.3.0: The directory of a secured cluster, whose certificates are valid for ten years.
 //! - `storage`, since 0.4.0: A cluster with two log directories, a moved replica, remote segments and `_schemas`.
 //! - `schemas.json`, since 0.4.0: The schemas, IDs and GUIDs that its registry served.
 //! - `replicated`, since 0.5.0: Three brokers and three controllers that were shut down cleanly.
+//! - `set-aside`, since 0.6.0: Two brokers and a controller. Broker 1 has set aside the records that `unclean` lost in
+//!   an unclean election, duplicates of those that `repaired` serves, and the whole replica of `unknown`, a topic that
+//!   the restored metadata lacks.
 
-use std::{fs, path::Path, process::Command, thread};
+use std::{
+    collections::BTreeMap,
+    ffi::OsString,
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+    thread,
+};
 
 use kafka_lab::admin::Client;
 use lab_core::{
@@ -30,7 +41,7 @@ use lab_core::{
 };
 use serde_json::Value;
 
-use crate::lab::{Cluster, run, stderr, until};
+use crate::lab::{Cluster, run, signal, stderr, stdout, until};
 
 /// The first broker's port in the test clusters saved by earlier releases. The first controller's is 100 higher.
 const PORT: u16 = 34092;
@@ -40,7 +51,7 @@ fn releases() -> Vec<String> {
     let files = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let names = files.iter().map(|path| path.file_name().unwrap().to_str().unwrap());
     let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
-    assert!(releases.len() >= 5, "{releases:?}");
+    assert!(releases.len() >= 6, "{releases:?}");
     releases
 }
 
@@ -173,6 +184,102 @@ fn directories_since_0_5_0_resume_replication_after_a_clean_shutdown() {
             until("the replicas to agree", || (segment(1) == segment(2) && segment(1) == segment(3)).then_some(()));
         }
     });
+}
+
+/// Tests that a topic's name is no evidence for deleting what was set aside. The directory of `unclean` has no topic
+/// ID, and that of `unknown` has one that this cluster never deleted.
+#[test]
+fn records_that_0_6_0_set_aside_stay_readable_and_outlive_a_topic_of_their_name() {
+    let original = tempfile::tempdir().unwrap();
+    extract("0.6.0", "set-aside", original.path());
+    // A broker may delete duplicates, so these are read where none runs.
+    assert_eq!(exported_values(&set_aside_dir(original.path(), "repaired")), ["duplicate 2", "duplicate 3"]);
+
+    let assert_kept = |cluster: &Cluster, when: &str| {
+        assert_still_set_aside(cluster, original.path(), "unclean", &["lost 1", "lost 2", "lost 3"], when);
+        assert_still_set_aside(cluster, original.path(), "unknown", &["whole 1", "whole 2"], when);
+    };
+
+    let mut cluster = start_nodes("0.6.0", "set-aside", &[1, 2, 101], &["--brokers", "2", "--controllers", "1"]);
+    await_replicated(&cluster, "unclean", "before\nafter\n");
+    await_replicated(&cluster, "repaired", "duplicate 1\nduplicate 2\nduplicate 3\n");
+    assert_kept(&cluster, "after the start");
+
+    create_replicated(&cluster, "unknown");
+    for topic in ["unclean", "unknown"] {
+        cluster.control(&["topics", "delete", topic]);
+        let replica = cluster.dir.path().join(format!("node-1/data/{topic}-0"));
+        until("the replica to be deleted", || (!replica.exists()).then_some(()));
+        create_replicated(&cluster, topic);
+    }
+    assert_kept(&cluster, "after the topic was recreated");
+
+    signal(cluster.supervisor_pid(), "TERM");
+    cluster.restart();
+    for topic in ["unclean", "unknown"] {
+        await_replicated(&cluster, topic, NEW_VALUES);
+    }
+    assert_kept(&cluster, "after the restart");
+}
+
+/// The values of a recreated topic. They take every offset that is set aside, so equal offsets prove no duplicate.
+const NEW_VALUES: &str = "new 0\nnew 1\nnew 2\nnew 3\n";
+
+/// Creates `topic` on both brokers, with [`NEW_VALUES`].
+fn create_replicated(cluster: &Cluster, topic: &str) {
+    cluster.control(&["topics", "create", topic, "--replication-factor", "2"]);
+    for value in NEW_VALUES.lines() {
+        cluster.control(&["produce", topic, "--value", value]);
+    }
+
+    await_replicated(cluster, topic, NEW_VALUES);
+}
+
+/// Waits until `topic` has two in-sync replicas, and serves exactly the lines of `values`.
+fn await_replicated(cluster: &Cluster, topic: &str, values: &str) {
+    until(&format!("the ISR of {topic}"), || cluster.partition(topic).filter(|(_, in_sync)| *in_sync == 2));
+
+    let served = || stdout(&cluster.try_control(&["consume", topic, "--exit"]));
+    until(&format!("{topic} to serve {values:?}"), || (served() == values).then_some(()));
+}
+
+/// Asserts that `cluster` has the segments of `topic` that are set aside in the cluster directory `original`, that
+/// `log export` reads `values` from them, and that `status` lists them.
+fn assert_still_set_aside(cluster: &Cluster, original: &Path, topic: &str, values: &[&str], when: &str) {
+    let then = set_aside_dir(original, topic);
+    let relative = then.strip_prefix(original).unwrap();
+    let now = cluster.dir.path().join(relative);
+    assert!(now.is_dir(), "{relative:?} is gone {when}");
+    assert_eq!(segments(&now), segments(&then), "{relative:?} {when}");
+    assert_eq!(exported_values(&now), values, "{relative:?} {when}");
+
+    let status = cluster.status();
+    let mut listed = status["set_aside"].as_array().into_iter().flatten();
+    let entry = listed.find(|entry| Path::new(entry["path"].as_str().unwrap()).ends_with(relative));
+    let entry = entry.unwrap_or_else(|| panic!("{relative:?} is not listed {when}: {status}"));
+    assert!(entry["node"] == 1 && entry["bytes"].as_u64().unwrap() > 0, "{entry} {when}");
+}
+
+/// Returns the directory in which broker 1 of the cluster in `directory` has set records of `topic` aside.
+fn set_aside_dir(directory: &Path, topic: &str) -> PathBuf {
+    let prefix = format!("{topic}-0.");
+    let mut paths = crate::checkout::entries(directory.join("node-1/data")).into_iter();
+    paths.find(|path| path.file_name().unwrap().to_string_lossy().starts_with(&prefix)).expect(topic)
+}
+
+/// Returns the bytes of each segment in `directory`, by its file name.
+fn segments(directory: &Path) -> BTreeMap<OsString, Vec<u8>> {
+    let mut paths = crate::checkout::entries(directory);
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "log"));
+    paths.iter().map(|path| (path.file_name().unwrap().to_owned(), fs::read(path).unwrap())).collect()
+}
+
+fn exported_values(directory: &Path) -> Vec<String> {
+    let output = run(&["log", "export", &directory.to_string_lossy()]);
+    assert!(output.status.success(), "{directory:?}: {}", stderr(&output));
+
+    let value = |line: &str| serde_json::from_str::<Value>(line).unwrap()["value"].as_str().unwrap().to_owned();
+    stdout(&output).lines().map(value).collect()
 }
 
 fn sorted_lines(text: &str) -> Vec<&str> {
