@@ -256,7 +256,7 @@ fn the_directed_lessons_of_releases_still_play() {
         }
         fs::remove_dir_all(directory).unwrap();
     }
-    assert!(count >= 16, "only {count} lessons were found");
+    assert!(count >= 25, "only {count} lessons were found");
 }
 
 /// Asserts that the lesson in `directory` loads, and that its pictures, predictions and tries agree with its texts.
