@@ -113,6 +113,19 @@ fn a_new_lesson_overwrites_nothing() {
     assert!(!home.path().join("lesson.toml").exists());
 }
 
+/// Tests each `lessons/tests/new-VERSION`, which that release's `lesson new` wrote. The check plays every step.
+#[test]
+fn the_new_lessons_of_releases_still_load_and_play() {
+    let mut lessons = crate::checkout::entries(concat!(env!("CARGO_MANIFEST_DIR"), "/../lessons/tests"));
+    lessons.retain(|path| path.file_name().unwrap().to_string_lossy().starts_with("new-"));
+    assert!(!lessons.is_empty());
+
+    for lesson in lessons {
+        let output = lab(&["lesson", "check"]).arg(&lesson).output().unwrap();
+        assert!(output.status.success(), "{lesson:?}: {output:?}");
+    }
+}
+
 #[test]
 fn a_new_lesson_passes_with_the_steps_of_the_tutorial() {
     let tutorial = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../lessons/README.md")).unwrap();

@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
 
 /// The files that a release needs, with `{}` for its version, and the first release that could write each.
-const FIXTURES: [(&str, &str); 13] = [
+const FIXTURES: [(&str, &str); 14] = [
     ("native/tests/guides/released/{}.md", "0.1.0"),
     ("native/tests/kept/{}.tar.gz", "0.1.0"),
     ("web/testdata/{}-storage.json", "0.1.0"),
@@ -22,6 +22,7 @@ const FIXTURES: [(&str, &str); 13] = [
     ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0"),
     ("lessons/tests/steps-{}.txt", "0.4.0"),
     ("lessons/tests/directed-{}.tar.gz", "0.5.0"),
+    ("lessons/tests/new-{}/lesson.toml", "0.6.0"),
 ];
 
 /// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
@@ -77,5 +78,6 @@ mod tests {
             let is_demanded = |version| error.contains(&file.replace("{}", version));
             assert_eq!(["0.4.0", "0.5.0", "0.6.0", "0.7.0"].map(is_demanded), [false, true, true, false], "{error}");
         }
+        assert!(error.contains("new-0.6.0") && !error.contains("new-0.5.0"), "{error}");
     }
 }
