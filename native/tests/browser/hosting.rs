@@ -14,6 +14,8 @@
 //!   build, whose `web/src/state/memory` is that of 3313c242.
 //! - 0.5.0 has a solved challenge, a saved place in a directed lesson, and an unfinished interview. The page of
 //!   5428dcc1 saved it.
+//! - 0.6.0 also has answers to "Quiz me" and two tries of a free step, and its interview is at the second question
+//!   about one cluster. The page of f2eb7eb1 saved it.
 //! - `absorbed-lessons.json` is local storage with progress in lessons that have since been merged, in the fields of
 //!   0.3.0. `web/src/state/memory/merged.rs` reads it.
 //!
@@ -23,7 +25,7 @@
 //! `challenge run durable-producer --seed 5 --report`, of `kafka-lab produce` with `--acks all` and `--acks 1`.
 //!
 //! For a new release, add both reports. Then open the passed one, play the lesson `isr` up to the verdict on a wrong
-//! prediction, leave an interview unfinished, and add both progress files.
+//! prediction, leave an interview unfinished, use whatever the release newly stores, and add both progress files.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -231,6 +233,25 @@ async fn resumes_lesson_and_interview(page: &Page, server: &Server, stored: &Val
 
     page.goto(&server.url("/#interview")).await;
     until_shown(page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
+}
+
+#[tokio::test]
+async fn progress_of_0_6_0_resumes_its_tries_and_its_chain_of_questions() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    store(&page, "learner", include_str!("../../../web/testdata/0.6.0-storage.json")).await;
+    page.reload().await;
+
+    page.goto(&server.url("/#lesson=keys")).await;
+    until_step(&page, "keys", "choose").await;
+    let tries = "[...document.querySelectorAll('[aria-label=Tries] tbody tr')].map(row => row.cells[1].innerText)";
+    page.until("the tries", tries, |keys| *keys == json!(["pays", "ana"])).await;
+
+    // The stored seed selects the chain by its index, so reordering the chains would lose this question.
+    page.goto(&server.url("/#interview")).await;
+    until_shown(&page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question 2 of 3").await;
+    until_shown(&page, "document.querySelector('form[aria-label=Question]')?.innerText ?? ''", "invoices").await;
+    page.close().await;
 }
 
 #[tokio::test]

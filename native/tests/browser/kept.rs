@@ -4,9 +4,11 @@
 //! the scheme and host. A `.txt` file has one on each line.
 //!
 //! - `VERSION-links.txt`: The links that **Share** gives for a lesson's step, for the Sandbox after `kill 1`, and for a
-//!   rerun of that session with another setting.
-//! - `VERSION-embedded.txt`: The `src` of its `<iframe>` for those three, a free step and an incident. A session has
-//!   the scene `replication`, and ends after the broker is fenced. If a view has captions, the first is at its start.
+//!   rerun of that session with another setting. From 0.6.0, also for sessions with the release's new actions and
+//!   scenario keys. Broker 1 is down at the end of every session.
+//! - `VERSION-embedded.txt`: The `src` of its `<iframe>` for the first three, a free step and an incident. A session
+//!   has the scene `replication`, or none for the map, and ends after the broker is fenced. If a view has captions, the
+//!   first is at its start.
 //! - `VERSION-plain-pages.txt`: Each `path` in the list that `embed.html#plain=` shows after **Start**.
 //! - `VERSION-search.json`: The `address` of the latest record with `key == 42` among those that the test produces, and
 //!   the `storage` entry with the topic's formats.
@@ -128,9 +130,15 @@ async fn embedded_views_of_releases_play() {
 async fn assert_plays_session(page: &Page, address: &str) {
     let clock = |name| format!("{:.1} s", value(address, name).parse::<f64>().unwrap());
     assert_eq!(page.text(".ls-clock").await, clock("from"), "{address}");
-    assert_eq!(page.eval("document.querySelector('[data-scene]').dataset.scene").await, value(address, "scene"));
-    assert!(page.text(".cl-heading b").await.contains(&value(address, "partition")), "{address}");
     assert!(!page.text(".em-stage").await.contains("fenced"), "{address}");
+
+    let shown = page.eval("document.querySelector('[data-scene]').dataset.scene").await;
+    if let Some(scene) = values(address, "scene").pop() {
+        assert_eq!(shown, scene, "{address}");
+        assert!(page.text(".cl-heading b").await.contains(&value(address, "partition")), "{address}");
+    } else {
+        assert_eq!(shown, "cluster", "{address}");
+    }
 
     seek_to_end(page, address).await;
     until_text(page, ".ls-clock", &clock("until")).await;
