@@ -17,169 +17,204 @@
 //! - A follower that is away for longer than `delete.retention.ms` can miss a tombstone, and then keeps the deleted
 //!   value.
 
+use strum::IntoStaticStr;
+
 /// A reason to skip an invariant check because Apache Kafka itself makes no guarantee.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
 pub(in crate::sim) enum Exemption {
     // Liveness (`fuzz/exemptions.rs`).
     /// An unclean election lost a marker, or the coordinator's record of the transaction (KIP-664).
     /// - Scope: That partition's open transaction, its readers, and the retention of a tiered log from that segment on.
     /// - End: The lost offset, or the producer epoch reached at the loss.
+    #[strum(serialize = "hanging transaction")]
     HangingTransaction,
     /// A transaction coordinator lost the end of its log, and resends a marker that is rejected
     /// (`core/testdata/sim/marker-of-a-lost-past.txt`).
     /// - Scope: The transactional ids on that partition of `__transaction_state`. Their applications cannot poll, so a
     ///   rebalance waits until they leave their groups.
     /// - End: The producer epoch reached at the loss.
+    #[strum(serialize = "stuck coordinator")]
     StuckCoordinator,
     /// A consumer waits for the leader epoch of an offset that was committed for such a topic.
     /// - Scope: Group members whose position is within that range.
     /// - End: Their first fetch.
+    #[strum(serialize = "offset of a deleted topic")]
     OffsetOfDeletedTopic,
     /// A static member restarts, or exceeds `max.poll.interval.ms`, and rejoins without a rebalance, so partitions that
     /// were added meanwhile, or that it was revoking, are not consumed
     /// (`core/testdata/sim/group-static-cooperative.txt`).
     /// - Scope: That group.
     /// - End: Its next rebalance.
+    #[strum(serialize = "static member returned")]
     StaticMemberReturned,
     /// With `group.consumer.migration.policy=upgrade`, the last member of the consumer protocol leaves, and classic
     /// heartbeats do not trigger a new assignment.
     /// - Scope: That group.
     /// - End: It leaves the state `Assigning`.
+    #[strum(serialize = "only classic members")]
     OnlyClassicMembers,
     /// Changing `min.insync.replicas` cleared the ELR, so the partition needs a manual election, which the fuzzer then
     /// requests.
     /// - Scope: That topic.
     /// - End: It has a leader.
+    #[strum(serialize = "cleared ELR")]
     ClearedElr,
     /// A returned or repaired disk brought a second log with another history, or a tiered log lost its leader epochs,
     /// and the replica is in the ELR or its partition has no leader. The fuzzer removes a log, as an operator would.
     /// - Scope: That replica.
     /// - End: The log is removed.
+    #[strum(serialize = "damaged replica")]
     DamagedReplica,
     /// A controller joined during an upgrade to `kraft.version=1` that a new leader truncated, so its log names no
     /// voters.
     /// - Scope: That controller.
     /// - End: The upgrade succeeds.
+    #[strum(serialize = "observer without voters")]
     ObserverWithoutVoters,
     /// Each attempt to use a failing store adds records to `__remote_log_metadata`, so its replicas never catch up.
     /// - Scope: The records of that topic that are written while the fuzzer waits in its final outage.
     /// - End: The store works again.
+    #[strum(serialize = "recorded store failures")]
     RecordedStoreFailures,
     /// A former leader may still finish its copy, so that stays until its records are copied again
     /// (`core/sim/src/sim/fuzz/tiered/tests.rs`).
     /// - Scope: An unfinished copy of records that are in the leader's active segment, or behind a hanging transaction.
     /// - End: The leader copies those records.
+    #[strum(serialize = "interrupted copy")]
     InterruptedCopy,
     // Unclean elections (`losses.rs`).
     /// An ElectLeaders request for an unclean election passes over a replica that has every committed record.
     /// - Scope: The partitions in the request.
     /// - End: Their next election.
+    #[strum(serialize = "requested election")]
     RequestedElection,
     /// An unclean election lost committed records, which a deposed leader may still acknowledge or serve, and which a
     /// follower truncates.
     /// - Scope: That partition. An acknowledgement must match a batch that was committed at its offset.
     /// - End: The leader epoch of the election.
+    #[strum(serialize = "lost records")]
     LostRecords,
     /// A deposed leader commits other records than the uncommitted ones that an unclean leader inherited.
     /// - Scope: Those offsets of that partition.
     /// - End: The replica's log has the leader epoch of the election.
+    #[strum(serialize = "displaced records")]
     DisplacedRecords,
     /// An unclean election lost records that a replica has only in the remote tier, so it drops its whole log and
     /// starts again from the tier.
     /// - Scope: That replica, if the loss begins before its local log.
     /// - End: Its log has the leader epoch of the election.
+    #[strum(serialize = "diverged remote tier")]
     DivergedRemoteTier,
     /// The same loss makes the outcome of a transaction unknown.
     /// - Scope: The batches that were in an open transaction at the lost offset, or are in one at the end of the new
     ///   leader's log.
     /// - End: The end of that log at the election.
+    #[strum(serialize = "undecided transaction")]
     UndecidedTransaction,
     /// A coordinator that lost records can decide a transaction twice, or hand out an epoch again, whose first batch is
     /// then taken for a retry (`core/testdata/sim/epoch-handed-out-twice.txt`).
     /// - Scope: The producers of that coordinator partition.
     /// - End: The producer epoch reached at the loss.
+    #[strum(serialize = "lost transaction state")]
     LostTransactionState,
     /// A group coordinator lost generations, assignments or deletions.
     /// - Scope: The groups on that partition of `__consumer_offsets`.
     /// - End: The generation or group epoch reached at the loss. An assignment is exempt until it is revoked, if the
     ///   member received it in or directly after such an epoch.
+    #[strum(serialize = "lost group state")]
     LostGroupState,
     /// An unclean election lost a partition's records or a share-partition's stored state, or a group coordinator lost
     /// its record of an initialization and repeats it.
     /// - Scope: That share-partition.
     /// - End: The high watermark at the loss or the initialization. Lag is exempt while no state is stored. If the
     ///   stored state fences a group whose epoch went back, the fuzzer restarts a member until the epoch has caught up.
+    #[strum(serialize = "lost share state")]
     LostShareState,
     /// Offsets go back, or records are processed again, after a loss.
     /// - Scope: The groups that read, write or store offsets in the affected partition.
     /// - End: The input's high watermark at the loss, or the last record processed in an exempt producer epoch.
+    #[strum(serialize = "reprocessing")]
     Reprocessing,
     /// Compaction removed values in favour of records that were then lost.
     /// - Scope: That partition.
     /// - End: The end of its log at the election.
+    #[strum(serialize = "compacted before a loss")]
     CompactedBeforeLoss,
     /// `__remote_log_metadata` lost committed records, so the segments that they listed are unreachable.
     /// - Scope: The offsets that were in remote segments at the loss, in the partitions whose records were lost.
     /// - End: The log starts after them. The fuzzer deletes them with DeleteRecords, and then requires convergence.
+    #[strum(serialize = "lost remote metadata")]
     LostRemoteMetadata,
     /// An unclean election lost a log, and its remote segments then reached `retention.ms`. If the log returns, they
     /// are gone.
     /// - Scope: That partition's remote records.
     /// - End: The end of the expired segment.
+    #[strum(serialize = "expired while lost")]
     ExpiredWhileLost,
     // Leader epochs that a compacted log does not show (`high_watermark.rs`).
     /// A compacted log lost its leader epochs, and assumes that one starts right after the previous batch. A lagging
     /// follower truncates to there, which drops committed records that the leader has compacted away.
     /// - Scope: A follower that truncates to exactly that offset.
     /// - End: Its log has that epoch.
+    #[strum(serialize = "rebuilt epochs")]
     RebuiltEpochs,
     /// A follower learns of a leader epoch only from its batches (`UnifiedLog.append`), and compaction had removed all
     /// of them. Once it leads, a replica that still has those batches truncates them.
     /// - Scope: A follower that truncates to exactly the start of that epoch.
     /// - End: That truncation.
+    #[strum(serialize = "compacted epoch")]
     CompactedEpoch,
     // A producer that the leader does not know yet (`acked.rs`).
     /// A leader accepts any sequence number from a producer that it does not know (`ProducerAppendInfo.checkSequence`),
     /// so later batches overtake first ones that went to the previous leader.
     /// - Scope: The order of the batches before the producer's first acknowledged one in that partition.
     /// - End: They are acknowledged.
+    #[strum(serialize = "overtaken first batch")]
     OvertakenFirstBatch,
     // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
     /// A consumer seeks, so its group may commit a lower offset, repeat records or skip them.
     /// - Scope: That group and partition.
     /// - End: The high watermark at the seek, or its target.
+    #[strum(serialize = "seek")]
     Seek,
     /// A tool or a duplicated request commits an offset.
     /// - Scope: That group and partition, back to that offset.
     /// - End: The next replicated commit. Records between the two offsets may be repeated or skipped.
+    #[strum(serialize = "overwritten offset")]
     OverwrittenOffset,
     /// OffsetDelete or DeleteGroups removed an offset at the coordinator.
     /// - Scope: That group and partition.
     /// - End: The deleted offset, or the high watermark if a transaction held one.
+    #[strum(serialize = "deleted offsets")]
     DeletedOffsets,
     /// DeleteGroups removed a group, or its coordinator did because it was empty and had no offsets. Its generations
     /// then start again.
     /// - Scope: That group.
     /// - End: The generation that it had reached.
+    #[strum(serialize = "deleted group")]
     DeletedGroup,
     /// Clients identify a partition by name, and carry a position or a classic assignment over from a deleted topic.
     /// - Scope: That partition.
     /// - End: The high watermark and generations reached when the last broker learned of the new topic.
+    #[strum(serialize = "recreated topic")]
     RecreatedTopic,
     /// A request to alter or delete a share group's offsets was not rejected.
     /// - Scope: The share-partitions in the request.
     /// - End: The high watermark at that time, or the new start offset.
+    #[strum(serialize = "reset share offsets")]
     ResetShareOffsets,
     /// A dead letter got an error other than `NOT_LEADER_OR_FOLLOWER`, or five attempts failed, so its record is
     /// archived without one.
     /// - Scope: The records of that share-partition that were waiting for dead letters.
     /// - End: They are archived.
+    #[strum(serialize = "failed dead letter")]
     FailedDeadLetter,
     // Transactional writes (`verifications.rs`).
     /// While a transactional write waits for its verification, the leader appends another batch of the producer or
     /// changes its leader epoch, so the write gets `INVALID_TXN_STATE`.
     /// - Scope: That write.
     /// - End: Its response.
+    #[strum(serialize = "cleared verification")]
     ClearedVerification,
     // What a checker cannot tell from a fault (`producers.rs`, `shares/wire.rs`).
     /// A producer sends distinct batches with the same timestamp and content, which look like a retry with a new
@@ -187,52 +222,18 @@ pub(in crate::sim) enum Exemption {
     /// - Scope: Batches in the same epoch of a producer that got the command `send`, or of an application after such a
     ///   command or in a scenario with a join.
     /// - End: The producer has no record in flight.
+    #[strum(serialize = "equal batches")]
     EqualBatches,
     /// A broker expires a lock before it handles an acknowledgement, so the start offset may pass a record that the
     /// member does not hold.
     /// - Scope: The records from that lock on that have no valid lock.
     /// - End: The broker expires the lock.
+    #[strum(serialize = "overdue lock")]
     OverdueLock,
 }
 
 impl Exemption {
     pub(in crate::sim) fn name(self) -> &'static str {
-        match self {
-            Self::HangingTransaction => "hanging transaction",
-            Self::StuckCoordinator => "stuck coordinator",
-            Self::OffsetOfDeletedTopic => "offset of a deleted topic",
-            Self::StaticMemberReturned => "static member returned",
-            Self::OnlyClassicMembers => "only classic members",
-            Self::ClearedElr => "cleared ELR",
-            Self::DamagedReplica => "damaged replica",
-            Self::ObserverWithoutVoters => "observer without voters",
-            Self::RecordedStoreFailures => "recorded store failures",
-            Self::InterruptedCopy => "interrupted copy",
-            Self::RequestedElection => "requested election",
-            Self::LostRecords => "lost records",
-            Self::DisplacedRecords => "displaced records",
-            Self::DivergedRemoteTier => "diverged remote tier",
-            Self::UndecidedTransaction => "undecided transaction",
-            Self::LostTransactionState => "lost transaction state",
-            Self::LostGroupState => "lost group state",
-            Self::LostShareState => "lost share state",
-            Self::Reprocessing => "reprocessing",
-            Self::CompactedBeforeLoss => "compacted before a loss",
-            Self::LostRemoteMetadata => "lost remote metadata",
-            Self::ExpiredWhileLost => "expired while lost",
-            Self::RebuiltEpochs => "rebuilt epochs",
-            Self::CompactedEpoch => "compacted epoch",
-            Self::OvertakenFirstBatch => "overtaken first batch",
-            Self::Seek => "seek",
-            Self::OverwrittenOffset => "overwritten offset",
-            Self::DeletedOffsets => "deleted offsets",
-            Self::DeletedGroup => "deleted group",
-            Self::RecreatedTopic => "recreated topic",
-            Self::ResetShareOffsets => "reset share offsets",
-            Self::FailedDeadLetter => "failed dead letter",
-            Self::ClearedVerification => "cleared verification",
-            Self::EqualBatches => "equal batches",
-            Self::OverdueLock => "overdue lock",
-        }
+        self.into()
     }
 }
