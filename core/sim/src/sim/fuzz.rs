@@ -33,6 +33,7 @@ mod intervals;
 mod moves;
 mod operations;
 mod quorum;
+pub(super) mod scripted;
 mod security;
 mod shrink;
 mod splits;

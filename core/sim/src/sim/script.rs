@@ -25,6 +25,8 @@
 //! | `log orders-0` | prints each live replica's records (offset, epoch, key, value) and recent truncations |
 //! | `events KIND,... [node=ID]` | prints the events of these kinds since the last `events`, in order |
 //! | `check` | prints invariant violations |
+//! | `converge` | undoes the faults as the fuzzer does, and fails unless the cluster converges |
+//! | `exemptions` | prints the exemptions that the checkers have applied since the last `exemptions` |
 //! | `watch`, `mark NAME`, `goal EXPRESSION` | starts collecting evidence, names a view, evaluates a goal (see [`crate::goal`]) |
 //!
 //! `until` and `events` identify an event by its JSON kind (`partition_changed`); `WORD=VALUE` matches one of its
@@ -47,7 +49,7 @@ use self::{
     events::{events, until},
     show::{files, log, processed, shares, strays, view},
 };
-use super::{Scenario, Session, World, parse_action};
+use super::{Scenario, Session, World, fuzz::scripted::converge, parse_action};
 use crate::goal::{Evidence, Expr, Scope};
 
 /// The simulated time that a test script waits for a Kafka command-line tool to exit. It is longer than the minute
@@ -154,6 +156,11 @@ impl Script {
                 check(world, out);
                 Ok(())
             }
+            "converge" => converge(world),
+            "exemptions" => {
+                exemptions(world, out);
+                Ok(())
+            }
             _ if is_tool(line) => tool(world, line, out),
             _ => {
                 let action = parse_action(&[&[verb], &words[..]].concat().join(":"));
@@ -222,6 +229,16 @@ fn check(world: &mut World, out: &mut String) {
     match world.violations() {
         [] => out.push_str("every promise holds\n"),
         broken => broken.iter().for_each(|b| writeln!(out, "BROKEN {b}").expect("text grows")),
+    }
+}
+
+fn exemptions(world: &mut World, out: &mut String) {
+    let applied = std::mem::take(&mut world.exempted);
+    if applied.is_empty() {
+        out.push_str("no exemption\n");
+    }
+    for name in applied {
+        writeln!(out, "exemption: {name}").expect("text grows");
     }
 }
 
