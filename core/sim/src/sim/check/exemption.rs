@@ -71,11 +71,6 @@ pub(in crate::sim) enum Exemption {
     /// - End: The upgrade succeeds.
     #[strum(serialize = "observer without voters")]
     ObserverWithoutVoters,
-    /// Each attempt to use a failing store adds records to `__remote_log_metadata`, so its replicas never catch up.
-    /// - Scope: The records of that topic that are written while the fuzzer waits in its final outage.
-    /// - End: The store works again.
-    #[strum(serialize = "recorded store failures")]
-    RecordedStoreFailures,
     /// A former leader may still finish its copy, so that stays until its records are copied again
     /// (`core/sim/src/sim/fuzz/tiered/tests.rs`).
     /// - Scope: An unfinished copy of records that are in the leader's active segment, or behind a hanging transaction.

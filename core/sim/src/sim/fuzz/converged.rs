@@ -54,7 +54,7 @@ pub(super) fn first_problem(
     scenario: &Scenario,
     exemptions: &mut Exemptions,
 ) -> Option<String> {
-    replication_problem(view, commits, exemptions)
+    replication_problem(view, commits)
         .or_else(|| super::disks::problem(view))
         .or_else(|| scenario.kraft_version.and_then(|_| super::quorum::disagreement(view, exemptions)))
         .or_else(|| transaction_problem(view, exemptions))
@@ -69,7 +69,7 @@ pub(super) fn first_problem(
 /// Describes the first replication problem in the cluster, or returns `None` if every partition is fully replicated. A
 /// problem is a partition with no leader or with a replica that is out of sync. Having no partitions or no active
 /// controller counts too.
-fn replication_problem(view: &ClusterView, commits: &RecentCommits, exemptions: &mut Exemptions) -> Option<String> {
+fn replication_problem(view: &ClusterView, commits: &RecentCommits) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
         return Some("no controller is active, or there is no partition".into());
@@ -93,7 +93,7 @@ fn replication_problem(view: &ClusterView, commits: &RecentCommits, exemptions: 
             }
             let caught_up = commits.due_offset(h)..=h.log_end_offset;
             let is_behind = !caught_up.contains(&r.log_end_offset) || !caught_up.contains(&r.high_watermark);
-            if is_behind && !exemptions.may_trail_store_failures(r) {
+            if is_behind {
                 let (hw, end) = (r.high_watermark, r.log_end_offset);
                 let there = h.log_end_offset;
                 return Some(format!(

@@ -37,32 +37,16 @@ pub(super) struct Exemptions<'a> {
     /// The transactional ids that an unclean election may have left in PrepareCommit or PrepareAbort forever. The
     /// liveness check does not require their producers to make progress.
     stuck: SortedSet<String>,
-    /// During an outage of the store, the offset that each partition of `__remote_log_metadata` must replicate.
-    outage_ends: Option<&'a BTreeMap<TopicPartition, i64>>,
 }
 
 impl<'a> Exemptions<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         let checks = world.checks.as_deref().expect("the fuzzer runs with the checkers on");
-        Self {
-            world,
-            checks,
-            found: Findings::default(),
-            blocked: BTreeSet::new(),
-            stuck: SortedSet::new(),
-            outage_ends: None,
-        }
+        Self { world, checks, found: Findings::default(), blocked: BTreeSet::new(), stuck: SortedSet::new() }
     }
 
-    pub(super) fn during_outage(self, ends: &'a BTreeMap<TopicPartition, i64>) -> Self {
-        Self { outage_ends: Some(ends), ..self }
-    }
-
-    /// Whether `replica` may be behind its leader because each attempt to use a failing store adds records to it. It
-    /// must have committed those that were written before the fuzzer began to wait.
-    pub(super) fn may_trail_store_failures(&mut self, replica: &ReplicaView) -> bool {
-        let end = self.outage_ends.and_then(|ends| ends.get(&replica.name));
-        self.found.waive(Exemption::RecordedStoreFailures, end.is_some_and(|end| replica.high_watermark >= *end))
+    pub(super) fn during_outage(self, _ends: &BTreeMap<TopicPartition, i64>) -> Self {
+        self
     }
 
     /// Whether the unfinished `segment` may stay, because `leader` cannot copy its records again yet. They are in the

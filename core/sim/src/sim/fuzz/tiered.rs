@@ -12,7 +12,6 @@ use lab_runtime::{
         RemoteStorageFault, ReplicaView,
     },
 };
-use lab_server::remote::METADATA_TOPIC;
 
 use super::{Fuzz, any::Generator, exemptions::Exemptions};
 use crate::sim::World;
@@ -219,10 +218,7 @@ impl Fuzz {
         {
             return Err(format!("{INVARIANT}: {committed} records were committed, and {expected} without the outage"));
         }
-        let metadata = self.world.view().headline().into_iter().filter(|it| it.partition.name.topic == METADATA_TOPIC);
-        self.outage_ends = metadata.map(|it| (it.partition.name, it.log_end_offset)).collect();
         self.converge(&enough).map_err(|why| format!("{INVARIANT}: {why}"))?;
-        self.outage_ends.clear();
         self.act(Action::RemoteStorage { fault: RemoteStorageFault::None });
         self.converge(enough)
     }

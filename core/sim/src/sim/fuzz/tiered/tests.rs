@@ -1,8 +1,7 @@
 //! Tests the scope and the end of the exemptions of tiered storage.
 
-use std::collections::BTreeMap;
-
 use lab_runtime::view::RemoteSegmentView;
+use lab_server::remote::METADATA_TOPIC;
 
 use super::*;
 use crate::sim::{Scenario, read_action};
@@ -66,24 +65,24 @@ fn an_interrupted_copy_may_stay_only_until_the_new_leader_rolls_its_segment() {
     assert_eq!((exemptions.found.exempted, fuzz.world.violations()), (vec![], &[][..]));
 }
 
+/// Otherwise the replicas of `__remote_log_metadata` would never converge during an outage.
 #[test]
-fn a_replica_may_trail_only_the_failures_that_were_recorded_while_the_fuzzer_waits() {
+fn retries_against_a_failing_store_write_no_metadata() {
     let mut fuzz = start("");
-    let metadata = TopicPartition::new(METADATA_TOPIC, 0);
-    let replica = |name: &TopicPartition, high_watermark| ReplicaView {
-        name: name.clone(),
-        high_watermark,
-        ..ReplicaView::default()
+    let metadata_records = |fuzz: &Fuzz| -> i64 {
+        let partitions = fuzz.world.view().headline();
+        partitions.iter().filter(|it| it.partition.name.topic == METADATA_TOPIC).map(|it| it.log_end_offset).sum()
     };
-    let ends = BTreeMap::from([(metadata.clone(), 10)]);
-    let mut exemptions = Exemptions::of(&fuzz.world).during_outage(&ends);
-    assert!(!exemptions.may_trail_store_failures(&replica(&metadata, 9)));
-    assert!(!exemptions.may_trail_store_failures(&replica(&orders(), 10)));
-    assert!(exemptions.may_trail_store_failures(&replica(&metadata, 10)));
-    assert_eq!(exemptions.found.exempted, ["recorded store failures"]);
+    fuzz.produce_segments(2);
+    fuzz.perform(&["remote-storage fail", "admin delete-records orders-0 1"], 0);
+    fuzz.produce_segments(2);
+
+    let before = metadata_records(&fuzz);
+    fuzz.world.run_for(10_000);
+    assert_eq!(metadata_records(&fuzz), before);
 
     assert_eq!(fuzz.survive_store_outage(|_| false), Ok(()));
-    assert!(fuzz.outage_ends.is_empty() && fuzz.leader().tiered.unwrap().backlog_segments == 0);
+    assert_eq!(fuzz.leader().tiered.unwrap().backlog_segments, 0);
 }
 
 #[test]
