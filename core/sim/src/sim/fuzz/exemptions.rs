@@ -1,4 +1,4 @@
-//! Situations from which Apache Kafka does not recover by itself. Each one exempts only the partition, producer or group
+//! Situations from which a cluster does not recover by itself. Each one exempts only the partition, producer or group
 //! that it affects from the liveness check.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,8 +25,8 @@ use crate::{
     },
 };
 
-/// Identifies the problems that the fuzzer's liveness check must ignore, because Apache Kafka would not recover from
-/// them either. A new instance is created for each check, and records which exemptions it granted.
+/// Identifies the problems that the fuzzer's liveness check must ignore. A new instance is created for each check, and
+/// records which exemptions it granted.
 pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
