@@ -3,6 +3,7 @@
 use std::{path::PathBuf, sync::Once};
 
 use clap::Args;
+use lab_common::id::Endpoint;
 
 use super::{faults, print};
 use crate::{
@@ -142,7 +143,7 @@ impl Bootstrap {
 
     /// Returns the selected cluster if it is a running one of `up`, `practice` or `dev`, in a directory that is known.
     pub(super) fn local_cluster(&self) -> Option<layout::ClusterFile> {
-        let parse = |list: &str| endpoints(&list.replace("localhost:", "127.0.0.1:")).unwrap_or_default();
+        let parse = |list: &str| endpoints(list).unwrap_or_default().iter().map(comparable).collect::<Vec<_>>();
         let selected = parse(&self.address().ok()?);
         let named = [self.dir.clone(), dir_from_environment(), Some(layout::default_dir())].into_iter().flatten();
         let dirs = named.chain(practice::dirs()).chain(testing::own_directories());
@@ -151,6 +152,11 @@ impl Bootstrap {
         };
         dirs.filter(is_selected).filter_map(|dir| layout::read(&dir).ok()?).find(|file| file.supervisor_pid.is_some())
     }
+}
+
+/// Returns `endpoint` as text that is the same for `localhost` and 127.0.0.1.
+pub(super) fn comparable(endpoint: &Endpoint) -> String {
+    if endpoint.host == "localhost" { format!("127.0.0.1:{}", endpoint.port) } else { endpoint.to_string() }
 }
 
 /// Whether this command runs under `dev`, `practice run` or the grader, whose cluster is not the one that the inherited

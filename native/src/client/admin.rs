@@ -67,7 +67,7 @@ pub struct Client {
     is_broken: bool,
 }
 
-/// Parses a bootstrap list: `HOST:PORT,HOST:PORT`.
+/// Parses a bootstrap list: `HOST:PORT,HOST:PORT`. An empty host is `localhost`.
 pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     let all = bootstrap.split(',').map(|text| {
         // Kafka's clients accept a listener's URL here.
@@ -75,7 +75,7 @@ pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
             .split_once("://")
             .filter(|(name, _)| SecurityProtocol::from_name(name.trim()).is_some())
             .map_or(text, |(_, rest)| rest);
-        let endpoint = properties::address_of(text).filter(|endpoint| !endpoint.host.is_empty());
+        let endpoint = properties::address_of(text).map(properties::or_localhost);
         endpoint.ok_or_else(|| {
             Failure::usage(format!("--bootstrap {bootstrap}: expected HOST:PORT, such as 127.0.0.1:9092"))
         })

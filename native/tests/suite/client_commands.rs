@@ -433,3 +433,24 @@ fn exported_offsets_are_restored_from_the_file() {
     }
     assert_eq!(cli.committed("g"), 1);
 }
+
+#[test]
+fn an_empty_bootstrap_host_is_this_machine() {
+    let cluster = Cluster::up(&["--brokers=1", "--combined"]);
+    let port = cluster.port;
+    std::fs::write(cluster.dir.path().join("client"), format!("bootstrap.servers=:{port}")).unwrap();
+
+    for line in [
+        "topics create orders --bootstrap :PORT",
+        "produce orders --value orders --bootstrap PLAINTEXT://:PORT",
+        "consume orders --exit --bootstrap :PORT,:PORT",
+        "topics list --command-config client",
+        "tool kafka-topics --list --bootstrap-server :PORT",
+        "tool --dir . kafka-topics --list --bootstrap-server :PORT",
+        "tool kafka-topics --list --command-config client",
+    ] {
+        let mut command = lab(&line.replace("PORT", &port.to_string()).split(' ').collect::<Vec<_>>());
+        let output = command.current_dir(cluster.dir.path()).output().unwrap();
+        assert!(output.status.success(), "{line}: {}", stderr(&output));
+    }
+}

@@ -105,7 +105,7 @@ impl Host for Console<'_> {
             let is_ours = USUAL_PORTS.contains(&port) || cluster.iter().any(|e| e.port.to_string() == port);
             match cluster.iter().find(|endpoint| endpoint.to_string() == address) {
                 Some(endpoint) => all.push(endpoint.clone()),
-                None if matches!(host, "localhost" | "127.0.0.1") && (is_ours || !self.is_live) => {
+                None if matches!(host, "" | "localhost" | "127.0.0.1") && (is_ours || !self.is_live) => {
                     all.extend_from_slice(cluster);
                 }
                 None => {}

@@ -362,7 +362,7 @@ impl Reader<'_> {
     }
 
     fn bootstrap_servers(&self) -> Result<Vec<Endpoint>, BadValue> {
-        let parse = |server: &str| listeners::endpoint(server).ok().filter(|endpoint| !endpoint.host.is_empty());
+        let parse = |server: &str| listeners::endpoint(server).ok().map(or_localhost);
         let servers: Option<Vec<_>> = self.list(BOOTSTRAP_SERVERS).into_iter().map(parse).collect();
         let servers = servers.filter(|servers| !servers.is_empty() || !self.node.voters.is_empty());
         servers.ok_or_else(|| self.bad(BOOTSTRAP_SERVERS, "a list of HOST:PORT"))
@@ -377,7 +377,9 @@ impl Reader<'_> {
             own().any(|own| own.port == server.port && (is_loopback || reachable(own).host == server.host))
         };
         let only = match self.list(BOOTSTRAP_SERVERS)[..] {
-            [only] if !listeners.controller.is_empty() => listeners::endpoint(only).ok().filter(is_own),
+            [only] if !listeners.controller.is_empty() => {
+                listeners::endpoint(only).ok().map(or_localhost).filter(is_own)
+            }
             _ => None,
         };
         only.map(|endpoint| Voter { id: self.node.node_id, endpoint })
@@ -393,6 +395,11 @@ pub fn address_of(text: &str) -> Option<Endpoint> {
     let (host, port) = text.trim().rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     Some(Endpoint { host: host.to_owned(), port: port.parse().ok()? })
+}
+
+/// Returns the bootstrap address `endpoint` with `localhost` in place of an empty host, as Java resolves it.
+pub(crate) fn or_localhost(endpoint: Endpoint) -> Endpoint {
+    if endpoint.host.is_empty() { Endpoint { host: "localhost".into(), ..endpoint } } else { endpoint }
 }
 
 /// Returns `endpoint` in a form that other hosts can connect to: an empty host, meaning all interfaces, is replaced

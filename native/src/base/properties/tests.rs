@@ -163,6 +163,7 @@ fn only_a_controller_that_bootstraps_from_itself_is_a_quorum_of_one() {
         let voters = with(servers).unwrap().node.voters;
         assert_eq!((voters.len(), voters[0].id.0, voters[0].endpoint.to_string().as_str()), (1, 101, servers));
     }
+    assert_eq!(with(":2").unwrap().node.voters[0].endpoint.to_string(), "localhost:2");
     for servers in ["other:2", "h:3", "h:2,other:2"] {
         let node = with(servers).unwrap().node;
         assert!(node.voters.is_empty() && node.supports_dynamic_quorum, "{servers}");

@@ -79,7 +79,8 @@ impl Host for System<'_> {
         let describe = |failure: crate::base::failure::Failure| failure.to_string().replace("\n  ", ". ");
         let address = self.cluster.address().map_err(describe)?;
         let selected = admin::endpoints(&address).map_err(describe)?;
-        match named.iter().find(|endpoint| !selected.contains(endpoint)) {
+        let known: Vec<_> = selected.iter().map(selection::comparable).collect();
+        match named.iter().find(|endpoint| !known.contains(&selection::comparable(endpoint))) {
             Some(other) => Err(format!("The command names two clusters, {address} and {other}. Remove one of them.")),
             None => Ok(if named.is_empty() { selected } else { named }),
         }
