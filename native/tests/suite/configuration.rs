@@ -139,6 +139,18 @@ fn login(password: &str) -> String {
 }
 
 #[test]
+fn a_key_in_both_spellings_has_the_value_of_the_intended_image() {
+    for (own, other) in [("KAFKA_", "KAFKA_CFG_"), ("KAFKA_CFG_", "KAFKA_")] {
+        let ignored = format!("{other}NUM_PARTITIONS");
+        let node = Node::new(own).with(&format!("{own}NUM_PARTITIONS"), "2").with(&ignored, "invalid").start();
+        assert!(node.log().contains(&format!("{ignored} is ignored")), "{}", node.log());
+
+        let node = Node::new(own).with("KAFKA_SUPER_USERS", "User:a").with("KAFKA_CFG_SUPER_USERS", "User:b");
+        node.assert_rejected("give super.users different values");
+    }
+}
+
+#[test]
 fn bitnami_variables_are_honoured_or_rejected() {
     Node::new("KAFKA_CFG_").with("KAFKA_NODE_ID", "1").start().requires_the_password();
     for (name, value, cause) in [

@@ -65,7 +65,7 @@ impl Environment {
     pub(crate) fn read(root: &Path) -> Outcome<Self> {
         let mut variables = settings(std::env::vars_os())?;
         let mut warnings = secret_files::apply(&mut variables, root)?;
-        warnings.extend(variables.iter().filter_map(|one| one.warning.clone()));
+        warnings.extend(variables.iter().flat_map(|one| one.warnings.clone()));
         Ok(Self { variables, warnings, java: JavaOptions::of_process(), only_formats: false })
     }
 }
@@ -75,7 +75,7 @@ pub(crate) struct Variable {
     pub(crate) name: String,
     pub(crate) key: String,
     pub(super) value: String,
-    pub(super) warning: Option<String>,
+    pub(super) warnings: Vec<String>,
 }
 
 /// Converts the `KAFKA_*` environment variables into settings, sorted by key.
@@ -95,16 +95,36 @@ fn settings(environment: impl Iterator<Item = (OsString, OsString)>) -> Outcome<
         }
         let warning = java::drops_backslash(&text)
             .then(|| format!("{name} loses a backslash, as in a properties file: write a literal one as \\\\"));
-        variables.push(Variable { name: name.to_owned(), key, value, warning });
+        variables.push(Variable { name: name.to_owned(), key, value, warnings: warning.into_iter().collect() });
     }
-    variables.sort_by(|a, b| (&a.key, &a.name).cmp(&(&b.key, &b.name)));
+    variables.sort_by(|a, b| a.name.cmp(&b.name));
     bitnami::check(&variables)?;
-    if let Some([a, b]) = variables.windows(2).find(|two| two[0].key == two[1].key && two[0].value != two[1].value) {
-        let cause = format!("{} and {} give {} different values", a.name, b.name, a.key);
-        return Err(Failure::new(cause).next("Remove one of them."));
+    one_per_key(variables)
+}
+
+/// Sorts `variables` by key. Of `KAFKA_CFG_X` and `KAFKA_X`, keeps the one of the image that they were written for,
+/// which is Bitnami's if `KAFKA_CFG_PROCESS_ROLES` is set.
+fn one_per_key(mut variables: Vec<Variable>) -> Outcome<Vec<Variable>> {
+    let is_bitnamis = |one: &Variable| one.name.starts_with(bitnami::PREFIX);
+    let is_for_bitnami = variables.iter().any(|one| one.key == ROLES && is_bitnamis(one));
+    variables.sort_by_key(|one| (one.key.clone(), is_bitnamis(one) != is_for_bitnami));
+
+    let mut kept: Vec<Variable> = Vec::new();
+    for other in variables {
+        match kept.last_mut().filter(|first| first.key == other.key) {
+            None => kept.push(other),
+            Some(first) if first.value == other.value => {}
+            Some(first) => {
+                let conflict = format!("{} and {} give {} different values", first.name, other.name, first.key);
+                // The wrong choice could leave the node open to any client.
+                if security::concerns_access(&first.key) || is_bitnamis(first) == is_bitnamis(&other) {
+                    return Err(Failure::new(conflict).next("Remove one of them."));
+                }
+                first.warnings.push(format!("{conflict}, so {} is ignored", other.name));
+            }
+        }
     }
-    variables.dedup_by(|a, b| a.key == b.key);
-    Ok(variables)
+    Ok(kept)
 }
 
 /// Returns the `server.properties` that is mounted into a container whose root directory is `root`, if there is one. An
@@ -260,7 +280,7 @@ mod tests {
             ("ä\\", "ä", true),
         ] {
             let read = try_variables([("KAFKA_A", text)]).unwrap().remove(0);
-            assert_eq!((read.value.as_str(), read.warning.is_some()), (expected, warns), "{text}");
+            assert_eq!((read.value.as_str(), !read.warnings.is_empty()), (expected, warns), "{text}");
         }
         for (text, cause) in [(r"C:\users", "four hex digits"), ("1\nssl.client.auth=required", "one variable per key")]
         {

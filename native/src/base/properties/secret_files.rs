@@ -43,7 +43,7 @@ pub(super) fn apply(variables: &mut Vec<Variable>, root: &Path) -> Outcome<Vec<S
         match read(&root.join(SECRETS), &file, key) {
             Ok(value) => {
                 variables.retain(|one| one.key != key);
-                variables.push(Variable { name, key: key.into(), value, warning: None });
+                variables.push(Variable { name, key: key.into(), value, warnings: Vec::new() });
             }
             Err(why) if is_read_by_image => {
                 return Err(Failure::new(format!("{name}: {why}")).escaped().next("Mount the file in that directory."));

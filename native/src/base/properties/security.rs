@@ -76,8 +76,17 @@ fn is_known(key: &str) -> bool {
 
 /// Whether `key` is not a broker setting, but has a word that concerns listeners or security.
 pub(super) fn is_unknown_security_key(key: &str) -> bool {
+    !is_known(key) && has_security_word(key)
+}
+
+/// Whether `key` can decide which clients reach a node, or what they may do.
+pub(super) fn concerns_access(key: &str) -> bool {
+    has_security_word(key) || AUTHORIZER_KEYS.contains(&key) || key.starts_with("principal.")
+}
+
+fn has_security_word(key: &str) -> bool {
     const WORDS: [&str; 9] = ["listener", "listeners", "security", "ssl", "tls", "sasl", "jaas", "authorizer", "acl"];
-    !is_known(key) && key.split(['.', '_', '-']).any(|word| WORDS.contains(&word))
+    key.split(['.', '_', '-']).any(|word| WORDS.contains(&word))
 }
 
 /// Rejects a misspelling of a key whose default is open to all, unless that key is set too.
