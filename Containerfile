@@ -9,6 +9,8 @@ COPY . /source
 RUN cargo install --locked --path /source/native --profile dist --root /usr/local
 
 FROM $BASE
+# Many health checks run `nc -z localhost 9092`.
+RUN apt-get update && apt-get install -y --no-install-recommends netcat-openbsd && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/kafka-lab /usr/local/bin/kafka-lab
 # The public authorities, for an identity provider that uses HTTPS.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt

@@ -7,11 +7,16 @@ here=$(dirname "$0")
 install -D "$here/entrypoint" "$root/usr/local/bin/entrypoint"
 install -D "$here/run" "$root/etc/kafka/docker/run"
 
-# Health checks and set-up scripts call Kafka's tools by the names that they have in Apache's and Confluent's images.
+# Health checks and set-up scripts call Kafka's tools by the names that they have in Apache's, Confluent's and
+# Bitnami's images.
 install -D "$here/tool" "$root/opt/kafka/bin/tool"
+install -d "$root/usr/bin" "$root/opt/bitnami/kafka"
+ln -s /opt/kafka/bin "$root/opt/bitnami/kafka/bin"
 for name in $(kafka-lab tool 2>&1 | awk '/^  kafka-/ { print $1 }'); do
   ln -s tool "$root/opt/kafka/bin/$name.sh"
-  ln -s /opt/kafka/bin/tool "$root/usr/local/bin/$name"
+  for link in "usr/bin/$name" "usr/local/bin/$name" "usr/local/bin/$name.sh"; do
+    ln -sf /opt/kafka/bin/tool "$root/$link"
+  done
 done
 test -L "$root/opt/kafka/bin/kafka-topics.sh"
 

@@ -18,6 +18,11 @@ const SCRIPT: &str = r#"
         if [ -e "/$dir" ]; then mkdir "$dir" && mount --rbind "/$dir" "$dir"; fi
     done
     mount -t tmpfs none usr/local
+    # The installation must not write to this machine's /usr/bin.
+    mkdir programs
+    mount --rbind /usr/bin programs
+    mount -t tmpfs none usr/bin
+    printf '/%s\0' programs/* | xargs -0 ln -s -t usr/bin
     install -D /dev/null usr/local/bin/kafka-lab && mount --bind "$BINARY" usr/local/bin/kafka-lab
     PATH="$PWD/usr/local/bin:$PATH" sh "$SOURCE/container/install.sh" "$PWD"
     mkdir tmp && echo '127.0.0.1 localhost' >etc/hosts
@@ -76,4 +81,12 @@ fn the_image_starts_like_confluents_with_a_line_that_formats() {
     if let Some(output) = run_in_container(starter, "Kafka Server started", check) {
         assert!(output.contains("'ann'") && output.contains("SCRAM-SHA-512"), "{output}");
     }
+}
+
+#[test]
+fn the_health_checks_of_other_images_pass() {
+    let check = "/usr/bin/kafka-broker-api-versions --bootstrap-server localhost:9092
+        kafka-topics.sh --bootstrap-server :9092 --list
+        /opt/bitnami/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list";
+    run_in_container("/etc/kafka/docker/run", "Kafka Server started", check);
 }
