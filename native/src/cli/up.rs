@@ -35,7 +35,7 @@ use crate::{
             metrics_port, stopping, tiered,
         },
     },
-    server::node::{self, endpoint},
+    server::node::{self, config::DATA, endpoint},
 };
 
 #[derive(Debug, Args)]
@@ -141,8 +141,8 @@ impl UpArgs {
     }
 
     /// Opens the cluster's data directory, creating and formatting it if necessary. Options and ports are checked
-    /// first, so that a failed check neither creates nor removes any data.
-    fn open(&self) -> Outcome<Layout> {
+    /// first, so that a failed check neither creates nor removes any data. Also returns whether any node had data.
+    fn open(&self) -> Outcome<(Layout, bool)> {
         let dir = self.dir.path();
         let (spec, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));
         if self.fresh || old.is_none() {
@@ -162,11 +162,12 @@ impl UpArgs {
             old.map_or(Ok(()), OldCluster::remove)?;
         }
         let layout = Layout::open(&dir, &spec)?;
+        let had_data = layout.existed && layout.file.nodes.iter().any(|entry| entry.dir.join(DATA).exists());
         layout.format_nodes()?;
         for entry in &layout.file.nodes {
             self.check_ports(&node::read_config(&entry.dir.join("server.properties"))?)?;
         }
-        Ok(layout)
+        Ok((layout, had_data))
     }
 
     /// Checks that the ports of the node with this `config` are free, including its metrics port. This reports a
@@ -195,8 +196,8 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     // Bind before writing anything, so that a failure leaves no directory behind.
     let http = (!args.no_page).then(|| http::listen(args.http.as_deref())).transpose()?;
     let registry = args.registry.bind(false)?;
-    let layout = args.open()?;
-    let kept = if layout.existed { ", restarted with its existing data" } else { "" };
+    let (layout, had_data) = args.open()?;
+    let kept = if had_data { ", restarted with its existing data" } else { "" };
     println!("cluster {} in {}{kept}", layout.file.cluster_id, layout.dir.display());
     for preset in &layout.file.presets {
         println!("lab preset: {}={} (Kafka's default is {})", preset.key, preset.value, preset.kafka_default);

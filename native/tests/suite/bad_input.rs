@@ -125,28 +125,20 @@ fn a_data_folder_of_somebody_else() {
     let meta = data.join("meta.properties");
     let text = fs::read_to_string(&meta).unwrap();
     cluster.control(&["stop", "3"]);
-    let start_with = |text: Option<String>| {
-        match text {
-            Some(text) => fs::write(&meta, text).unwrap(),
-            None => fs::remove_file(&meta).unwrap(),
-        }
+    let start_with = |text: String| {
+        fs::write(&meta, text).unwrap();
         cluster.try_control(&["start", "3"])
     };
     let cluster_id = text.lines().find_map(|line| line.strip_prefix("cluster.id=")).unwrap();
     let foreign = text.replace(cluster_id, "QUFBQUFBQUFBQUFBQUFBQQ");
-    let output = start_with(Some(foreign));
-    assert_rejected(
-        &output,
-        1,
-        &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "directory of this node's cluster"],
-    );
-    let output = start_with(Some(text.replace("node.id=3", "node.id=9")));
-    assert_rejected(&output, 1, &["belongs to node 9", "node.id=3", "own directory"]);
-    assert_rejected(&start_with(Some("version=7\n".into())), 1, &["meta.properties", "version 7", "Restore the file"]);
-    assert_rejected(&start_with(None), 1, &["not formatted", "kafka-lab format --config"]);
+    let output = start_with(foreign);
+    assert_rejected(&output, 1, &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "move that directory away"]);
+    let output = start_with(text.replace("node.id=3", "node.id=9"));
+    assert_rejected(&output, 1, &["belongs to node 9", "node.id=3", "move that directory away"]);
+    assert_rejected(&start_with("version=7\n".into()), 1, &["meta.properties", "version 7", "Restore the file"]);
     // The cluster kept running without the broker, which rejoins once its `meta.properties` is restored.
     cluster.produce("orders", &lines(100, 200));
-    let output = start_with(Some(text));
+    let output = start_with(text);
     assert!(output.status.success(), "{}", stderr(&output));
     until("node 3 in sync again", || cluster.partition("orders").filter(|(_, isr)| *isr == 3));
     assert_eq!(cluster.consume_all("orders", 200), lines(0, 200));

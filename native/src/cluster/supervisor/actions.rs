@@ -8,11 +8,14 @@ use lab_runtime::{
 use rustix::process::Signal;
 use tokio::{sync::oneshot, time::Instant};
 
-use super::{ACTION_TIMEOUT, PendingAction, SecuritySource, Supervisor, process::NodeProcess, reports::Reply};
+use super::{
+    ACTION_TIMEOUT, Message, PendingAction, SecuritySource, Supervisor, prepare::is_unformatted, process::NodeProcess,
+    reports::Reply,
+};
 use crate::{
     base::driver::{LinkFault, LinkTable},
     client::clients::perform,
-    server::node::channel::Order,
+    server::node::{channel::Order, config::DATA},
 };
 
 impl Supervisor {
@@ -35,6 +38,7 @@ impl Supervisor {
                 Ok(()) => return self.wait(node, true, reply),
                 Err(why) => Err(why),
             },
+            Action::Start { node } if self.runs_without_data(node) => return self.restart(node, reply),
             Action::Start { node } => match self.start_again(node) {
                 Ok(()) => return self.wait(node, false, reply),
                 Err(why) => Err(why),
@@ -121,6 +125,26 @@ impl Supervisor {
             return Err(format!("node {node} is already running"));
         }
         self.start(node).map_err(|failure| failure.to_string())
+    }
+
+    /// Whether the data directory of node `id` was removed, and the node has not halted yet.
+    fn runs_without_data(&self, id: NodeId) -> bool {
+        self.nodes.get(&id).is_some_and(|node| node.runs() && is_unformatted(&node.entry.dir.join(DATA)))
+    }
+
+    /// Kills the running `node`, and starts it once it has exited.
+    fn restart(&mut self, node: NodeId, reply: oneshot::Sender<Result<(), String>>) {
+        let (report_exit, exit) = oneshot::channel();
+        self.act(Action::Kill { node }, report_exit);
+
+        let messages = self.messages.clone();
+        tokio::spawn(async move {
+            match exit.await {
+                Ok(Ok(())) => drop(messages.send(Message::Act(Action::Start { node }, reply))),
+                Ok(failure) => drop(reply.send(failure)),
+                Err(_) => {}
+            }
+        });
     }
 
     fn resume(&mut self, node: NodeId) -> Result<(), String> {

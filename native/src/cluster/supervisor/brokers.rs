@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 use tracing::info;
 
 use super::{
-    Supervisor, credentials,
+    Supervisor, configs, credentials,
     disks::names,
-    files::replace_config,
     layout::{CONFIG_FILE, ClusterFile, Layout, MAX_NODES, NodeEntry, node_dir},
     metrics_port,
+    prepare::Missing,
     process::NodeProcess,
 };
 use crate::{
@@ -80,6 +80,7 @@ impl Supervisor {
         if let Err(failure) = self.layout.create_broker(&entry, &text) {
             // `plan_broker` checked that the directory is new.
             let _ = fs::remove_dir_all(&entry.dir);
+            let _ = fs::remove_file(configs::copy_path(&entry.dir));
             self.layout.file = before;
             return Err(failure);
         }
@@ -109,11 +110,11 @@ impl Supervisor {
             return Err(Failure::new(format!("broker {id} is still running")));
         }
         let before = self.layout.file.clone();
-        let saved = self.layout.resize(|file| {
+        self.layout.resize(|file| {
             file.nodes.retain(|node| node.id != id);
             file.removed.push(id);
         });
-        saved.inspect_err(|_| self.layout.file = before)?;
+        self.layout.save().inspect_err(|_| self.layout.file = before)?;
         info!("removed broker {id}");
         self.nodes.remove(&id);
         self.links.retain(|link| link.a != id && link.b != id);
@@ -165,7 +166,7 @@ impl Layout {
         }
         let model = self.file.brokers().last().ok_or_else(|| Failure::new("the cluster has no broker to copy"))?;
         let path = model.dir.join(CONFIG_FILE);
-        let bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+        let bytes = self.config_text(model)?;
         let mut text = copy_config(&bytes, model.id, id).doing(|| path.display().to_string())?;
         if let Some(rack) = rack.or_else(|| self.smallest_rack()) {
             if rack.trim().is_empty() || rack.contains(char::is_control) {
@@ -188,31 +189,25 @@ impl Layout {
     /// Returns the rack with the fewest brokers, or `None` if no broker has a rack.
     fn smallest_rack(&self) -> Option<String> {
         let mut sizes: SortedMap<String, usize> = SortedMap::new();
-        let rack = |entry: &NodeEntry| node::read_config(&entry.dir.join(CONFIG_FILE)).ok()?.node.rack;
+        let rack = |entry: &NodeEntry| configs::read(entry).ok()?.node.rack;
         self.file.brokers().filter_map(rack).for_each(|rack| *sizes.entry(rack).or_default() += 1);
         sizes.into_iter().min_by_key(|(_, size)| *size).map(|(rack, _)| rack)
     }
 
     /// Writes and formats the directory of a new broker, and then lists it in `cluster.json`.
     fn create_broker(&mut self, entry: &NodeEntry, config: &[u8]) -> Outcome {
-        if self.file.secure {
-            credentials::Credentials::read(&self.dir)?.add_broker(&self.file.cluster_id, entry)?;
-        } else {
-            fs::create_dir(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
-        }
-        replace_config(&entry.dir.join(CONFIG_FILE), config, self.file.secure)?;
-        self.check_node(entry)?;
-        self.format_node(entry)?;
-        self.resize(|file| file.nodes.push(entry.clone()))
+        self.resize(|file| file.nodes.push(entry.clone()));
+        self.write_copy(entry, config)?;
+        self.prepare(&[entry], Missing::Expected)?;
+        self.save()
     }
 
-    /// Applies `change` to the list of brokers, and saves `cluster.json`.
-    fn resize(&mut self, change: impl FnOnce(&mut ClusterFile)) -> Outcome {
+    /// Applies `change` to the list of brokers, without saving it.
+    fn resize(&mut self, change: impl FnOnce(&mut ClusterFile)) {
         let count = self.file.brokers().count() as u16;
         self.file.initial_brokers.get_or_insert(count);
         change(&mut self.file);
         self.file.update_bootstrap();
-        self.save()
     }
 }
 
@@ -242,7 +237,7 @@ fn copy_config(bytes: &[u8], from: NodeId, to: NodeId) -> Result<Vec<u8>, String
 }
 
 /// Adds `by` to the port at the end of `address`. Port 0, which selects a free port, stays.
-fn shift_port(address: &str, by: i32) -> Result<String, String> {
+pub(super) fn shift_port(address: &str, by: i32) -> Result<String, String> {
     let shifted = address.rsplit_once(':').and_then(|(host, port)| {
         let port = i32::from(port.parse::<u16>().ok()?);
         Some(format!("{host}:{}", u16::try_from(if port == 0 { 0 } else { port + by }).ok()?))

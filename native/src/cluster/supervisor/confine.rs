@@ -98,7 +98,10 @@ pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
 /// must be empty or formatted for `cluster_id`, and no other node may use it.
 fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
     let link = node_dir.join(DATA);
-    let target = link.canonicalize().doing(|| format!("cannot follow the symbolic link {}", link.display()))?;
+    let target = link.canonicalize().map_err(|error| {
+        Failure::new(format!("cannot follow the symbolic link {}: {error}", link.display()))
+            .next("Mount its target, or remove the link to start the node with an empty directory.")
+    })?;
     let fail = |problem: String| {
         Err(Failure::new(format!("{} is a symbolic link to {}, which {problem}", link.display(), target.display()))
             .next("Replace the link with a copy of its target, or point it to an empty directory."))

@@ -17,7 +17,7 @@ use lab_protocol::{
 };
 
 use super::{
-    certificates, confine,
+    certificates, configs, confine,
     files::replace_private_file,
     layout::{CONFIG_FILE, ClusterFile, Layout, NodeEntry},
 };
@@ -130,13 +130,13 @@ impl Credentials {
         let files = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
         restrict([self.dir.clone()].into_iter().chain(files));
         self.write_client_files()?;
-        layout.file.nodes.iter().try_for_each(|entry| {
-            // The node's data includes the SCRAM credentials.
-            create_private_dir(&entry.dir)?;
-            restrict([entry.dir.clone(), entry.dir.join(KEYSTORE), entry.dir.join(CONFIG_FILE)]);
+
+        // A missing directory is restored only when its node starts.
+        for entry in layout.file.nodes.iter().filter(|entry| !layout.existed || entry.dir.exists()) {
             let renew = !layout.existed || has_new_host && entry.kind != NodeKind::Controller;
-            self.write_keystore(cluster_id, entry, layout.file.was_added(entry.id), renew)
-        })
+            Self::write_node(layout, entry, renew)?;
+        }
+        Ok(())
     }
 
     /// Writes the passwords and a new certificate authority.
@@ -178,25 +178,23 @@ impl Credentials {
         Ok(())
     }
 
-    /// Creates the directory and the key store of a broker that is added to a running cluster.
-    pub(super) fn add_broker(&self, cluster_id: &str, entry: &NodeEntry) -> Outcome {
-        create_private_dir(&entry.dir)?;
-        self.write_keystore(cluster_id, entry, true, true)
-    }
-
-    /// Issues the certificate of the node `entry` if it has none, or if `renew` is set.
+    /// Creates the directory of the node `entry`, and issues its certificate if it has none, or if `renew` is set.
     ///
-    /// A broker that `was_added` gets the principal of node 1 with a key of its own, because the controllers accept
+    /// A broker that was added gets the principal of node 1 with a key of its own, because the controllers accept
     /// only the principals in `super.users`, which cannot change while they run.
-    fn write_keystore(&self, cluster_id: &str, entry: &NodeEntry, was_added: bool, renew: bool) -> Outcome {
+    pub(super) fn write_node(layout: &Layout, entry: &NodeEntry, renew: bool) -> Outcome {
         let path = entry.dir.join(KEYSTORE);
+        // The node's data includes the SCRAM credentials.
+        create_private_dir(&entry.dir)?;
+        restrict([entry.dir.clone(), path.clone(), entry.dir.join(CONFIG_FILE), configs::copy_path(&entry.dir)]);
         if path.exists() && !renew {
             return Ok(());
         }
+
         let host = properties::address_of(&entry.address).map(|endpoint| endpoint.host).unwrap_or_default();
-        let ca_key = read_required(&self.dir.join(CA_KEY))?;
-        let name = format!("node-{}", if was_added { 1 } else { entry.id.0 });
-        let keystore = certificates::issue(cluster_id, &ca_key, &name, &host);
+        let ca_key = read_required(&layout.dir.join(DIRECTORY).join(CA_KEY))?;
+        let name = format!("node-{}", if layout.file.was_added(entry.id) { 1 } else { entry.id.0 });
+        let keystore = certificates::issue(&layout.file.cluster_id, &ca_key, &name, &host);
         replace_private_file(&path, keystore.doing(|| format!("cannot issue {}", path.display()))?.as_bytes())
     }
 

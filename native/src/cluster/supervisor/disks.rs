@@ -18,15 +18,13 @@ use lab_server::node::META_PROPERTIES;
 use tracing::info;
 
 use super::{
-    Supervisor,
+    Supervisor, configs,
     layout::{self, CONFIG_FILE, ClusterSpec, NodeEntry},
+    prepare::Missing,
 };
 use crate::{
     base::failure::{Failure, Outcome, While},
-    server::node::{
-        config::{DATA, data_name},
-        read_config,
-    },
+    server::node::config::{DATA, data_name},
 };
 
 /// Returns the setting that gives each broker `count` log directories. Fails if the cluster in `existing` has more.
@@ -47,7 +45,7 @@ pub(super) fn settings_of<'a>(entry: &NodeEntry, spec: &'a ClusterSpec) -> impl 
 }
 
 fn disk_count(entry: &NodeEntry) -> usize {
-    read_config(&entry.dir.join(CONFIG_FILE)).map_or(1, |config| config.all_dirs().len())
+    configs::read(entry).map_or(1, |config| config.all_dirs().len())
 }
 
 fn event(number: usize, fault: DirectoryFault) -> EventKind {
@@ -137,8 +135,7 @@ impl Supervisor {
         } else if !data.is_symlink() && fs::read_dir(&data).is_ok_and(|mut files| files.next().is_some()) {
             set_aside(&data)?;
         }
-        self.layout.check_node(&entry)?;
-        self.layout.format_node(&entry)?;
+        self.layout.prepare(&[&entry], Missing::Expected)?;
         let report = self.nodes.get_mut(&id).and_then(|node| node.report.as_mut());
         if let Some(broker) = report.and_then(|report| report.broker.as_mut()) {
             broker.replicas.retain(|replica| replica.directory.unwrap_or(1) != number);
@@ -154,7 +151,7 @@ impl Supervisor {
             _ => self.known(id).map_err(Failure::new)?.entry.clone(),
         };
         let path = entry.dir.join(data_name(number));
-        if number != 1 && !read_config(&entry.dir.join(CONFIG_FILE))?.all_dirs().contains(&path) {
+        if number != 1 && !configs::read(&entry)?.all_dirs().contains(&path) {
             return Err(Failure::new(format!("node {id} has no disk {number}"))
                 .next("Disks are numbered from 1. `kafka-lab up --disks N` adds more."));
         }

@@ -28,6 +28,12 @@ pub(super) fn replace_temporary_file(path: &Path, bytes: &[u8]) -> Outcome {
         .doing(|| format!("cannot write {}", path.display()))
 }
 
+/// Writes a file that is accessible only to its owner, without waiting for the disk.
+pub(super) fn write_private_temporary_file(path: &Path, bytes: &[u8]) -> Outcome {
+    let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
+    file.and_then(|mut file| file.write_all(bytes)).doing(|| format!("cannot write {}", path.display()))
+}
+
 fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
     let mode = if is_private { 0o600 } else { 0o666 };
     let mut temporary = path.as_os_str().to_owned();

@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::{
-    credentials,
+    configs, credentials,
     layout::{self, CLUSTER_FILE, CONFIG_FILE, Layout},
     tiered,
 };
@@ -75,7 +75,8 @@ impl OldCluster {
         tiered::remove_store(&self.dir).doing(|| format!("cannot remove the remote tier in {}", self.dir.display()))?;
         // `cluster.json` goes last, so that an interrupted removal can be repeated.
         let credentials = Some(self.dir.join(credentials::DIRECTORY)).filter(|dir| credentials::is_generated(dir));
-        for path in self.node_dirs.iter().chain(&credentials).chain([&self.dir.join(CLUSTER_FILE)]) {
+        let copies: Vec<_> = self.node_dirs.iter().map(|dir| configs::copy_path(dir)).collect();
+        for path in copies.iter().chain(&self.node_dirs).chain(&credentials).chain([&self.dir.join(CLUSTER_FILE)]) {
             let removed = match path.symlink_metadata() {
                 Ok(found) if found.is_dir() => fs::remove_dir_all(path),
                 Ok(_) => fs::remove_file(path),

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use super::presets::presets;
 use super::{
-    confine, control,
+    configs, confine, control,
     credentials::{self, Credentials},
     disks,
     files::{replace_config, replace_file, replace_temporary_file},
@@ -26,10 +26,7 @@ use crate::{
         properties::{self, ServerConfig},
         random::random_uuid,
     },
-    server::node::{
-        self,
-        config::{self, DATA, MADE_BY_UP},
-    },
+    server::node::config::{self, DATA, MADE_BY_UP},
 };
 
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
@@ -276,7 +273,7 @@ impl Layout {
         let credentials = spec.secure.then(open_credentials).transpose()?;
         let configs = layout.file.nodes.iter().map(|entry| {
             let config = if existed {
-                edited_config(entry, spec)?
+                edited_config(layout.config_text(entry)?, entry, spec)?
             } else {
                 layout.first_config(entry, spec, credentials.as_ref())?
             };
@@ -289,6 +286,11 @@ impl Layout {
             credentials.write(&layout, spec.host.is_some())?;
         }
         for (entry, config) in layout.file.nodes.iter().zip(configs) {
+            // `prepare` restores the file, once it knows that the node may start.
+            if existed && configs::is_missing(entry) {
+                layout.write_copy(entry, &config)?;
+                continue;
+            }
             fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
             confine::claim_linked_data(&entry.dir)?;
             let path = entry.dir.join(CONFIG_FILE);
@@ -322,17 +324,6 @@ impl Layout {
             Ok(config)
         };
         file.nodes.iter().map(check).collect()
-    }
-
-    /// Checks, before a node starts, that neither `log.dirs` nor a symbolic or hard link lets it write outside its own
-    /// directory.
-    ///
-    /// The data directory itself may be a symbolic link. Its target is then marked as this node's, so that a copy of
-    /// the cluster cannot use the same data.
-    pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
-        confine::check_links(&entry.dir, &self.file.cluster_id)?;
-        confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
-        confine::claim_linked_data(&entry.dir)
     }
 
     /// Locks the cluster directory `dir` so that its files can be deleted safely. The lock is held until the returned
@@ -422,7 +413,7 @@ impl Layout {
     pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
         let mut endpoints = Vec::new();
         for entry in &self.file.nodes {
-            if let Ok(config) = node::read_config(&entry.dir.join(CONFIG_FILE)) {
+            if let Ok(config) = configs::read(entry) {
                 let all = config.broker_listeners.into_iter().chain(config.controller_listeners);
                 let advertised = config.node.advertised_listeners.into_iter().map(|listener| listener.endpoint);
                 endpoints.extend(all.chain(advertised).map(|endpoint| (endpoint, entry.id)));
@@ -432,11 +423,9 @@ impl Layout {
     }
 }
 
-/// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options from
+/// Returns `bytes`, an existing node's `server.properties`, updated with the `--host` and `--config` options from
 /// `spec`, the requested cluster specification. The result is validated but not written to disk.
-fn edited_config(entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
-    let path = entry.dir.join(CONFIG_FILE);
-    let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+pub(super) fn edited_config(mut bytes: Vec<u8>, entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
     if let Some(recorded) = config::recorded_dir(&entry.dir) {
         bytes = config::with_relative_log_dirs(bytes, &recorded);
     }
@@ -449,11 +438,11 @@ fn edited_config(entry: &NodeEntry, spec: &ClusterSpec) -> Outcome<Vec<u8>> {
             properties::set(&bytes, "advertised.listeners", &format!("{}://{}", spec.listener_name(), entry.address));
     }
     let bytes = disks::settings_of(entry, spec).fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
-    confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
+    confine::check_log_dirs(&entry.dir, &configs::parse(entry, &bytes)?)?;
     Ok(bytes)
 }
 
-fn server_properties(
+pub(super) fn server_properties(
     file: &ClusterFile,
     entry: &NodeEntry,
     spec: &ClusterSpec,

@@ -7,18 +7,19 @@
 mod actions;
 pub(crate) mod brokers;
 mod certificates;
+mod configs;
 mod confine;
 pub mod control;
 pub(crate) mod credentials;
 pub(crate) mod disks;
 pub(crate) mod faults;
 mod files;
-mod format;
 pub(crate) mod fresh;
 mod handle;
 pub mod layout;
 pub(crate) mod leaders;
 pub(crate) mod practice;
+pub(crate) mod prepare;
 mod presets;
 mod process;
 mod replacement;
@@ -52,6 +53,7 @@ pub use self::handle::{Handle, Watching};
 pub(crate) use self::handle::{Message, SecuritySource};
 use self::{
     layout::Layout,
+    prepare::Missing,
     process::NodeProcess,
     reports::{PendingQuery, Reply},
 };
@@ -378,6 +380,7 @@ impl Supervisor {
     }
 
     fn start(&mut self, id: NodeId) -> Outcome {
+        self.layout.prepare(&[&self.nodes[&id].entry], Missing::Unexpected)?;
         self.launch(id, self.link_table())?;
         self.save();
         Ok(())
@@ -387,11 +390,6 @@ impl Supervisor {
         let origin = self.clock.origin_us();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
         let node = self.nodes.get_mut(&id).expect("known");
-        if disks::has_failed(&node.entry) {
-            return Err(disks::cannot_start(id));
-        }
-        // The node's files may have been edited since the cluster started.
-        self.layout.check_node(&node.entry)?;
         let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
         if self.layout.is_temporary {
             node.embed(self.clock, &self.messages)?;

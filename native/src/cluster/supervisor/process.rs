@@ -8,10 +8,7 @@ use lab_runtime::{machine::Time, view::ProcessState};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::{net::UnixStream, process::Command, sync::mpsc};
 
-use super::{
-    Message,
-    layout::{CONFIG_FILE, NodeEntry},
-};
+use super::{Message, configs, layout::NodeEntry};
 use crate::{
     base::{
         clock::Clock,
@@ -19,7 +16,7 @@ use crate::{
         properties::ServerConfig,
     },
     server::node::{
-        self, Ports,
+        Ports,
         channel::{self, Order, Report},
         embedded::EmbeddedNode,
     },
@@ -158,7 +155,7 @@ impl NodeProcess {
     }
 
     fn config(&self) -> Outcome<ServerConfig> {
-        node::read_config(&self.entry.dir.join(CONFIG_FILE))
+        configs::read(&self.entry)
     }
 
     /// Marks the node as running, and sends the messages from its `channel` and the result of `exit` to `tell`.
@@ -241,6 +238,14 @@ impl NodeProcess {
         if self.signals.is_some() {
             return "The nodes of a test cluster log through their own process.".into();
         }
+        if !self.log_path().exists() {
+            return format!(
+                "{} is missing. `kafka-lab start {}` starts the node again.",
+                self.log_path().display(),
+                self.id()
+            );
+        }
+
         let text = std::fs::read(self.log_path()).unwrap_or_default();
         let text = String::from_utf8_lossy(text.get(self.log_from..).unwrap_or_default());
         let lines: Vec<&str> = text.lines().collect();

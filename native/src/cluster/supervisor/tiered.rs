@@ -2,7 +2,10 @@
 
 use std::{fs, io, path::Path};
 
-use super::layout::{self, CONFIG_FILE, ClusterFile};
+use super::{
+    configs,
+    layout::{self, ClusterFile},
+};
 use crate::base::{
     properties,
     remote::{CLASS, ENABLE, LOCAL_CLASS, LOCAL_ROOT},
@@ -37,10 +40,10 @@ pub(super) fn is_enabled(cluster: &ClusterFile) -> bool {
     stored_settings(cluster).is_some_and(|settings| settings.iter().any(enables))
 }
 
-/// Returns the `server.properties` of the first broker of `cluster`.
+/// Returns the `server.properties` of the first broker of `cluster` that has one, or else of a controller.
 fn stored_settings(cluster: &ClusterFile) -> Option<Vec<(String, String)>> {
-    let path = cluster.brokers().next()?.dir.join(CONFIG_FILE);
-    properties::load(&fs::read(path).ok()?).ok()
+    let text = cluster.brokers().chain(&cluster.nodes).find_map(|entry| configs::stored_text(entry).ok())?;
+    properties::load(&text).ok()
 }
 
 /// Deletes the store that `--tiered` created in the cluster directory `dir`, if any. Follows no symbolic link.

@@ -149,6 +149,11 @@ pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
     digits.parse().ok().filter(|id: &u32| id.to_string() == digits)
 }
 
+/// Returns the directory of the cluster of `up` or `dev` that holds the data of the node with this `config`, if any.
+pub(crate) fn cluster_dir(config: &ServerConfig) -> Option<&Path> {
+    config.data_dir.parent().filter(|node_dir| recorded_dir(node_dir).is_some())?.parent()
+}
+
 /// Returns the node's directory as recorded in the cluster's `cluster.json`. It can differ from `node_dir`, the node's
 /// actual directory, if the cluster was moved. Returns `None` if there is no readable `cluster.json` next to
 /// `node_dir`, or it does not list the node.

@@ -59,7 +59,8 @@ impl EmbeddedNode {
         let (orders, writer) = channel::split(supervisor);
         let mut orders = Some(orders);
         self.node.writer = Some(writer);
-        let mut disk_failure = std::pin::pin!(log_dir::failure(self.config.data_dir.clone()));
+        let mut disk_failure =
+            std::pin::pin!(log_dir::failure(self.config.data_dir.clone(), Some(self.config.node.node_id)));
         loop {
             let runs = self.frozen.is_empty();
             select! {

@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use lab_common::id::NodeId;
 use lab_server::node::META_PROPERTIES;
 use rustix::{
     fs::{Access, access},
@@ -16,8 +17,9 @@ use crate::base::failure::Failure;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Waits until `dir` is gone, unreadable or read-only, and returns the failure with which the node must halt. Kafka
-/// also halts when that directory fails (`LogManager.handleLogDirFailure`).
-pub(super) async fn failure(dir: PathBuf) -> Failure {
+/// also halts when that directory fails (`LogManager.handleLogDirFailure`). `supervised` is the node's ID if it has a
+/// supervisor.
+pub(super) async fn failure(dir: PathBuf, supervised: Option<NodeId>) -> Failure {
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
         let checked = dir.clone();
@@ -25,10 +27,20 @@ pub(super) async fn failure(dir: PathBuf) -> Failure {
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || check(&checked)).await
             && ![Errno::INTR, Errno::NOMEM].contains(&error)
         {
+            let remedy = match supervised {
+                Some(id) if dir.is_file() => {
+                    format!("Run `kafka-lab disk-repair {id}` or `kafka-lab disk-replace {id}`")
+                }
+                Some(id) if error == Errno::NOENT => {
+                    format!("`kafka-lab start {id}` formats it again, unless you put it back first")
+                }
+                Some(id) => format!("Repair the disk, and run `kafka-lab start {id}`"),
+                None => "Repair the disk, or replace it and format the new one. Then start the node again".into(),
+            };
             let dir = dir.display();
             let step = format!(
-                "Repair the disk, or replace it and format the new one. Then start the node again. For a broker's \
-                 only directory, Kafka logs: Shutdown broker because all log dirs in {dir} have failed"
+                "{remedy}. For a broker's only directory, Kafka logs: Shutdown broker because all log dirs in {dir} \
+                 have failed"
             );
             return Failure::new(format!("halting, because the log directory {dir} has failed: {error}")).next(step);
         }

@@ -55,8 +55,9 @@ pub(crate) use self::{
     listen::{Ports, check_ports},
     lock::DirLock,
     preflight::meta_properties,
-    quorum_check::check_quorum,
+    quorum_check::{check_quorum, check_quorum_for},
     security::restrict_to_owner,
+    stored_metadata::registration,
 };
 use crate::base::{
     clock::Clock,
@@ -172,7 +173,8 @@ async fn run_async(
         tokio::spawn(endpoint::serve_node_on(sockets, ask_report.clone()));
     }
     let mut node = Supervised::new(machines, writer);
-    let mut disk_failure = std::pin::pin!(log_dir::failure(config.data_dir.clone()));
+    let mut disk_failure =
+        std::pin::pin!(log_dir::failure(config.data_dir.clone(), options.supervised.then_some(config.node.node_id)));
     loop {
         select! {
             failure = &mut disk_failure => return Err(failure),

@@ -8,10 +8,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use lab_common::id::NodeId;
 use lab_server::{broker, controller, raft::committed};
 use lab_storage::disposal::unused_stray_dir;
 
-use super::preflight::quoted_path;
+use super::{config::cluster_dir, preflight::quoted_path};
 use crate::base::{
     disk::FileDisk,
     failure::{Failure, Outcome, While},
@@ -41,6 +42,11 @@ impl MetadataReplica<'_> {
 /// Fails, and writes nothing, if the stopped `nodes` include the whole quorum, and that lacks committed metadata. If
 /// only a minority has all of it, tells the other voters how much they lack, so that they cannot outvote it.
 pub(crate) fn check_quorum(nodes: &[ServerConfig]) -> Outcome {
+    check_quorum_for(nodes, &nodes.iter().map(|config| config.node.node_id).collect::<Vec<_>>())
+}
+
+/// Like [`check_quorum`], but writes only to the `starting` nodes, so the others may be running.
+pub(crate) fn check_quorum_for(nodes: &[ServerConfig], starting: &[NodeId]) -> Outcome {
     let replicas = |dir, has_role: fn(&&ServerConfig) -> bool| -> Vec<MetadataReplica<'_>> {
         nodes.iter().filter(has_role).map(|node| MetadataReplica { node, dir }).collect()
     };
@@ -61,7 +67,8 @@ pub(crate) fn check_quorum(nodes: &[ServerConfig]) -> Outcome {
     let is_majority = |count: usize| count > voters.len() / 2;
     let is_gone = is_majority(ends.iter().filter(|end| **end == 0).count());
     if !is_gone && lacking.len() < voters.len() {
-        for voter in lacking.iter().filter(|_| is_majority(lacking.len())) {
+        for voter in lacking.iter().filter(|it| is_majority(lacking.len()) && starting.contains(&it.node.node.node_id))
+        {
             let written = committed::write(&mut voter.disk(), voter.dir, committed);
             written.doing(|| format!("cannot write to {}", voter.path().display()))?;
         }
@@ -78,8 +85,9 @@ pub(crate) fn check_quorum(nodes: &[ServerConfig]) -> Outcome {
     };
     let all: Vec<_> = voters.iter().chain(&observers).collect();
     let remedy = remedy(&all, &lacking, committed, is_gone)?;
+    let setting = if cluster_dir(&nodes[0]).is_some() { "" } else { ", or correct metadata.log.dir" };
     Err(Failure::new(format!("{cause}. Nothing was written."))
-        .next(format!("Put the missing files back, or correct metadata.log.dir. {remedy}")))
+        .next(format!("Put the missing files back{setting}. {remedy}")))
 }
 
 /// Returns the best way forward without the missing files of the `lacking` voters.

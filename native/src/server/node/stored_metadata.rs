@@ -9,11 +9,12 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_common::sorted::SortedMap;
+use lab_common::{id::NodeId, sorted::SortedMap};
 use lab_protocol::wire::{
     batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
     control_records::KRaftVersionRecord,
     message::Message,
+    metadata_records::RegisterBrokerRecord,
 };
 use lab_server::{
     controller::METADATA_DIR,
@@ -33,6 +34,13 @@ pub(super) struct StoredMetadata {
     pub(super) unreadable: Option<String>,
     /// Whether the metadata log has a snapshot or any batch, that is, whether a node has run on the directory.
     pub(super) has_log: bool,
+    /// The latest registration of each broker.
+    registrations: SortedMap<NodeId, RegisterBrokerRecord>,
+}
+
+/// Returns the latest registration of broker `id` in the metadata log of the controller that uses `data_dir`.
+pub(crate) fn registration(data_dir: &Path, id: NodeId) -> Option<RegisterBrokerRecord> {
+    StoredMetadata::read(data_dir, false).registrations.remove(&id)
 }
 
 impl StoredMetadata {
@@ -85,6 +93,9 @@ impl StoredMetadata {
                         Some(value) => self.broker_configs.insert(key, value),
                         None => self.broker_configs.remove(&key),
                     };
+                }
+                Ok(MetadataRecord::RegisterBroker(broker)) => {
+                    self.registrations.insert(NodeId(broker.broker_id), broker);
                 }
                 Ok(_) => {}
                 Err(error) => self.unreadable = self.unreadable.take().or(Some(error.to_string())),
