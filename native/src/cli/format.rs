@@ -8,6 +8,7 @@ use std::{
 };
 
 use clap::Args;
+use lab_protocol::wire::metadata_records::UserScramCredentialRecord;
 use lab_server::{
     metadata::{
         configs::KRAFT_VERSION,
@@ -25,6 +26,7 @@ use crate::{
         properties::{ServerConfig, environment::Environment},
         random::random_uuid,
     },
+    cluster::supervisor::prepare::Membership,
     server::node,
 };
 
@@ -62,7 +64,7 @@ pub(super) struct FormatOptions {
 pub(super) fn run(args: &FormatArgs) -> Outcome {
     args.cluster_id.as_deref().map_or(Ok(()), check_cluster_id)?;
     let features = feature_levels(&args.options)?;
-    let credentials = scram::credentials(&args.options.add_scram)?;
+    let mut credentials = scram::credentials(&args.options.add_scram)?;
     let environment = Environment { only_formats: true, ..Environment::read(Path::new("/"))? };
     let config = with_warnings(node::config::read_in(Some(&args.config), &environment)?);
     let voters = args.options.quorum.voters(&config, &features)?;
@@ -91,6 +93,7 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
         return Ok(());
     }
     let given = args.cluster_id.clone().or_else(|| known.map(|(_, stored)| stored.cluster_id.clone()));
+    let given = join_cluster(&config, given.as_deref(), &mut credentials)?;
     if given.is_none() && args.options.quorum.joins_existing_cluster() {
         return Err(Failure::usage("--no-initial-controllers needs the --cluster-id of the cluster to join")
             .next("`kafka-storage info` prints it on one of that cluster's nodes."));
@@ -105,6 +108,27 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
         tracing::warn!("all nodes of a cluster need the same cluster id: format the others with --cluster-id {id}");
     }
     Ok(())
+}
+
+/// Returns the cluster ID with which to format a node, which is the `given` one for a standalone node.
+///
+/// A node of `up` could not start with another ID than its cluster's, or without that cluster's users. Those are added to
+/// `users`.
+pub(super) fn join_cluster(
+    config: &ServerConfig,
+    given: Option<&str>,
+    users: &mut Vec<UserScramCredentialRecord>,
+) -> Outcome<Option<String>> {
+    let Some(cluster) = Membership::of(config)? else { return Ok(given.map(String::from)) };
+    if let Some(other) = given.filter(|id| *id != cluster.cluster_id) {
+        let cause = format!("node {} belongs to cluster {}, not to {other}", config.node.node_id, cluster.cluster_id);
+        return Err(
+            Failure::new(cause).next("Nothing was written. `kafka-lab up` and `kafka-lab start` format it themselves.")
+        );
+    }
+
+    users.splice(..0, cluster.users);
+    Ok(Some(cluster.cluster_id))
 }
 
 /// Logs that the `--add-scram` arguments, if any, have no effect on a formatted directory.

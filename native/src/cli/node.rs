@@ -104,14 +104,17 @@ fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Out
     if let Some(port) = options.metrics_port {
         endpoint::bind_metrics_on(options.metrics_host.as_deref(), port)?;
     }
-    let id = options.cluster_id.as_deref().unwrap_or(IMAGE_CLUSTER_ID);
+
+    let mut users = Vec::new();
+    let given = format::join_cluster(config, options.cluster_id.as_deref(), &mut users)?;
+    let id = given.as_deref().unwrap_or(IMAGE_CLUSTER_ID);
     if id.is_empty() || !id.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)) {
         return Err(Failure::usage(format!("the cluster id {id:?} may contain only letters, digits, - and _")));
     }
-    if options.cluster_id.is_none() && !format::is_only_voter(config) {
+    if given.is_none() && !format::is_only_voter(config) {
         warn!("CLUSTER_ID is not set, so this node uses {id}. All nodes of a cluster need the same cluster id");
     }
-    node::format(config, id)?;
+    node::format_with(config, id, &Default::default(), &users)?;
     info!("formatted {dir} for node {} of cluster {id}", config.node.node_id);
     Ok(())
 }

@@ -119,7 +119,7 @@ fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
     let FormatOptions { ignore_formatted, quorum, add_scram: scram, .. } = options;
     cli::format::check_cluster_id(cluster_id)?;
     let features = cli::format::feature_levels(options)?;
-    let credentials = cli::scram::credentials(scram)?;
+    let mut credentials = cli::scram::credentials(scram)?;
     let config = cli::format::read_config(config)?;
     let voters = quorum.voters(&config, &features)?;
     let formatted = cli::format::formatted_dirs(&config)?;
@@ -134,6 +134,7 @@ fn format(config: &Path, cluster_id: &str, options: &FormatOptions) -> Outcome {
         node::format_new_dirs(&config, cluster_id)?;
         cli::format::warn_of_ignored_users(scram);
     } else {
+        cli::format::join_cluster(&config, Some(cluster_id), &mut credentials)?;
         node::format_with_voters(&config, cluster_id, &features, &credentials, &voters)?;
     }
     let new: Vec<_> = cli::format::formatted_dirs(&config)?.into_iter().filter(|it| !formatted.contains(it)).collect();
