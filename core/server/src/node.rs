@@ -42,7 +42,8 @@ pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum StartError {
     #[error(
-        "the data directory is not formatted (it has no {META_PROPERTIES}). Run `kafka-lab format --config FILE` on it first"
+        "the data directory is not formatted (it has no {META_PROPERTIES}). Run `kafka-lab format --config FILE` on it \
+         first, with the --cluster-id of the other nodes if there are any"
     )]
     NotFormatted,
     #[error(
@@ -66,10 +67,7 @@ pub enum StartError {
     BadMetaProperties { what: String },
     #[error("configuration {key}={value} is not allowed: {why}")]
     BadConfig { key: String, value: String, why: String },
-    #[error(
-        "{file} is damaged: {what}. Restore it from a backup. If the other controllers are intact, you can instead \
-         move this node's metadata log directory away, and the node fetches it from them"
-    )]
+    #[error("{file} is damaged: {what}. Restore it from a backup. {}", without_backup(.file))]
     Damaged { file: String, what: String },
     #[error("disk: {0}. Free or repair the disk and start again")]
     Disk(#[from] DiskError),
@@ -82,6 +80,16 @@ pub enum StartError {
     /// One of several log directories prevents the start.
     #[error("log directory {path} {why}")]
     LogDir { path: String, why: String },
+}
+
+/// Returns the remedy for a damaged `file` that has no backup.
+fn without_backup(file: &str) -> &'static str {
+    if file == BOOTSTRAP_CHECKPOINT {
+        "If the cluster has run before, you can instead move the file away"
+    } else {
+        "If the other controllers are intact, you can instead move this node's metadata log directory away, and the \
+         node fetches it from them"
+    }
 }
 
 /// The contents of the `meta.properties` file, which records the cluster and node that a data directory belongs to, and
