@@ -2,6 +2,8 @@
 
 mod damage;
 mod log_dirs;
+mod remedies;
+mod removed;
 mod search;
 
 use std::{

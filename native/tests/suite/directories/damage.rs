@@ -17,7 +17,7 @@ use super::{
 };
 
 pub(super) const COMBINED: &str = "--brokers=1 --combined";
-const SEPARATE: &str = "--brokers=1 --controllers=1";
+pub(super) const SEPARATE: &str = "--brokers=1 --controllers=1";
 const VOTER: &str = "node-101/data/__cluster_metadata-0";
 const OBSERVER: &str = "node-1/data/__cluster_metadata-observer-0";
 const FIRST_SEGMENT: &str = "00000000000000000000.log";
@@ -44,7 +44,7 @@ impl Home {
     }
 
     /// Returns a stopped cluster whose topic `t` has the record `one` on each of the `replicas`.
-    fn with_record(options: &'static str, replicas: usize) -> Self {
+    pub(super) fn with_record(options: &'static str, replicas: usize) -> Self {
         let home = Self::new(options);
         let _cluster = home.up();
         home.create("t", replicas);
@@ -70,7 +70,7 @@ impl Home {
     }
 
     /// Returns the command that runs one node without `up`, and so without a check of the other nodes' files.
-    fn node_command(&self, id: u32) -> Command {
+    pub(super) fn node_command(&self, id: u32) -> Command {
         let mut command = lab(&["node", "--config"]);
         command.arg(self.path(&format!("node-{id}/server.properties")));
         command
@@ -101,7 +101,7 @@ impl Home {
     }
 
     #[track_caller]
-    fn await_records(&self, topic: &str, records: &str) {
+    pub(super) fn await_records(&self, topic: &str, records: &str) {
         until(records, || {
             let output = self.command(&format!("consume {topic} --exit")).output().unwrap();
             (output.stdout == records.as_bytes()).then_some(())
@@ -114,7 +114,7 @@ impl Home {
         })
     }
 
-    fn rename(&self, from: &str, to: &str) {
+    pub(super) fn rename(&self, from: &str, to: &str) {
         fs::rename(self.path(from), self.path(to)).unwrap();
     }
 
@@ -139,7 +139,7 @@ impl Home {
 
     /// Asserts that `up` fails with `cause` and changes no file, and returns the commands that it prints.
     #[track_caller]
-    fn rejects(&self, cause: &str) -> String {
+    pub(super) fn rejects(&self, cause: &str) -> String {
         let before = contents(&self.path(""));
         let output = rejected(self.up_command(), cause);
         assert!(contents(&self.path("")) == before, "a file has changed: {output}");
@@ -148,12 +148,12 @@ impl Home {
 }
 
 #[track_caller]
-fn shell(script: &str) {
+pub(super) fn shell(script: &str) {
     assert!(!script.is_empty());
     stdout(Command::new("sh").args(["-ec", script]).output().unwrap());
 }
 
-fn export(dir: &Path) -> Output {
+pub(super) fn export(dir: &Path) -> Output {
     lab(&["log", "export"]).arg(dir).output().unwrap()
 }
 
