@@ -273,7 +273,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     kafka_bug(
         Area::Broker,
-        "A transaction coordinator retries the marker of a partition that has no leader. Kafka treats that partition as deleted and completes the transaction, which leaves it hanging in the partition.",
+        "A transaction coordinator retries the marker of a partition that has no leader. Kafka treats that partition as deleted and completes the transaction, which leaves it hanging in the partition. A marker is also written if max.message.bytes is below its 78 bytes, whereas Kafka's transaction then stays in PrepareCommit.",
     ),
     kafka_bug(
         Area::Broker,
