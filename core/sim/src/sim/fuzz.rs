@@ -42,9 +42,7 @@ mod storage;
 mod streams;
 mod tiered;
 
-use std::collections::BTreeMap;
-
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::NodeId;
 use lab_runtime::{
     command::ConsumerCommand,
     machine::Time,
@@ -304,8 +302,6 @@ struct Fuzz {
     cleanup: Vec<String>,
     /// The faults that only the scenario's family has.
     family_fault: Option<Inject>,
-    /// During the final outage of the store, the offset that each partition of `__remote_log_metadata` must replicate.
-    outage_ends: BTreeMap<TopicPartition, i64>,
 }
 
 /// A function that injects a random fault, and returns the actions that undo it.
@@ -349,7 +345,6 @@ impl Fuzz {
             disturbs_starts: false,
             cleanup: Vec::new(),
             family_fault: None,
-            outage_ends: BTreeMap::new(),
         }
     }
 
@@ -532,7 +527,7 @@ impl Fuzz {
                 continue;
             }
             self.delete_unlisted_records(&view);
-            let mut exemptions = Exemptions::of(&self.world).during_outage(&self.outage_ends);
+            let mut exemptions = Exemptions::of(&self.world);
             let problem =
                 first_problem(&view, &commits, self.world.scenario(), &mut exemptions).filter(|_| !enough(&self.world));
             let is_overdue = problem.as_ref() == Some(&before) && now.ms_since(since) == OPERATOR_MS;

@@ -1,7 +1,7 @@
 //! Situations from which a cluster does not recover by itself. Each one exempts only the partition, producer or group
 //! that it affects from the liveness check.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use lab_client::client::ConsumerConfig;
 use lab_common::{
@@ -43,10 +43,6 @@ impl<'a> Exemptions<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         let checks = world.checks.as_deref().expect("the fuzzer runs with the checkers on");
         Self { world, checks, found: Findings::default(), blocked: BTreeSet::new(), stuck: SortedSet::new() }
-    }
-
-    pub(super) fn during_outage(self, _ends: &BTreeMap<TopicPartition, i64>) -> Self {
-        self
     }
 
     /// Whether the unfinished `segment` may stay, because `leader` cannot copy its records again yet. They are in the
