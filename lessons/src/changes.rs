@@ -134,6 +134,7 @@ fn text(event: &Event, view: &ClusterView) -> String {
         | EventKind::AppendRefused { why, .. }
         | EventKind::BatchRetried { why, .. }
         | EventKind::BatchFailed { why, .. }
+        | EventKind::LogRestarted { why, .. }
         | EventKind::Truncated { why, .. } => why.clear(),
         _ => {}
     }

@@ -16,12 +16,12 @@ mod reduce;
 mod remote_storage;
 mod replicas;
 mod security;
-mod set_aside;
 mod state;
 mod tasks;
 mod terminal;
 mod tiered;
 mod transactions;
+mod unserved;
 
 use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
@@ -46,12 +46,12 @@ pub use self::{
     remote_storage::{RemoteObject, RemoteOperation, RemoteOperationView, RemoteStorageFault, RemoteStorageView},
     replicas::{FollowerView, InTransaction, RecordView, ReplicaView},
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
-    set_aside::{SetAsideView, UnservedRecords},
     state::{BrokerState, NodeState, replication_factor},
     tasks::{MemberTasks, TaskId, Tasks},
     terminal::TerminalCommand,
     tiered::{RemoteSegmentState, RemoteSegmentView, TieredView},
     transactions::TransactionRecordView,
+    unserved::{UnservedRecords, UnservedView},
 };
 pub use crate::trace::{Payload, RecordPreview};
 use crate::{
@@ -266,9 +266,9 @@ pub struct BrokerView {
     /// The log directories. Empty if the broker has only one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub directories: Vec<DirectoryView>,
-    /// The directories with records that were set aside, and that their topics lack.
+    /// The records that the topics lack, as far as this broker knows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub set_aside: Vec<SetAsideView>,
+    pub unserved: Vec<UnservedView>,
 }
 
 /// A simulated broker's network traffic over the last three whole seconds, in bytes per second.

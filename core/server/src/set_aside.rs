@@ -126,6 +126,11 @@ impl SetAside {
         self.note.as_ref()?.topic_id
     }
 
+    /// See [`Note::damaged`].
+    pub(crate) fn damaged(&self) -> &[Range<i64>] {
+        self.note.as_ref().map_or(&[], |note| &note.damaged)
+    }
+
     /// Whether this is the log of a replica that was no longer assigned, which is named after its topic ID.
     pub(crate) fn is_whole_log(&self) -> bool {
         self.topic_id().is_some_and(|id| self.path.contains(&format!(".{:032x}-", u128::from_be_bytes(id.0))))
@@ -175,7 +180,11 @@ impl SetAside {
         }
 
         if let Some(note) = self.note.as_ref().filter(|_| pass.has_lost_bytes) {
-            for lost in note.damaged.iter().filter(|offsets| !self.is_restored(offsets, served)) {
+            // The leader counts its holes itself.
+            let is_hole = |lost: &Range<i64>| {
+                served.is_some_and(|it| it.log.holes().any(|hole| hole.start < lost.end && lost.start < hole.end))
+            };
+            for lost in note.damaged.iter().filter(|lost| !self.is_restored(lost, served) && !is_hole(lost)) {
                 pass.add(note.last_epoch, lost.clone(), lost.end.abs_diff(lost.start));
             }
         }
@@ -194,10 +203,11 @@ impl SetAside {
     fn may_differ(&self, now: State) -> bool {
         let Some(then) = self.compared_at else { return true };
         let committed = then.high_watermark..now.high_watermark;
-        let is_reached = |it: &UnservedRecords| {
-            committed.contains(&it.start_offset) || committed.contains(&it.end_offset.saturating_sub(1))
-        };
-        (then.files, then.log) != (now.files, now.log) || self.unserved.iter().any(is_reached)
+        let is_reached =
+            |it: Range<i64>| committed.contains(&it.start) || committed.contains(&it.end.saturating_sub(1));
+        let mut missing =
+            self.unserved.iter().map(|it| it.start_offset..it.end_offset).chain(self.damaged().iter().cloned());
+        (then.files, then.log) != (now.files, now.log) || missing.any(is_reached)
     }
 
     /// Whether these files can be from the `served` log. The log of another topic may be taken back, and even an empty one
@@ -230,7 +240,7 @@ impl SetAside {
 
         let is_last = pass.position + bytes.len() as u64 == size;
         if !(is_segment && is_last && is_torn_write(&bytes) && !has_intact_batch(&bytes)) {
-            let damaged = self.note.as_ref().map_or(&[][..], |note| &note.damaged);
+            let damaged = self.damaged();
             // The rest of a whole segment may hold further batches.
             pass.is_needed |=
                 is_segment || damaged.is_empty() || !damaged.iter().all(|it| self.is_restored(it, served));
@@ -259,7 +269,7 @@ impl SetAside {
             offset < served.high_watermark && log.read_batches(disk, offset, 1).is_ok_and(|it| it.iter().any(is_same))
         };
         // The damage may have been to the batch's own offset.
-        let mut damaged = self.note.iter().flat_map(|note| &note.damaged);
+        let mut damaged = self.damaged().iter();
         if is_at(header.base_offset) || damaged.any(|offsets| is_at(offsets.start)) {
             return true;
         }

@@ -105,10 +105,10 @@ pub mod view {
         PendingBatch, PoolView, PositionView, Preset, ProcessState, ProducerCall, ProducerFailure, ProducerView,
         QueueView, QuotaView, Reconciliation, RecordInProgress, RecordPreview, RecordView, RegistrationView,
         RemoteObject, RemoteOperation, RemoteOperationView, RemoteSegmentState, RemoteSegmentView, RemoteStorageFault,
-        RemoteStorageView, ReplicaView, Row, SchemaView, SecurityView, ServiceView, SetAsideView, ShareConsumerView,
+        RemoteStorageView, ReplicaView, Row, SchemaView, SecurityView, ServiceView, ShareConsumerView,
         SharePartitionView, ShareRangeView, SourceKind, StoreView, StoredBatch, StreamsView, TableView, TaskId,
         TaskView, Tasks, TerminalCommand, TieredView, TopologyView, TransactionPhase, TransactionRecordView,
-        TransactionView, UnservedRecords, WindowedRecord, Wiring, replication_factor,
+        TransactionView, UnservedRecords, UnservedView, WindowedRecord, Wiring, replication_factor,
     };
 
     #[deprecated(since = "0.3.0", note = "renamed to `ClientIdentity`")]

@@ -68,7 +68,11 @@ pub static METRICS: &[Metric] = &[
         "Replicas in offline log directories",
         Broker(|b| Some(b.directories.iter().map(|d| d.offline.len() as i64).sum())),
     ),
-    metric("kafka_lab_unserved_records", "Records that are set aside, and that their topics lack", Unserved),
+    metric(
+        "kafka_lab_unserved_records",
+        "Records that the topics lack: set aside, or lost before later ones",
+        Unserved,
+    ),
     metric(
         "kafka_server_replicaalterlogdirsmanager_maxlag",
         "Maximum lag in records of a replica's copy in another log directory",

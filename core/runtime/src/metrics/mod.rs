@@ -23,7 +23,7 @@ use crate::{
     stats::TopicTraffic,
     view::{
         ActiveView, BrokerView, ClusterView, ControllerView, GroupView, NodeView, PartitionView, ProcessState,
-        ReplicaView, SetAsideView, TieredView,
+        ReplicaView, TieredView, UnservedView,
     },
 };
 
@@ -232,8 +232,8 @@ fn unserved<'a>(sources: &[Source<'a>], emit: Emit<'_, 'a>) {
     let mut counted = 0;
     for source in sources {
         let Some(broker) = source.broker.filter(|broker| broker.stats.is_some()) else { continue };
-        directories.extend(&broker.set_aside);
-        let count = SetAsideView::count_unserved(directories.iter().copied());
+        directories.extend(&broker.unserved);
+        let count = UnservedView::count(directories.iter().copied());
 
         emit(Labels { node: source.node, ..Labels::default() }, count.saturating_sub(counted) as i64);
         counted = count;

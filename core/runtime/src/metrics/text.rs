@@ -65,7 +65,30 @@ mod tests {
     use lab_common::id::{NodeId, TopicPartition};
 
     use super::*;
-    use crate::view::{BrokerView, GroupView};
+    use crate::view::{BrokerView, GroupView, UnservedRecords, UnservedView};
+
+    #[test]
+    fn a_record_that_several_brokers_have_set_aside_counts_once() {
+        let brokers = [(1, 5, 8), (1, 5, 9), (2, 5, 7)].map(|(leader_epoch, start_offset, end_offset)| {
+            let unserved = vec![UnservedRecords {
+                leader_epoch,
+                start_offset,
+                end_offset,
+                records: end_offset.abs_diff(start_offset),
+            }];
+            let unserved = vec![UnservedView { partition: TopicPartition::new("t", 0), topic_id: None, unserved }];
+            BrokerView { unserved, stats: Some(Box::default()), ..BrokerView::default() }
+        });
+        let sources: Vec<_> = (1..)
+            .zip(&brokers)
+            .map(|(id, it)| Source { node: NodeId(id), broker: Some(it), controller: None })
+            .collect();
+
+        let mut text = String::new();
+        write_text(&sources, &mut text);
+        let series: Vec<_> = text.lines().filter_map(|it| it.strip_prefix("kafka_lab_unserved_records")).collect();
+        assert_eq!(series, [r#"{node="1"} 3"#, r#"{node="2"} 1"#, r#"{node="3"} 2"#]);
+    }
 
     #[test]
     fn group_ids_are_escaped_and_series_are_bounded() {

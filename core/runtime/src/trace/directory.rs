@@ -97,6 +97,11 @@ pub enum DirectoryChange {
         first: i64,
         last: i64,
     },
+    /// The replica does not fetch the offsets `first..=last`, which it lacks, because its disk is almost full.
+    NotRestored {
+        first: i64,
+        last: i64,
+    },
     /// The broker has deleted what it had set aside at `path`.
     SetAsideDeleted {
         path: String,
@@ -141,7 +146,7 @@ impl DirectoryEvent {
             DirectoryChange::Comparing | DirectoryChange::NotCompared { .. } | DirectoryChange::Restored { .. } => {
                 "KIP-966"
             }
-            DirectoryChange::SetAsideDeleted { .. } => "",
+            DirectoryChange::NotRestored { .. } | DirectoryChange::SetAsideDeleted { .. } => "",
             DirectoryChange::MetadataLost { .. } => "KafkaRaftClient, KIP-595",
             DirectoryChange::CompactionStopped { .. } => "LogCleanerManager.markPartitionUncleanable",
             _ => "ReplicaAlterLogDirsThread, KIP-113",
@@ -209,6 +214,10 @@ impl DirectoryEvent {
             DirectoryChange::Restored { from, first, last } => {
                 format!("{who} fetched the missing offsets {first} to {last} of {partition} from broker {from}")
             }
+            DirectoryChange::NotRestored { first, last } => format!(
+                "{who} does not fetch the missing offsets {first} to {last} of {partition}, because {directory} is almost \
+                 full. Free some space, and restart the broker"
+            ),
             DirectoryChange::SetAsideDeleted { path, why } => format!("{who} deleted {path}, because {why}"),
             DirectoryChange::TakenBack { path } => {
                 format!("{who} took {path} back as {partition}, because the metadata assigns that topic ID to it again")

@@ -136,6 +136,7 @@ impl DirectoryChange {
             | Self::RecordsSetAside { .. }
             | Self::Incomplete { .. }
             | Self::NotCompared { .. }
+            | Self::NotRestored { .. }
             | Self::CompactionStopped { .. }
             | Self::MoveFailed { .. } => LogLevel::Warn,
             Self::Injected { .. }

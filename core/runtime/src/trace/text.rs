@@ -347,7 +347,7 @@ impl EventKind {
 
             Self::RecordsLost { partition, from, to, leader, leader_epoch } => format!(
                 "An unclean election lost {} of {partition}, which were committed: broker {leader} leads epoch \
-                 {leader_epoch} without them. unclean.leader.election.enable allowed it, or an operator requested it",
+                 {leader_epoch} without them",
                 span(*from, *to - 1)
             ),
             Self::PromiseBroken { promise: invariant, detail } => {

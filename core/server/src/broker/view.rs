@@ -23,7 +23,7 @@ impl Broker {
             transactions: self.transaction_views(),
             replicas: self.replica_views(&|p| replica_view(p, disk, now)),
             directories: self.directory_views(),
-            set_aside: self.replicas.set_aside_views(),
+            unserved: self.replicas.unserved_views(),
             clients: self.client_views(),
             parked: self.delayed_requests(),
             delayed_produces: self.replicas.purgatory().produces().count(),
@@ -41,7 +41,7 @@ impl Broker {
             transactions: self.transaction_views(),
             replicas: self.replica_views(&|p| p.brief_view(now.mono)),
             directories: self.directory_views(),
-            set_aside: self.replicas.set_aside_views(),
+            unserved: self.replicas.unserved_views(),
             stats: Some(Box::new(self.replicas.stats())),
             ..self.bare_view()
         }

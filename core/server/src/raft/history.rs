@@ -45,7 +45,7 @@ impl Raft {
         }
 
         let end = self.committed.end().max(self.high_watermark).unwrap_or(0).min(self.log.end_offset());
-        let last = (end > self.log.start_offset()).then(|| self.log.batches(disk, end - 1, 1)).unwrap_or_default();
+        let last = if end > self.log.start_offset() { self.log.batches(disk, end - 1, 1) } else { Vec::new() };
         if last.is_empty() {
             self.compared_round = Some(self.round);
         }

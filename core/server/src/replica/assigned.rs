@@ -90,6 +90,8 @@ impl ReplicaManager {
                 return;
             }
         }
+        self.begin_refill(key);
+
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
         partition.unclean_epochs = self.replayed.unclean_epochs.get(&key).cloned().unwrap_or_default();
         let previous_isr = partition.registration.isr.clone();
@@ -118,7 +120,6 @@ impl ReplicaManager {
             }
             Err(error) => self.take_offline(ctx, key, &error),
         }
-        self.begin_refill(key);
         if is_tiered {
             self.check_remote_storage(ctx, key);
         }

@@ -3,10 +3,10 @@
 //! The controller elects exactly as in Kafka, which can choose a replica that has less than another: the last known leader
 //! after a power loss, or any replica with damaged files (KIP-966). The others then truncate their logs. With safeguards,
 //! that leader first waits for their Fetch requests, which show where each log ends, and fetches what continues its own.
-//! It drops none of its own records, so it never serves less than it would in Kafka.
+//! It never truncates its log for that, so it never serves less than it would in Kafka.
 //!
-//! The wait is short, because a broker may stay down. If the leader knows of a loss, it also fetches from a replica that
-//! returns later, unless new records have taken the lost offsets by then.
+//! The wait is short, because a broker may stay down. The leader also fetches from a replica that returns later, unless
+//! new records have taken the offsets by then.
 
 use lab_common::{bug, id::NodeId, sorted::SortedMap};
 use lab_runtime::{
@@ -47,6 +47,8 @@ pub(super) struct Comparison {
     /// The replica whose further records are being fetched, and the first of their offsets.
     pub source: Option<(NodeId, i64)>,
     deadline: Time,
+    /// Whether a late replica still counts. An unclean election of a stale replica has given up the records of the others.
+    may_reopen: bool,
     /// The log's size and end offset at the last poll. A change is progress, and extends the deadline.
     progress: (u64, i64),
 }
@@ -81,7 +83,8 @@ impl Partition {
     }
 
     /// Begins a comparison if this replica, which has just been elected, needs one. Returns whether it did.
-    pub(super) fn begin_comparison(&mut self, ctx: &mut Ctx) -> bool {
+    /// `was_stale` says that it was neither in the ISR or the ELR, nor the last known leader.
+    pub(super) fn begin_comparison(&mut self, ctx: &mut Ctx, was_stale: bool) -> bool {
         let Some(doubt) = self.doubt else { return false };
         // It has caught up with the other members of its ISR, or they with it.
         if self.registration.isr.len() > 1
@@ -95,9 +98,15 @@ impl Partition {
 
         let is_emptied = doubt == Doubt::Known && self.log.log_end_offset() == self.log.log_start_offset();
         let deadline = ctx.now.mono.plus_ms(if is_emptied { EMPTY_WAIT_MS } else { WAIT_MS });
+        let may_reopen = doubt == Doubt::Known || !was_stale;
         self.log.set_lost_end(ctx.disk, doubt == Doubt::Known);
-        self.comparison =
-            Some(Box::new(Comparison { heard: SortedMap::new(), source: None, deadline, progress: (0, -1) }));
+        self.comparison = Some(Box::new(Comparison {
+            heard: SortedMap::new(),
+            source: None,
+            deadline,
+            may_reopen,
+            progress: (0, -1),
+        }));
         true
     }
 
@@ -108,11 +117,15 @@ impl Partition {
         self.log.set_lost_end(ctx.disk, false);
     }
 
+    /// Whether replica `id` has fetched during this leader's comparison.
+    pub(super) fn has_heard(&self, id: NodeId) -> bool {
+        self.comparison.as_ref().is_some_and(|it| it.heard.contains_key(&id))
+    }
+
     fn unheard(&self) -> Vec<NodeId> {
         let registration = &self.registration;
-        let is_heard = |id: &NodeId| self.comparison.as_ref().is_some_and(|it| it.heard.contains_key(id));
         let others = registration.replicas.iter().copied().filter(|id| id.0 != registration.leader);
-        others.filter(|id| !is_heard(id) && registration.directory(*id) != LOST_DIRECTORY).collect()
+        others.filter(|id| !self.has_heard(*id) && registration.directory(*id) != LOST_DIRECTORY).collect()
     }
 }
 
@@ -215,9 +228,10 @@ impl ReplicaManager {
         self.comparing.remove(&key);
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         let absent = partition.unheard();
-        let stays_open = partition.doubt == Some(Doubt::Known) && !absent.is_empty();
+        let stays_open = !absent.is_empty() && partition.comparison.as_ref().is_some_and(|it| it.may_reopen);
+        let has_lost = partition.doubt == Some(Doubt::Known);
         if stays_open {
-            partition.log.set_lost_end(ctx.disk, true);
+            partition.log.set_lost_end(ctx.disk, has_lost);
         } else {
             partition.end_doubt(ctx);
         }
@@ -226,7 +240,7 @@ impl ReplicaManager {
             Ok(()) => self.advance_high_watermark(ctx, image, key),
             Err(error) => self.take_offline(ctx, key, &error),
         }
-        if stays_open {
+        if stays_open && has_lost {
             self.note_replica(ctx, key, DirectoryChange::NotCompared { absent });
         }
         self.touch(ctx, key);

@@ -18,7 +18,8 @@ impl LogDir {
     pub(super) fn inspection(&self, name: &TopicPartition, clean_shutdown: bool) -> Inspection {
         let known_end = self.checkpointed.high_watermark.get(name).max(self.checkpointed.recovery_point.get(name));
         let size = self.checkpointed.size.get(name).filter(|_| clean_shutdown);
-        Inspection::new(known_end.copied(), size.and_then(|size| u64::try_from(*size).ok()))
+        let cleaned_to = self.checkpointed.cleaned.get(name).copied().unwrap_or(0);
+        Inspection::new(known_end.copied(), size.and_then(|size| u64::try_from(*size).ok()), cleaned_to)
     }
 }
 

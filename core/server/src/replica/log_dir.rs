@@ -368,7 +368,8 @@ impl LogDir {
             Err(DiskError::Damaged(what)) => return Err(DiskError::Damaged(self.explain_damage(name, &what))),
             opened => opened?,
         };
-        if (!clean_shutdown && inspection.losses.is_empty()) || recovery.cut_bytes > 0 {
+        let has_gap = ctx.disk.has_safeguards() && inspection.suspect_gap_end(&log).is_some();
+        if (!clean_shutdown && inspection.losses.is_empty() && !has_gap) || recovery.cut_bytes > 0 {
             let end_offset = log.log_end_offset();
             let cut_bytes = recovery.cut_bytes;
             ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });

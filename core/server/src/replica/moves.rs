@@ -37,7 +37,9 @@ use lab_storage::{
     log::{CopyError, LogCopy, checkpoint},
 };
 
-use super::{PartitionKey, directories, log_dir::event, manager::ReplicaManager, partition::Partition};
+use super::{
+    PartitionKey, comparison::Doubt, directories, log_dir::event, manager::ReplicaManager, partition::Partition,
+};
 use crate::metadata::{configs::Layers, image::MetadataImage};
 
 const THROTTLE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
@@ -148,7 +150,7 @@ impl ReplicaManager {
         for at in 0..self.dirs.len() {
             let Some(dir) = self.dirs[at].futures.remove(&key) else { continue };
             let name = self.partitions[&key].name.clone();
-            if is_new || self.partitions[&key].doubt == Some(super::comparison::Doubt::Known) {
+            if is_new || self.partitions[&key].doubt == Some(Doubt::Known) {
                 self.set_aside(ctx, at, &dir, (key, &name));
             } else if at == self.dir_of(key) || self.moves.contains(key) {
                 directories::delete(ctx.disk, &dir, &name, key.topic_id, Evidence::Duplicate);

@@ -224,6 +224,7 @@ impl Partition {
             return Ok(Transition::None);
         }
         let leads = new.leader == local.0;
+        let was_stale = ![&old.isr, &old.elr, &old.last_known_elr].iter().any(|ids| ids.contains(&local));
         self.registration = new.clone();
         if !leads && new.leader().is_some() && new.isr.contains(&local) {
             self.end_doubt(ctx);
@@ -252,7 +253,7 @@ impl Partition {
             return Ok(Transition::BecameFollower);
         }
 
-        let is_comparing = self.begin_comparison(ctx);
+        let is_comparing = self.begin_comparison(ctx, was_stale);
         if !is_comparing {
             self.lead(ctx, local)?;
         }

@@ -20,7 +20,10 @@ use lab_runtime::{
     machine::{Ctx, Time},
     trace::DirectoryChange,
 };
-use lab_storage::{disk::Disk, log::Log};
+use lab_storage::{
+    disk::{Disk, DiskError},
+    log::Log,
+};
 
 use super::{PartitionKey, manager::ReplicaManager};
 use crate::metadata::image::MetadataImage;
@@ -32,6 +35,9 @@ const MAX_BYTES: i32 = 8 << 20;
 /// How often a replica is asked in vain, and the pause in between. It may not be listening yet.
 const ATTEMPTS: u32 = 8;
 const RETRY_MS: u64 = 250;
+/// The space that the refill of a missing segment leaves free, or a tenth of a smaller volume. Operators delete old
+/// segments because a disk is full, and fetching those again must not stop the writes once more.
+const RESERVED_BYTES: u64 = 1 << 30;
 
 /// One round of requests for the holes of a log.
 #[derive(Clone, Debug, Default)]
@@ -87,7 +93,9 @@ impl ReplicaManager {
             };
             // In a compacted log, a stale replica may have values whose tombstones have expired, so it comes last.
             let replicas = leader.iter().chain(&partition.registration.isr).chain(&partition.registration.replicas);
-            let request = replicas.copied().filter(|id| *id != self.local && image.is_active(*id)).find_map(request_to);
+            // A starting broker fetches shortly before it is unfenced.
+            let is_running = |id: NodeId| image.is_active(id) || partition.has_heard(id);
+            let request = replicas.copied().filter(|id| *id != self.local && is_running(*id)).find_map(request_to);
 
             if partition.awaits_refill && leader.is_some() && request.is_none_or(|it| Some(it.to) != leader) {
                 partition.awaits_refill = false;
@@ -110,7 +118,12 @@ impl ReplicaManager {
         let Some(refill) = self.refills.get_mut(&request.key) else { return };
         refill.failures += 1;
         refill.next_request = ctx.now.mono.plus_ms(RETRY_MS);
-        if asked_to.is_some() || refill.failures >= ATTEMPTS {
+        // A follower that gave up on its leader would join the ISR without committed records.
+        let must_succeed = self
+            .partitions
+            .get(&request.key)
+            .is_some_and(|it| it.awaits_refill && it.registration.leader() == Some(request.to));
+        if asked_to.is_some() || (refill.failures >= ATTEMPTS && !must_succeed) {
             refill.asked.insert(request.to, asked_to.unwrap_or(i64::MAX));
             refill.failures = 0;
             refill.next_request = ctx.now.mono;
@@ -127,6 +140,15 @@ impl ReplicaManager {
             return Some(data.high_watermark.max(from + 1));
         }
 
+        let lacks_space =
+            |(total, usable): (u64, u64)| usable < RESERVED_BYTES.min(total / 10) + data.records.len() as u64;
+        let not_restored = DirectoryChange::NotRestored { first: hole.start, last: hole.end - 1 };
+        let was_deleted = !self.dirs.iter().any(|dir| dir.keeps_damaged(request.key, from));
+        if was_deleted && !data.records.is_empty() && ctx.disk.volume_bytes_at(log.dir()).is_some_and(lacks_space) {
+            self.note_replica(ctx, request.key, not_restored);
+            return Some(i64::MAX);
+        }
+
         let fetched: Vec<Batch> = batches(&data.records.bytes()).map_while(Result::ok).collect();
         match log.fill_hole(ctx.disk, from, &fetched) {
             Ok(filled) if filled.is_empty() => Some(hole.end),
@@ -137,6 +159,9 @@ impl ReplicaManager {
                 Some(filled.end)
             }
             Err(error) => {
+                if error == DiskError::Full && self.refills.get(&request.key).is_some_and(|it| it.failures == 0) {
+                    self.note_replica(ctx, request.key, not_restored);
+                }
                 self.handle_disk_error(ctx, request.key, &error);
                 None
             }

@@ -119,5 +119,6 @@ impl ReplicaManager {
 fn is_unclean_election(before: &PartitionRegistration, now: &PartitionRegistration, trusts_elr: bool) -> bool {
     // Without the ELR, the last member stays in the ISR of an offline partition, whatever happens to its disk.
     let was_in_sync = |leader| before.leader().is_some() && before.isr.contains(&leader);
-    now.leader().is_some_and(|leader| !was_in_sync(leader) && !(trusts_elr && before.elr.contains(&leader)))
+    let was_eligible = |leader| trusts_elr && before.elr.contains(&leader);
+    now.leader().is_some_and(|leader| !was_in_sync(leader) && !was_eligible(leader))
 }

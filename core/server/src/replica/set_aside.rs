@@ -1,11 +1,13 @@
 //! The end of what a broker has set aside. It goes with its topic, once its records are served again, or once they are
 //! known never to have been committed. The rest is counted, and stays until a user deletes it.
 
+use std::ops::Range;
+
 use lab_common::id::{TopicPartition, Uuid};
 use lab_runtime::{
     machine::{Ctx, Time},
     trace::DirectoryChange,
-    view::SetAsideView,
+    view::{UnservedRecords, UnservedView},
 };
 use lab_storage::disposal::Evidence;
 
@@ -56,6 +58,15 @@ impl LogDir {
         let change = DirectoryChange::RecordsSetAside { path: self.real_path_of(stray), why: note.reason.clone() };
         ctx.out.note(|| event(self.index, Some(name), change));
         self.annotate(ctx, name, stray, note);
+    }
+
+    /// Whether the bytes at `offset` of partition `key` were set aside here as damaged.
+    pub(super) fn keeps_damaged(&self, key: PartitionKey, offset: i64) -> bool {
+        let mut own = self
+            .kept
+            .iter()
+            .filter(|it| it.files.topic_id() == Some(key.topic_id) && it.name.partition == key.partition);
+        own.any(|kept| kept.files.damaged().iter().any(|offsets| offsets.contains(&offset)))
     }
 
     pub(super) fn topic_deleted(&mut self, topic_id: Uuid) {
@@ -126,18 +137,38 @@ impl ReplicaManager {
         review.unwrap_or(Review::Kept)
     }
 
-    pub(crate) fn set_aside_views(&self) -> Vec<SetAsideView> {
+    /// Returns the records that the topics lack: those that are set aside, and the holes of the logs that this broker leads.
+    pub(crate) fn unserved_views(&self) -> Vec<UnservedView> {
         let counted =
             self.dirs.iter().flat_map(|dir| &dir.kept).filter(|it| !it.is_undecided && !it.files.unserved.is_empty());
-        let view = |kept: &Kept| SetAsideView {
+        let view = |kept: &Kept| UnservedView {
             partition: kept.name.clone(),
             topic_id: kept.files.topic_id(),
             unserved: kept.files.unserved.clone(),
         };
-        let mut views: Vec<SetAsideView> = counted.map(view).collect();
+        let mut views: Vec<UnservedView> = counted.map(view).collect();
+        views.extend(self.partitions.values().filter(|it| it.leadership().is_some()).filter_map(holes_of));
         views.sort_by(|a, b| a.partition.cmp(&b.partition));
         views
     }
+}
+
+fn holes_of(partition: &Partition) -> Option<UnservedView> {
+    let log = &partition.log;
+    let records_in = |hole: Range<i64>| UnservedRecords {
+        leader_epoch: log.epochs().epoch_at(hole.start).unwrap_or(-1),
+        start_offset: hole.start,
+        end_offset: hole.end,
+        records: hole.end.abs_diff(hole.start),
+    };
+
+    // Remote storage has most or all of what precedes the local segments.
+    let unserved: Vec<_> = log.holes().filter(|hole| hole.end > log.local_log_start_offset()).map(records_in).collect();
+    (!unserved.is_empty()).then(|| UnservedView {
+        partition: partition.name.clone(),
+        topic_id: Some(partition.key.topic_id),
+        unserved,
+    })
 }
 
 /// Whether a leader that had every committed record has written others in place of the truncated `files`. The truncation

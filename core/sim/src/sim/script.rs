@@ -17,7 +17,7 @@
 //! | `kafka-transactions list`, ... | runs a Kafka tool to completion |
 //! | `break-disk 1 orders-0`, `mend-disk 1 orders-0` | makes every access to a node's file or directory fail, or undoes that |
 //! | `files 1 orders-0` | lists the files in a directory |
-//! | `strays` | lists the segments that the nodes have set aside |
+//! | `strays` | lists the segments that the nodes have set aside, and counts the records that the topics lack |
 //! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | prints that part of the cluster view |
 //! | `view remote-errors` | prints the error of each replica for which remote storage is failing |
 //! | `shares workers` | prints the start offset and the in-flight records of each partition of that share group |

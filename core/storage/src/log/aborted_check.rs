@@ -10,7 +10,8 @@ use super::{aborted::AbortedTxn, partition_log::Log, segment::Segment};
 
 pub(super) struct AbortedCheck {
     log_start_offset: i64,
-    holes: Vec<Range<i64>>,
+    /// The gaps between segments, any of which may be a hole.
+    gaps: Vec<Range<i64>>,
     /// The first offset that is left of each open transaction, by its producer ID.
     open: SortedMap<i64, i64>,
     /// The offset of each producer's last marker.
@@ -25,7 +26,7 @@ impl AbortedCheck {
     pub(super) fn new(log: &Log) -> Self {
         Self {
             log_start_offset: log.log_start_offset,
-            holes: log.holes.clone(),
+            gaps: log.gaps().collect(),
             open: SortedMap::new(),
             markers: SortedMap::new(),
             confirmed: SortedMap::new(),
@@ -72,8 +73,7 @@ impl AbortedCheck {
     pub(super) fn end_segment(&mut self, segment: &mut Segment, were_added: bool) -> bool {
         let confirmed = std::mem::take(&mut self.confirmed);
         let lacks_entry = std::mem::take(&mut self.lacks_entry);
-        let hole =
-            self.holes.iter().find(|hole| hole.start >= segment.base_offset && hole.start <= segment.next_offset);
+        let hole = self.gaps.iter().find(|hole| hole.start >= segment.base_offset && hole.start <= segment.next_offset);
         // The open transactions may have ended in there.
         if hole.is_some() {
             self.open.clear();

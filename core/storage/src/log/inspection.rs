@@ -25,10 +25,13 @@ pub struct Inspection {
     known_end: Option<i64>,
     /// The log's size at the last shutdown, if that was clean.
     size: Option<u64>,
+    /// The offset before which the log is known to be compacted.
+    cleaned_to: i64,
     /// Whether damage fails the attempt to open the log, instead of truncating it.
     pub(super) stops_at_damage: bool,
-    /// Whether the disk is too full to take the damage out. A batch that recovery does not read then stays, as in Kafka.
-    lacks_space: bool,
+    /// Whether the disk is too full to take the damage out. A batch with a wrong checksum then stays, as it does in
+    /// Kafka after a clean shutdown.
+    pub(super) lacks_space: bool,
     /// The leader epochs in the file, before recovery has adjusted them to batches that may be damaged.
     pub(super) listed_epochs: Option<EpochCache>,
     /// See [`Recovery::known_offsets`]. The first attempt removes the files that show them.
@@ -40,8 +43,9 @@ pub struct Inspection {
 }
 
 impl Inspection {
-    pub fn new(known_end: Option<i64>, size: Option<u64>) -> Self {
-        Self { known_end, size, ..Self::default() }
+    /// Takes the checkpoints' highest offset, the log's size after a clean shutdown, and the cleaner's offset.
+    pub fn new(known_end: Option<i64>, size: Option<u64>, cleaned_to: i64) -> Self {
+        Self { known_end, size, cleaned_to, ..Self::default() }
     }
 
     /// Returns the last leader epoch that the log had before any damage, or -1.
@@ -72,7 +76,7 @@ impl Inspection {
 
                 if stray.is_some() {
                     recovery.set_aside = stray;
-                    recovery.reason = Some(why);
+                    recovery.reason = Some(self.damaged.first().map_or(why, describe_damage));
                     recovery.is_corrupt = true;
                 }
                 (log, recovery)
@@ -99,6 +103,7 @@ impl Inspection {
         budget: &mut u64,
     ) -> DiskResult<(Log, Recovery)> {
         let (mut log, recovery) = Log::open_inspected(disk, dir, config, from, Some(self))?;
+        self.check_remote_epochs(&log, &from);
         let found = log.find_damage(disk, budget, self.known_end).inspect_err(|_| log.close_files(disk))?;
 
         match found.map(|(_, why)| why).or_else(|| self.check_last_batch(disk, &log, &from)) {
@@ -107,6 +112,20 @@ impl Inspection {
                 Err(DiskError::Damaged(why))
             }
             _ => Ok((log, recovery)),
+        }
+    }
+
+    /// Notes if the leader epochs of a tiered log were wrong. Recovery corrects only those of the local segments.
+    fn check_remote_epochs(&mut self, log: &Log, from: &OpenFrom) {
+        let first = log.local_log_start_offset();
+        // Only a flush makes the epochs as new as the batches.
+        let is_flushed = first < log.log_end_offset() && (from.clean_shutdown || first < from.recovery_point);
+        let listed = self.listed_epochs.as_ref().and_then(|epochs| epochs.epoch_at(first));
+        if self.stops_at_damage && is_flushed && log.log_start_offset < first && listed != log.epochs.epoch_at(first) {
+            self.losses.push(format!(
+                "leader-epoch-checkpoint lacked the epoch of offset {first}, so earlier records in remote storage may be \
+                 out of reach until that file is restored"
+            ));
         }
     }
 
@@ -133,8 +152,7 @@ impl Inspection {
             Ok(()) => {
                 self.stops_at_damage = false;
                 self.size = self.size.map(|size| size.saturating_sub(excision.cut_bytes));
-                self.losses
-                    .extend(self.damaged.iter().map(|it| format!("the batch at offset {} is damaged", it.start)));
+                self.losses.extend(self.damaged.iter().map(describe_damage));
             }
             Err(DiskError::Full) => {
                 self.lacks_space = true;
@@ -147,10 +165,18 @@ impl Inspection {
 
     /// Declares those gaps of `log` to be holes that compaction does not explain.
     pub(super) fn find_holes(&mut self, disk: &mut dyn Disk, log: &mut Log) -> DiskResult<()> {
-        let has_shrunk = self.size.is_some_and(|size| size > log.size());
-        // After a crash, the log's size is unknown.
-        let was_filled = |gap: &Range<i64>| self.size.is_none() && self.known_offsets.iter().any(|it| gap.contains(it));
-        let gaps = log.gaps().filter(|gap| has_shrunk || was_filled(gap)).collect();
+        let has_shrunk = self.has_shrunk(log);
+        let was_filled = |gap: &Range<i64>| self.known_offsets.iter().any(|it| gap.contains(it));
+        // After a crash, the log's size is unknown, and a compaction may have been in progress.
+        let is_lost = |gap: &Range<i64>| match self.size {
+            Some(_) => has_shrunk && (was_filled(gap) || gap.end > self.cleaned_to),
+            None => was_filled(gap),
+        };
+        let mut gaps: Vec<_> = log.gaps().filter(is_lost).collect();
+        // Filling the gaps that compaction has left can bring deleted keys back, so that is the last resort.
+        if gaps.is_empty() && has_shrunk && self.known_end <= Some(log.log_end_offset()) {
+            gaps.extend(log.gaps());
+        }
         self.losses.extend(log.add_holes(disk, gaps)?.iter().map(Self::describe_hole));
 
         // The first local segments of a tiered log leave no gap, and may not have been copied yet.
@@ -162,8 +188,25 @@ impl Inspection {
         Ok(())
     }
 
+    pub(super) fn has_shrunk(&self, log: &Log) -> bool {
+        self.size.is_some_and(|size| size > log.size())
+    }
+
+    /// Returns the end of the first gap of `log` that is a hole unless a compaction was in progress.
+    pub fn suspect_gap_end(&self, log: &Log) -> Option<i64> {
+        log.gaps().map(|gap| gap.end).find(|end| *end > self.cleaned_to)
+    }
+
+    /// Returns the text for [`Self::losses`].
     pub fn describe_hole(hole: &Range<i64>) -> String {
         format!("no segment has the offsets {} to {}", hole.start, hole.end - 1)
+    }
+}
+
+fn describe_damage(offsets: &Range<i64>) -> String {
+    match offsets.end - 1 {
+        last if last == offsets.start => format!("the batch at offset {last} is damaged"),
+        last => format!("the batches at the offsets {} to {last} are damaged", offsets.start),
     }
 }
 

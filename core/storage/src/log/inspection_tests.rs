@@ -43,7 +43,7 @@ fn transactional() -> MemDisk {
 
 fn open(disk: &mut MemDisk, clean_shutdown: bool) -> (Log, Vec<String>) {
     let from = OpenFrom { clean_shutdown, topic_id: Some(TOPIC), ..OpenFrom::default() };
-    let mut inspection = Inspection::new(Some(9), None);
+    let mut inspection = Inspection::new(Some(9), None, 0);
     let (log, _) = inspection.open(disk, DIR, config(), from, &mut (1 << 30)).unwrap();
     (log, inspection.losses)
 }
@@ -125,9 +125,11 @@ fn a_repair_within_one_large_segment_needs_little_space() {
 
     // Without any space, the log opens as it does in Kafka.
     disk.set_capacity(Some(used + 1000));
-    let (mut log, losses) = open(&mut disk, true);
-    assert_eq!(offsets(&log, &disk).len(), 200, "{losses:?}");
-    log.close_files(&mut disk);
+    for is_clean in [true, false] {
+        let (mut log, losses) = open(&mut disk, is_clean);
+        assert_eq!(offsets(&log, &disk).len(), 200, "{losses:?}");
+        log.close_files(&mut disk);
+    }
 
     disk.set_capacity(Some(used + used / 10));
     let (log, _) = open(&mut disk, true);
@@ -216,4 +218,37 @@ fn a_flipped_bit_in_a_transaction_index_changes_the_outcome_of_no_transaction() 
             assert!(aborted[1].last_stable_offset <= 9, "bit {bit} of byte {at}");
         }
     }
+}
+
+fn remove_with_all_files(disk: &mut MemDisk, base_offset: i64) {
+    for (path, _) in disk.image().iter().filter(|(path, _)| path.starts_with(&files::path(DIR, base_offset, ""))) {
+        disk.damage(path, None);
+    }
+}
+
+#[test]
+fn a_marker_that_is_gone_without_a_trace_leaves_no_transaction_open() {
+    let mut disk = transactional();
+    let (mut log, _) = open(&mut disk, true);
+    log.append_internal(&mut disk, &batch(9), 5).unwrap();
+    remove_with_all_files(&mut disk, 6);
+
+    assert_eq!(open(&mut disk, false).0.last_stable_offset(10), 10);
+}
+
+#[test]
+fn a_smaller_size_shows_a_lost_segment_but_makes_no_hole_of_a_compacted_range() {
+    let holes_with = |mut disk: MemDisk, cleaned_to| {
+        let from = OpenFrom { clean_shutdown: true, topic_id: Some(TOPIC), ..OpenFrom::default() };
+        let mut inspection = Inspection::new(Some(15), Some(15 * batch(0).len() as u64), cleaned_to);
+        holes(&inspection.open(&mut disk, DIR, config(), from, &mut 0).unwrap().0)
+    };
+    let mut disk = written(config(), (0..15).map(batch));
+    remove_with_all_files(&mut disk, 3);
+    remove_with_all_files(&mut disk, 9);
+    assert_eq!(holes_with(disk.clone(), 9), [(9, 12)]);
+
+    remove_with_all_files(&mut disk, 0);
+    disk.damage(&format!("{DIR}/leader-epoch-checkpoint"), None);
+    assert_eq!(holes_with(disk, 0), [(0, 6), (9, 12)]);
 }

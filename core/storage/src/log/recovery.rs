@@ -157,7 +157,10 @@ impl Log {
         }
 
         let mut checkpointed_start = from.log_start_offset;
-        if let Some(stored_start) = stored_start.filter(|_| disk.has_safeguards() && from.topic_id.is_some()) {
+        // Without the leader epochs, the log's size can still confirm the checkpoint.
+        let has_shrunk = inspection.as_ref().is_some_and(|it| it.has_shrunk(self));
+        let confirmed_start = stored_start.or(has_shrunk.then_some(from.log_start_offset));
+        if let Some(stored_start) = confirmed_start.filter(|_| disk.has_safeguards() && from.topic_id.is_some()) {
             // Both files follow the log start offset, and neither has a checksum. So a record counts as deleted only if
             // both say so, and as missing only if neither does.
             checkpointed_start = checkpointed_start.min(stored_start);
@@ -193,13 +196,15 @@ impl Log {
         if listing.has_holes {
             self.restore_holes(disk);
         }
+        let mut gap_end = None;
         if let Some(inspection) = inspection.filter(|_| disk.repairs_logs()) {
             inspection.known_offsets.extend(&recovery.known_offsets);
             inspection.find_holes(disk, self)?;
+            gap_end = inspection.suspect_gap_end(self).filter(|_| !disk.may_have_lost_writes(self.active().file));
         }
 
         let end = self.log_end_offset();
-        self.recover_producers(disk, bases, if from.clean_shutdown { end } else { self.recovery_point })?;
+        self.recover_producers(disk, bases, if from.clean_shutdown { end } else { self.recovery_point }, gap_end)?;
         recovery.log_end_offset = end;
         Ok(recovery)
     }
@@ -217,12 +222,20 @@ impl Log {
     }
 
     /// Restores the producer state, and rebuilds the transaction indexes that are damaged or follow offset `trusted`.
-    fn recover_producers(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], trusted: i64) -> DiskResult<()> {
+    /// Records may be missing before `gap_end`.
+    fn recover_producers(
+        &mut self,
+        disk: &mut dyn Disk,
+        bases: &[(i64, bool)],
+        trusted: i64,
+        gap_end: Option<i64>,
+    ) -> DiskResult<()> {
         // A segment that lost its indexes may have lost its transaction index too (`LogLoader.recoverSegment`).
         let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
         let damaged = self.segments.iter().find(|segment| segment.aborted.is_damaged()).map(|it| it.base_offset);
         let lacking = self.first_incomplete_txn_index(disk);
-        self.rebuild_producers(disk, [unindexed, damaged, lacking].into_iter().flatten().fold(trusted, i64::min))?;
+        let trusted = [unindexed, damaged, lacking].into_iter().flatten().fold(trusted, i64::min);
+        self.rebuild_producers_around(disk, trusted, gap_end)?;
         if lacking.is_some() {
             remove_file(disk, &self.aborted_checkpoint())?;
         }
@@ -297,7 +310,8 @@ impl Log {
                 // Zeros are no entry.
                 let indexed = segment.times.last().filter(|last| last.timestamp > 0);
                 recovery.known_offsets.extend(indexed.map(|last| base + i64::from(last.offset)));
-                let cut = segment.recover(disk, self.config.index_interval_bytes, |disk, batch| {
+                let checks_crc = inspection.as_ref().is_none_or(|it| !it.lacks_space);
+                let cut = segment.recover(disk, self.config.index_interval_bytes, checks_crc, |disk, batch| {
                     let header = &batch.header;
                     self.epochs.correct(disk, header.partition_leader_epoch, header.base_offset)?;
                     Ok(())

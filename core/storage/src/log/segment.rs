@@ -297,6 +297,7 @@ impl Segment {
         &mut self,
         disk: &mut dyn Disk,
         index_interval: u32,
+        checks_crc: bool,
         mut visit: impl FnMut(&mut dyn Disk, &Batch) -> DiskResult<()>,
     ) -> DiskResult<Option<(u64, BatchError)>> {
         self.offsets.truncate(disk, 0)?;
@@ -307,12 +308,14 @@ impl Segment {
         self.first_timestamp = None;
         self.bytes_since_index = 0;
         self.next_offset = self.base_offset;
+
+        let check_crc = |batch: &Batch| if checks_crc { batch.check_crc() } else { Ok(()) };
         let mut scan = Scan::new(self.file, 0, self.size, LARGE_WINDOW);
         loop {
             let at = scan.position();
             let error = match scan.batch(disk) {
                 Ok(None) => return Ok(None),
-                Ok(Some((_, batch))) => match self.check_order(&batch.header).and_then(|()| batch.check_crc()) {
+                Ok(Some((_, batch))) => match self.check_order(&batch.header).and_then(|()| check_crc(&batch)) {
                     Err(error) if !bug!(RecoveryWithoutChecksum) => error,
                     _ => {
                         visit(disk, &batch)?;

@@ -141,6 +141,16 @@ impl Log {
     /// Also deletes the newer snapshots, unless one is the only record of the remote tier's producers, and rebuilds the
     /// indexes of aborted transactions for the replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
+        self.rebuild_producers_around(disk, trusted, None)
+    }
+
+    /// Like [`Self::rebuild_producers`], and treats the gap before the offset `gap_end` as a hole.
+    pub(super) fn rebuild_producers_around(
+        &mut self,
+        disk: &mut dyn Disk,
+        trusted: i64,
+        gap_end: Option<i64>,
+    ) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.local_log_start_offset();
         let mut lacks_remote_state = self.log_start_offset < from;
@@ -148,7 +158,8 @@ impl Log {
         let trusted = if self.tier.is_some() { trusted.max(self.segments[0].base_offset) } else { trusted };
         let mut later = if lacks_remote_state { self.first_snapshot_after(disk, trusted) } else { None };
         // A replay misses the markers in a hole, so the snapshots and indexes behind one know more than it does.
-        let behind_hole = self.holes().next().map_or(i64::MAX, |hole| hole.end)..=self.log_end_offset();
+        let behind_hole =
+            self.holes().map(|hole| hole.end).chain(gap_end).min().unwrap_or(i64::MAX)..=self.log_end_offset();
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
             if later.as_ref().is_some_and(|(base, _)| *base == offset) {
                 continue;

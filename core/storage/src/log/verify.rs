@@ -51,7 +51,7 @@ impl Log {
             match segment.verify(disk, limit, &mut progress)? {
                 Finding::Intact => {}
                 Finding::WrongIndex => {
-                    segment.recover(disk, self.config.index_interval_bytes, |_, _| Ok(()))?;
+                    segment.recover(disk, self.config.index_interval_bytes, true, |_, _| Ok(()))?;
                     segment.seal(disk)?;
                 }
                 Finding::Invalid(offset, error) => {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use lab_common::id::NodeId;
-use lab_runtime::view::{ClusterView, NodeState, SetAsideView};
+use lab_runtime::view::{ClusterView, NodeState, UnservedView};
 use serde::{Deserialize, Serialize};
 
 use crate::base::failure::{Failure, Outcome};
@@ -36,7 +36,7 @@ pub struct Status {
     /// One description for each log directory that a running broker has taken offline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offline_dirs: Vec<String>,
-    /// The number of records that the brokers have set aside, and that their topics lack.
+    /// The number of records that the topics lack, because they are set aside or lost before later ones.
     #[serde(default)]
     pub unserved_records: u64,
 }
@@ -92,7 +92,7 @@ pub fn of(view: &ClusterView) -> Status {
     status.under_replicated = partitions.iter().filter(|p| p.is_under_replicated()).count();
     status.offline = partitions.iter().filter(|p| p.leader < 0).count();
     let brokers = view.nodes.iter().filter_map(|node| node.broker.as_ref());
-    status.unserved_records = SetAsideView::count_unserved(brokers.flat_map(|broker| &broker.set_aside));
+    status.unserved_records = UnservedView::count(brokers.flat_map(|broker| &broker.unserved));
     for node in &view.nodes {
         if node.is_stale {
             status.stale.push(format!(

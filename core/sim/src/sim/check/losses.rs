@@ -47,6 +47,8 @@ pub(in crate::sim) struct Losses {
     /// For each unclean election, the new leader epoch and the offsets that the new leader had but that were not
     /// committed yet. A deposed leader may still commit other records there.
     inherited: SortedMap<PartitionKey, Vec<(i32, Range<i64>)>>,
+    /// The leader epoch in which the checkers last took the log of an unclean leader, and where that epoch started.
+    accepted: SortedMap<PartitionKey, (i32, i64)>,
     /// The highest high watermark with which a leader has exited since the last unclean election.
     at_exit: SortedMap<PartitionKey, i64>,
     /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
@@ -281,6 +283,23 @@ impl Losses {
     /// been determined yet. If so, the invariant checkers take the log of that epoch's leader as the committed history.
     pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
+    }
+
+    /// Notes that the checkers have taken the log of the unclean `leader` as the committed history.
+    pub(super) fn accept(&mut self, leader: &Partition) {
+        let start = leader.leadership().expect("it leads").epoch_start_offset;
+        self.accepted.insert(leader.key, (leader.leader_epoch(), start));
+    }
+
+    /// Whether `leader` has since fetched older records from a late replica, as it may with safeguards.
+    pub(super) fn has_restored(&self, leader: &Partition) -> bool {
+        let start = leader.leadership().expect("it leads").epoch_start_offset;
+        self.accepted.get(&leader.key).is_some_and(|&(epoch, end)| {
+            leader.leader_epoch() >= epoch
+                && start > end
+                && leader.log.epochs().epoch_at(start - 1) < Some(epoch)
+                && (leader.leader_epoch() == epoch || start > leader.log.log_start_offset())
+        })
     }
 
     pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {

@@ -77,7 +77,7 @@ use lab_server::{
     replica::{PartitionKey, partition::Partition},
     share::SHARE_STATE_TOPIC,
 };
-use lab_storage::disk::MemDisk;
+use lab_storage::disk::{Disk, MemDisk};
 
 pub(in crate::sim) use self::exemption::Exemption;
 use self::{committed::CheckContext, responses::Server, shares::LogContext};
@@ -374,9 +374,11 @@ impl Checks {
     fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
-            if !self.losses.is_first_after_unclean(p.key, leader_epoch) {
+            let has_restored = disk.has_safeguards() && self.losses.has_restored(p);
+            if !self.losses.is_first_after_unclean(p.key, leader_epoch) && !has_restored {
                 continue;
             }
+            self.losses.accept(p);
             let committed_end = self.committed.end(p.key);
             let lost = self.committed.lose(id, p, disk, &self.remote, &self.losses, found);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);

@@ -8,7 +8,7 @@ use lab_runtime::{
     view::{
         AccessView, ApplicationView, BrokerView, ClusterView, ConsumerView, ControllerView, GroupType, GroupView,
         Headline, LinkView, NodeView, ProcessState, ProducerView, RecordView, SecurityView, ShareConsumerView,
-        ShareRangeView, TransactionView,
+        ShareRangeView, TransactionView, UnservedView,
     },
 };
 
@@ -206,7 +206,7 @@ pub(super) fn files(world: &mut World, words: &[String], out: &mut String) -> Re
     Ok(())
 }
 
-/// Prints the segments that each node has set aside, with their sizes.
+/// Prints the segments that each node has set aside, with their sizes, and the number of records that the topics lack.
 pub(super) fn strays(world: &World, out: &mut String) -> Result<(), String> {
     let before = out.len();
     for node in &world.nodes {
@@ -217,7 +217,12 @@ pub(super) fn strays(world: &World, out: &mut String) -> Result<(), String> {
     }
     if out.len() == before {
         out.push_str("nothing is set aside\n");
+        return Ok(());
     }
+
+    let view = world.view();
+    let directories = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|it| &it.unserved);
+    writeln!(out, "the topics lack {}", UnservedView::count(directories)).expect("text grows");
     Ok(())
 }
 

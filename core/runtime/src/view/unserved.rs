@@ -1,11 +1,11 @@
-//! The records that real nodes have set aside, and that their topics lack.
+//! The records that the topics of real nodes lack, because they are set aside or lost in the middle of a log.
 
 use lab_common::id::{TopicPartition, Uuid};
 use serde::{Deserialize, Serialize};
 
-/// A directory that a broker has set aside.
+/// A directory that a broker has set aside, or the holes of a leader's log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetAsideView {
+pub struct UnservedView {
     pub partition: TopicPartition,
     /// `None` if the directory does not name its topic's ID.
     pub topic_id: Option<Uuid>,
@@ -19,16 +19,16 @@ pub struct UnservedRecords {
     pub leader_epoch: i32,
     pub start_offset: i64,
     pub end_offset: i64,
-    /// Their number, without transaction markers and compacted offsets.
+    /// Their number, without transaction markers and compacted offsets. Of lost batches, every offset counts.
     pub records: u64,
 }
 
-impl SetAsideView {
-    /// Counts the records that the topics lack. One that is in several of the `directories` counts once.
-    pub fn count_unserved<'a>(directories: impl Iterator<Item = &'a Self>) -> u64 {
+impl UnservedView {
+    /// Counts the records that the topics lack. One that is in several of the `views` counts once.
+    pub fn count<'a>(views: impl Iterator<Item = &'a Self>) -> u64 {
         let runs_of =
             |dir: &'a Self| dir.unserved.iter().map(move |run| ((&dir.partition, dir.topic_id, run.leader_epoch), run));
-        let mut runs: Vec<_> = directories.flat_map(runs_of).collect();
+        let mut runs: Vec<_> = views.flat_map(runs_of).collect();
         runs.sort_unstable_by_key(|(epoch, run)| (*epoch, run.start_offset, std::cmp::Reverse(run.end_offset)));
 
         let mut count: u64 = 0;
