@@ -107,6 +107,11 @@ fn two_log_directories_with_metadata_snapshots() {
 }
 
 #[test]
+fn a_dynamic_quorum_that_needs_both_its_voters() {
+    search(&format!("{ONE_NODE},controllers=2,kraft.version=1"), false, 150);
+}
+
+#[test]
 fn a_tiered_topic() {
     search(&format!("{ONE_NODE},{TIERED}"), false, 120);
 }

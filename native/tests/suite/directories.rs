@@ -4,6 +4,7 @@ mod damage;
 mod log_dirs;
 mod remedies;
 mod removed;
+mod repair;
 mod search;
 
 use std::{

@@ -192,17 +192,17 @@ fn directories_since_0_5_0_resume_replication_after_a_clean_shutdown() {
 fn records_that_0_6_0_set_aside_stay_readable_and_outlive_a_topic_of_their_name() {
     let original = tempfile::tempdir().unwrap();
     extract("0.6.0", "set-aside", original.path());
-    // A broker may delete duplicates, so these are read where none runs.
-    assert_eq!(exported_values(&set_aside_dir(original.path(), "repaired")), ["duplicate 2", "duplicate 3"]);
 
     let assert_kept = |cluster: &Cluster, when: &str| {
         assert_still_set_aside(cluster, original.path(), "unclean", &["lost 1", "lost 2", "lost 3"], when);
+        assert_still_set_aside(cluster, original.path(), "repaired", &["duplicate 2", "duplicate 3"], when);
         assert_still_set_aside(cluster, original.path(), "unknown", &["whole 1", "whole 2"], when);
     };
 
     let mut cluster = start_nodes("0.6.0", "set-aside", &[1, 2, 101], &["--brokers", "2", "--controllers", "1"]);
     await_replicated(&cluster, "unclean", "before\nafter\n");
     await_replicated(&cluster, "repaired", "duplicate 1\nduplicate 2\nduplicate 3\n");
+    until("the count", || (cluster.status()["unserved_records"] == 5).then_some(()));
     assert_kept(&cluster, "after the start");
 
     create_replicated(&cluster, "unknown");

@@ -108,7 +108,7 @@ impl Home {
         });
     }
 
-    fn await_log(&self, id: u32, text: &str) -> String {
+    pub(super) fn await_log(&self, id: u32, text: &str) -> String {
         until(text, || {
             fs::read_to_string(self.path(&format!("node-{id}/node.log"))).ok().filter(|it| it.contains(text))
         })
@@ -130,7 +130,7 @@ impl Home {
     }
 
     /// Changes one bit of the first occurrence of `text` in a file.
-    fn flip(&self, name: &str, text: &str) {
+    pub(super) fn flip(&self, name: &str, text: &str) {
         let mut bytes = fs::read(self.path(name)).unwrap();
         let at = bytes.windows(text.len()).position(|it| it == text.as_bytes()).unwrap();
         bytes[at] ^= 1;
@@ -164,7 +164,7 @@ fn an_emptied_last_leader_and_controller_recover_from_the_intact_copies() {
     home.create("t", 3);
     home.run("produce t --value one");
     home.run("consume t --group billing --exit");
-    // Broker 1 misses a record, so only broker 2 can take the place of broker 3.
+    // Broker 1 misses a record, so only broker 2 has all that broker 3 loses.
     home.run("stop 1");
     home.run("produce t --value two");
     home.run("stop 2");

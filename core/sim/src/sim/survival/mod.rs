@@ -6,6 +6,7 @@
 //! 3. After damage to one path, such a record is served, unless a warning names its partition. After a clean stop with a
 //!    second in-sync replica, only an error that keeps a node or replica down excuses it.
 //! 4. The cluster recovers or says why not: after damage to one path, and whenever it recovers without safeguards.
+//! 5. In a [`search`], nothing stays set aside of a partition with a second in-sync replica once it serves all its records.
 //!
 //! A trial damages one or two paths, and starts the cluster. One broker may follow much later. Damage to one path is then
 //! undone, for another start. [`search`] tries every path, and the fuzzer random ones.
@@ -23,6 +24,7 @@ use lab_common::{
     random,
 };
 use lab_runtime::view::{Action, PathChange};
+use lab_storage::disposal::STRAY_SUFFIX;
 
 use self::{
     records::{Record, Records},
@@ -37,6 +39,7 @@ const FLOOR: &str = "safeguards serve every record that is served without them";
 const STAYS: &str = "an intact record stays on some disk";
 const IS_SERVED: &str = "an intact record is served or named";
 const RECOVERS: &str = "a damaged cluster recovers or says why not";
+const LEAVES_NOTHING: &str = "a repair leaves nothing set aside";
 
 /// The circumstances of the trials in a [`search`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -54,7 +57,7 @@ pub struct Conditions {
 /// Stops the cluster of `world`, and runs a trial for each kind of damage to each of its files and directories. Returns
 /// the number of trials, and the violations. Neither retention nor compaction may be due for its records.
 pub fn search(mut world: World, conditions: Conditions) -> (usize, Vec<String>) {
-    let stopped = Stopped::after(&mut world, conditions);
+    let stopped = Stopped { has_every_record: true, ..Stopped::after(&mut world, conditions) };
     let mut rng = fastrand::Rng::with_seed(world.seed());
     let mut trials = 0;
     let mut violations = Vec::new();
@@ -107,6 +110,11 @@ impl Damage {
         Some(print_action(&action))
     }
 
+    /// Whether the damage is to the only file that ties remote records to a log. No other replica can correct it.
+    fn may_disown_remote_records(&self, world: &World) -> bool {
+        self.path.ends_with("leader-epoch-checkpoint") && !world.remote.objects().is_empty()
+    }
+
     /// Whether a broker cannot tell the result from that of a power loss. That holds for an older copy of a log
     /// directory that was in use, and for any if a metadata snapshot hides the broker's previous registration.
     fn resembles_power_loss(&self, world: &World) -> bool {
@@ -124,6 +132,9 @@ fn holds_records(path: &str) -> bool {
 pub(super) struct Stopped {
     conditions: Conditions,
     committed: Records,
+    has_dynamic_quorum: bool,
+    /// Whether the files and their backups hold only those records, and none that was deleted or never committed.
+    has_every_record: bool,
     /// The partitions that must be served after any damage, unless a node or replica reports that it stays down. They
     /// had a second in-sync replica, allow no unclean election, and were shut down cleanly.
     redundant: BTreeSet<TopicPartition>,
@@ -132,7 +143,13 @@ pub(super) struct Stopped {
 impl Stopped {
     /// Notes the committed records of the users' topics and of the groups, and stops every process.
     pub(super) fn after(world: &mut World, conditions: Conditions) -> Self {
-        let mut stopped = Self { conditions, committed: Records::new(), redundant: BTreeSet::new() };
+        let mut stopped = Self {
+            conditions,
+            committed: Records::new(),
+            has_dynamic_quorum: world.quorum_leader().is_some_and(|(_, raft)| raft.kraft_version() > 0),
+            has_every_record: false,
+            redundant: BTreeSet::new(),
+        };
         for partition in world.view().headline().into_iter().map(|it| it.partition) {
             if is_checked(&partition.name.topic) {
                 // Each replica compacts its log at its own pace.
@@ -170,7 +187,7 @@ impl Stopped {
         let first = random::index(rng, brokers.len());
         brokers.rotate_left(first);
         let mut messages = Messages::default();
-        let mut is_clean = !damage.resembles_power_loss(world);
+        let mut is_clean = !damage.resembles_power_loss(world) && !damage.may_disown_remote_records(world);
         if let Err(violation) = self.restart(world, &brokers, &mut messages, is_clean) {
             return Some(Err(format!("{violation}, after {cause}")));
         }
@@ -219,11 +236,16 @@ impl Stopped {
             }
         }
 
-        // The second damage may have removed the only sign of the first.
-        if self.conditions.has_second_damage {
+        // A voter that has lost its directory ID or its voter set is an observer, and cannot know that the others now lack
+        // a majority (KIP-853). A second damage may have removed the only sign of the first.
+        let lacks_majority = self.has_dynamic_quorum && world.quorum_leader().is_none();
+        if lacks_majority || self.conditions.has_second_damage {
             return Ok(());
         }
         self.check_explained(world, &intact, messages, problem.is_some(), is_clean && punctual == brokers.len())?;
+        if self.has_every_record && problem.is_none() && self.unserved(world).is_empty() {
+            self.check_leftovers(world)?;
+        }
         problem.filter(|_| !messages.is_refused).map_or(Ok(()), |problem| Err(format!("{RECOVERS}: {problem}")))
     }
 
@@ -267,6 +289,18 @@ impl Stopped {
                 || (messages.named.contains(name) && !(is_clean && self.redundant.contains(name)));
             if !is_explained {
                 return Err(format!("{IS_SERVED}: offset {offset} of {name} is not served"));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_leftovers(&self, world: &World) -> Result<(), String> {
+        let is_leftover = |path: &&String| {
+            path.ends_with(STRAY_SUFFIX) && self.redundant.iter().any(|name| path.contains(&format!("{name}.")))
+        };
+        for &id in &world.scenario.brokers {
+            if let Some(path) = world.paths(id).iter().find(is_leftover) {
+                return Err(format!("{LEAVES_NOTHING}: broker {id} has {path}"));
             }
         }
         Ok(())
