@@ -7,7 +7,7 @@
 //!    it a field in `Checks`, and call it from that directory's `mod.rs`. Do not reuse the engine's logic, or both can
 //!    be wrong in the same way. For lost, duplicated or reordered records, feed the history checker in `core/history`.
 //! 2. Where Kafka makes no guarantee, waive the check only for the affected partition and time span. Count each such
-//!    case with a variant of `Exemption`, whose comment gives its cause, scope and end.
+//!    case with a variant of `Exemption`, whose comment gives its cause, scope, end, class and test.
 //! 3. Add a bug that violates the invariant to `bugs!` in `core/common/src/mutations.rs`, with a doc comment that
 //!    starts with `Injected bug:`. Inject it with `bug!` on a line of its own, so that the code without that line is
 //!    the correct rule.
@@ -208,8 +208,10 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "CommittedRecordsDeleted",
         "sim/safeguards.txt",
-        "a damaged replica has to be elected although an intact one exists",
+        "the fuzzer's clients have stopped when it looks for records on the disks",
     ),
+    ("ShortLogTrusted", "sim/safeguards.txt", "the one damaged file has to be the last segment of the next leader"),
+    ("AbsentTopicDeleted", "sim/safeguards.txt", "the one damaged file has to be the metadata log of the only voter"),
     ("OneMarkerSuffices", "sim/log-dirs-invariants.txt", "one directory has to lose its clean-shutdown marker"),
     (
         "LeaderInFailedDirectory",

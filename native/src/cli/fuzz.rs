@@ -44,7 +44,8 @@ pub(super) struct FuzzArgs {
     /// any-storage (failed syncs and disks, added brokers, lost racks), any-security (SASL, ACLs and quotas),
     /// any-disks (several log directories that fail, and moves between them),
     /// any-quorum (a dynamic quorum whose voters change), any-tiered (tiered storage whose object store fails),
-    /// built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn)
+    /// built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn).
+    /// Options may follow, as in any,safeguards=off
     #[arg(long, default_value = fuzz::ALL, value_name = "NAME")]
     scenario: String,
     /// Print how often each event, error and invariant branch was covered. With 1,000 seeds or more, fail if one was

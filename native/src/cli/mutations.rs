@@ -50,8 +50,6 @@ pub(super) fn run(args: &MutationsArgs) -> Outcome {
         _ if has(Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
         _ if has(Bug::UnknownRecoveryPointIsZero) => &[fuzz::ANY_STORAGE],
         _ if has(Bug::VerificationExpiresByTicks) => &[fuzz::ANY_TIERED],
-        // This family has a single controller and few partitions, so random damage often hits a needed file.
-        _ if has(Bug::AbsentTopicDeleted) || has(Bug::ShortLogTrusted) => &[fuzz::ANY_TIERED],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
         Some("log directories") => &[fuzz::ANY_DISKS],
         Some("failed syncs") => &[fuzz::ANY_STORAGE],
@@ -66,7 +64,10 @@ pub(super) fn run(args: &MutationsArgs) -> Outcome {
     for seed in args.start..args.start.saturating_add(seeds) {
         // The first scenario detects most bugs, so the others get only every fourth seed.
         for &scenario in if seed % 4 == 0 { scenarios } else { &scenarios[..1] } {
-            if let Some(wrong) = first_violation(seed, scenario) {
+            // The safeguards repair some effects of a bug in Kafka's rules. Only storage has rules of its own with them.
+            let options = if fuzz::STORAGE_FAMILIES.contains(&scenario) { "" } else { ",safeguards=off" };
+            let scenario = format!("{scenario}{options}");
+            if let Some(wrong) = first_violation(seed, scenario.clone()) {
                 println!("{seed}\t{scenario}\t{wrong}");
                 return Ok(());
             }
@@ -79,17 +80,18 @@ pub(super) fn run(args: &MutationsArgs) -> Outcome {
 /// is the invariant's name and the details, separated by a tab. A run that times out is reported as `hang`.
 ///
 /// If the simulation panics, this prints the panic as a violation and exits the process.
-fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
+fn first_violation(seed: u64, scenario: String) -> Option<String> {
+    let run = format!("{seed}\t{scenario}");
     panic::set_hook(Box::new(move |why| {
         let what = why.payload_as_str().unwrap_or_default().lines().next().unwrap_or_default();
         let file = why.location().map_or("", |at| at.file());
-        println!("{seed}\t{scenario}\tassertion in {file}\t{what}");
+        println!("{run}\tassertion in {file}\t{what}");
         let _ = std::io::stdout().flush();
         exit(0);
     }));
     let (tell, receiver) = mpsc::channel();
     thread::spawn(move || {
-        let outcome = fuzz::run(seed, scenario).expect("the scenario is valid");
+        let outcome = fuzz::run(seed, &scenario).expect("the scenario is valid");
         let _ = tell.send(outcome.violations.first().map(|broken| broken.replacen(": ", "\t", 1)));
     });
     receiver.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("hang\tthe seed did not end".into()))

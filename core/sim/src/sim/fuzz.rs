@@ -134,7 +134,7 @@ pub const ANY_DISKS: &str = "any-disks";
 pub const ANY_TIERED: &str = "any-tiered";
 
 /// The families whose intervals and time-outs vary widely, and in which a start may lack a file, a disk or the store.
-const STORAGE_FAMILIES: [&str; 3] = [ANY_STORAGE, ANY_DISKS, ANY_TIERED];
+pub const STORAGE_FAMILIES: [&str; 3] = [ANY_STORAGE, ANY_DISKS, ANY_TIERED];
 
 /// Like [`ANY`], with SASL sessions that expire, and with ACLs and client quotas that change.
 pub const ANY_SECURITY: &str = "any-security";
