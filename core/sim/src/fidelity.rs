@@ -353,15 +353,15 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
-        "A real node sets aside the intact batches that recovery removes, and the records that a follower truncates if they may be committed. Kafka deletes them, and so does the simulator without safeguards=on.",
+        "A real node sets aside the batches that recovery removes, and the records that a follower truncates if they may be committed. Kafka deletes them, and so does the simulator without safeguards=on.",
     ),
     choice(
         Area::Replication,
-        "A real broker verifies checksums at startup, and registers as uncleanly shut down if a log has less than its checkpoints show. If it was the last known leader, the replica that left the ISR before it is elected instead. Kafka and the simulator elect the damaged or empty replica.",
+        "A real broker verifies checksums and transaction indexes at startup, takes damaged batches out, and fetches what it lacks from the other replicas. If it is elected after a crash or a loss, it first waits up to 4 s for them, or 30 s with an emptied log, and fetches what continues its log. In Kafka and the simulator, the others truncate their logs instead.",
     ),
     choice(
         Area::Replication,
-        "A real node stores how much of the metadata log is committed. It does not stand for election with less, and stops if the quorum has less. After a restart, Kafka and the simulator follow the quorum's leader.",
+        "A real node stores how much of the metadata log is committed. It does not stand for election with less, and stops if the quorum has less, or another history. It cannot tell the latter once a snapshot has replaced its last committed batch. After a restart, Kafka and the simulator follow the quorum's leader.",
     ),
     choice(
         Area::Replication,
@@ -373,7 +373,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Replication,
-        "A partition with aborted transactions has one more file, aborted-checkpoint, which lets the broker detect and rebuild a lost .txnindex. Kafka rebuilds it only when the .index is lost too.",
+        "A partition with aborted transactions has one more file, aborted-checkpoint, which lets the broker detect and rebuild a lost .txnindex. Kafka rebuilds it only when the .index is lost too. If a compacted log loses leader-epoch-checkpoint, each rebuilt epoch starts directly after the previous batch, so a follower truncates too much rather than too little. Kafka starts it at its first remaining batch.",
     ),
     choice(
         Area::Replication,
