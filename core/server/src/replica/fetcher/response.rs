@@ -220,7 +220,9 @@ impl ReplicaManager {
         } else {
             partition
         };
-        let moved = partition.advance_as_follower(ctx, data.high_watermark);
+        // What a leader fetches from a late replica is committed again only when the rest of its ISR has it too.
+        let awaits_isr = partition.comparison.is_some() && partition.registration.isr.len() > 1;
+        let moved = partition.advance_as_follower(ctx, if awaits_isr { 0 } else { data.high_watermark });
         // Follow the leader's log start offset (retention, DeleteRecords), up to the local high watermark.
         let start = data.log_start_offset.min(partition.high_watermark());
         if partition.log.increment_log_start_offset(ctx.disk, start)? {
