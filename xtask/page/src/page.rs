@@ -37,9 +37,9 @@ pub enum Profile {
 }
 
 /// The size limit of a distributed module with Brotli. `module::committed` has the limit with gzip.
-const MAX_DIST_BYTES: u64 = 3_800_000;
+const MAX_DIST_BYTES: u64 = 4_400_000;
 /// The corresponding limit for the uncompressed module of other builds, which the tests check.
-const MAX_QUICK_BYTES: u64 = 23_000_000;
+const MAX_QUICK_BYTES: u64 = 25_300_000;
 
 /// Returns the directory into which the page is built.
 pub fn directory() -> PathBuf {

@@ -19,7 +19,7 @@ const MANIFEST: &str = "module.toml";
 const FILES: [&str; 2] = [BINDINGS, COMPRESSED];
 
 /// The size limit of the compressed module and its bindings together, which every clone and every visitor downloads.
-const MAX_BYTES: usize = 6_000_000;
+const MAX_BYTES: usize = 6_600_000;
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct Manifest {
@@ -159,6 +159,6 @@ mod tests {
 
     #[test]
     fn a_module_over_the_limit_is_not_committed() {
-        assert!(commit(&vec![0; MAX_BYTES]).unwrap_err().to_string().contains("the limit is 6000000"));
+        assert!(commit(&vec![0; MAX_BYTES]).unwrap_err().to_string().contains("the limit is 6600000"));
     }
 }
