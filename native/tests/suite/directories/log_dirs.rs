@@ -230,6 +230,10 @@ fn a_damaged_file_affects_only_its_replica() {
     process.wait_for(&format!("ignores {}", node.dir("b/recovery-point-offset-checkpoint").display()));
     process.wait_for(&format!("unnamed-0 offline: {} is missing or damaged", topic_id.display()));
     process.wait_for("has no log of vanished-0");
+    assert_eq!(consume(node.port, "t"), "one\nsix\nten\n");
+
+    // Only a start takes a damaged batch out.
+    fs::write(&segment, vec![0; fs::read(&segment).unwrap().len()]).unwrap();
     node.reassign("b", "--execute");
     process.wait_for("cannot move t-0");
     assert!(tool(node.port, "kafka-topics --describe --topic unnamed").contains("Leader: none"));
