@@ -37,7 +37,7 @@ pub(super) struct Committed {
     /// The offset in the file, or `None` if that is missing or damaged.
     offset: Option<i64>,
     next_write: Time,
-    /// What was set aside from this log, until it has those records again.
+    /// The directories set aside from this log. Each is kept until the log contains its records again.
     set_aside: Vec<SetAside>,
 }
 

@@ -18,7 +18,7 @@ use crate::{
     disposal::remove_file,
 };
 
-/// What the checkpoints expect of a log, and what opening it has found.
+/// The checkpointed state of a log, and the damage found while opening it.
 #[derive(Clone, Debug, Default)]
 pub struct Inspection {
     /// The highest offset that a checkpoint shows the log to have reached.

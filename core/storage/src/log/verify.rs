@@ -21,7 +21,7 @@ enum Finding {
     Invalid(i64, BatchError),
 }
 
-/// What the search carries from one segment to the next.
+/// The verification state that is carried from one segment to the next.
 struct Progress {
     /// The last batch, and the offset after the one before it.
     last: Option<(BatchHeader, i64)>,

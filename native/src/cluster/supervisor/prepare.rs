@@ -31,7 +31,7 @@ pub(super) enum Missing {
     Unexpected,
 }
 
-/// What a node must be formatted with, to start in its cluster.
+/// The storage format settings that a node needs to join its cluster.
 pub(crate) struct Membership {
     pub(crate) cluster_id: String,
     pub(crate) users: Vec<UserScramCredentialRecord>,
