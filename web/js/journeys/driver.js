@@ -26,8 +26,10 @@ function configuration(browser) {
     }
     case 'webkit': {
       const display = ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1440x1000x24'];
-      // WebKitGTK 2.50 on x86-64 can crash in its in-place interpreter of WebAssembly, so it uses its other tiers.
-      return { command: [...display, 'env', 'JSC_useWasmIPInt=false', 'WebKitWebDriver'], capabilities: {} };
+      // Both WebAssembly interpreters of WebKitGTK 2.50 are faulty on x86-64. IPInt, the default, can crash.
+      // In LLInt, the fallback, the signal with which WebKit suspends a thread can overwrite local variables.
+      const compilersOnly = ['JSC_useWasmIPInt=false', 'JSC_useWasmLLInt=false'];
+      return { command: [...display, 'env', ...compilersOnly, 'WebKitWebDriver'], capabilities: {} };
     }
     case 'chromium': {
       const args = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--no-proxy-server'];
