@@ -20,9 +20,10 @@ pub fn add_clients(view: &mut ClusterView) {
         let all = groups.iter().flat_map(|group| group.members.iter().map(move |member| (group, member)));
         let named = all.filter(|(_, m)| m.client_id == client.client_id && !known.contains(&m.id));
         let members: Vec<(&GroupView, &MemberView)> = named.collect();
-        if client.positions.is_empty() && members.is_empty() {
-            foreign.extend(producer(&client).map(ClientView::Producer));
-        } else {
+
+        // Two programs on one host can share a client id, so a client can be a producer and a consumer.
+        foreign.extend(producer(&client).map(ClientView::Producer));
+        if !client.positions.is_empty() || !members.is_empty() {
             foreign.extend(consumers_of(view, client, &members).into_iter().map(ClientView::Consumer));
         }
     }
@@ -217,6 +218,21 @@ mod tests {
         let one = inferred_consumers(vec![group("billing", &[("a", &[(0, -1)])])], vec![clients()]);
         assert_eq!(one, [(Some("a".to_owned()), all.clone())]);
         assert_eq!(inferred_consumers(Vec::new(), vec![clients()]), [(None, all)]);
+    }
+
+    #[test]
+    fn a_client_that_produces_and_consumes_has_both_views() {
+        let producing = ConnectionView { versions: vec![("Produce".into(), 13)], ..connection(1, 9, &[]) };
+        let broker = BrokerView { clients: vec![producing, connection(2, 9, &[(0, 40)])], ..BrokerView::default() };
+        let node = NodeView { id: NodeId(1), broker: Some(broker), ..NodeView::default() };
+        let mut view = ClusterView { nodes: vec![node], ..ClusterView::default() };
+
+        add_clients(&mut view);
+
+        let [ClientView::Producer(producer), ClientView::Consumer(consumer)] = &view.clients[..] else {
+            panic!("{:?}", view.clients)
+        };
+        assert_eq!(producer.id, consumer.id);
     }
 
     #[test]
