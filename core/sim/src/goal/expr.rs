@@ -105,6 +105,20 @@ impl Expr {
         }
     }
 
+    /// Returns the first argument of the first call of the free function `function` in this expression, such as
+    /// `"outbox"` in `table("outbox").values`.
+    pub fn argument_of(&self, function: &str) -> Option<&Self> {
+        let mut first_call = None;
+        self.visit(&mut |expr| {
+            if let Node::Call { on: None, name, args } = &expr.node
+                && name == function
+            {
+                first_call.get_or_insert(args);
+            }
+        });
+        first_call?.first().map(|arg| &arg.value)
+    }
+
     /// Visits this expression and all its descendants in pre-order.
     pub(super) fn visit<'a>(&'a self, see: &mut dyn FnMut(&'a Self)) {
         see(self);
