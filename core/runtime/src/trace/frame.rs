@@ -1,6 +1,9 @@
 //! The summary of a request or response.
 
-use lab_common::{id::NodeId, time::Time};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    time::Time,
+};
 use serde::{Deserialize, Serialize};
 
 use super::Payload;
@@ -65,4 +68,6 @@ pub enum FrameDetail {
     DuplicateKey,
     /// Any other failure of a system outside Kafka.
     Exception,
+    /// A Fetch request, with the fetch offset of each partition that it lists.
+    Fetch { offsets: Vec<(TopicPartition, i64)> },
 }

@@ -139,16 +139,18 @@ fn produce(names: &TopicNames, request: &ProduceRequest) -> Summary {
 }
 
 fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Summary {
-    let mut parts = Vec::new();
+    let (mut parts, mut offsets) = (Vec::new(), Vec::new());
     for topic in &request.topics {
         let name = topic_name(names, &topic.topic, topic.topic_id);
         for partition in &topic.partitions {
             parts.push(format!("{name}-{} from {}", partition.partition, partition.fetch_offset));
+            offsets.push((TopicPartition::new(&name, partition.partition), partition.fetch_offset));
         }
     }
     let label =
         if parts.is_empty() { "Fetch, session unchanged".into() } else { format!("Fetch {}", parts.join(", ")) };
-    Summary { background: conn.idle || parts.is_empty(), ..summary(label) }
+    let background = conn.idle || parts.is_empty();
+    Summary { background, detail: (!background).then_some(FrameDetail::Fetch { offsets }), ..summary(label) }
 }
 
 fn list_offsets(request: &ListOffsetsRequest) -> Summary {
