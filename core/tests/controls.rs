@@ -1,4 +1,12 @@
-//! The actions behind the Sandbox's controls: healing one link, and restarting a producer with another `acks`.
+//! The actions behind the Sandbox's controls: healing one link, and restarting a producer with another `acks`. The
+//! modules test the facts from which the page draws.
+
+#[path = "controls/coordinators.rs"]
+mod coordinators;
+#[path = "controls/deadlines.rs"]
+mod deadlines;
+#[path = "controls/events.rs"]
+mod events;
 
 use lab_core::{
     id::NodeId,
@@ -12,6 +20,29 @@ fn opened(scenario: &str) -> World {
     let mut world = World::new(Scenario::parse(scenario).unwrap(), 1);
     world.run_for(16_000);
     world
+}
+
+/// Opens a cluster of three brokers with the topic `orders`, the producer P1 and the scenario's other `lines`.
+fn opened_with(lines: &str) -> World {
+    opened(&format!(
+        "controllers=3, brokers=3, offsets.topic.num.partitions=1, transaction.state.log.num.partitions=1
+        share.coordinator.state.topic.num.partitions=1, topic orders partitions=1 rf=3, producer P1
+        {lines}"
+    ))
+}
+
+fn produce(world: &mut World, value: &str) {
+    let (topic, key) = ("orders".into(), Some("ana".into()));
+    world.act(&Action::Produce { producer: Some(P1), topic, partition: None, key, value: value.into() }).unwrap();
+}
+
+/// Cuts the links between `a` and every other node and client.
+fn isolate(world: &mut World, a: NodeId) {
+    let view = world.view();
+    let all = view.nodes.iter().map(|node| node.id).chain(view.clients.iter().map(|client| client.who().id));
+    for b in all.filter(|b| *b != a) {
+        world.act(&Action::Cut { a, b, one_way: false }).unwrap();
+    }
 }
 
 fn set_acks(world: &mut World, acks: &str) {

@@ -290,6 +290,13 @@ impl Outbox {
         self.record(cause, false, kind)
     }
 
+    /// Records a trace event that does not become the cause of the next event or frame.
+    pub fn trace_aside(&mut self, cause: Option<EventId>, kind: impl FnOnce() -> EventKind) {
+        let current = self.cause;
+        self.record(cause, false, kind);
+        self.cause = current;
+    }
+
     /// Records a rare event that belongs in the node's log even with tracing off, such as an election, a recovery or a
     /// disk error.
     pub fn note(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {

@@ -518,6 +518,19 @@ pub enum EventKind {
         a: NodeId,
         b: NodeId,
     },
+    /// Retention moved a replica's log start offset.
+    RetentionApplied {
+        partition: TopicPartition,
+        from: i64,
+        to: i64,
+    },
+    /// A consumer applied `auto.offset.reset`, because its position `from` was out of range.
+    OffsetReset {
+        partition: TopicPartition,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<i64>,
+        to: i64,
+    },
 }
 
 impl From<PipelineEvent> for EventKind {

@@ -6,6 +6,7 @@
 
 mod action;
 mod clients;
+mod deadlines;
 mod directories;
 mod failures;
 mod groups;
@@ -36,6 +37,7 @@ pub use self::{
         ApplicationPhase, ApplicationView, ClientIdentity, ClientView, ConnectedClient, ConsumerView, HeldRecord,
         PoolView, ProducerView, ShareConsumerView, TransactionPhase,
     },
+    deadlines::{Deadline, DeadlineKind, TimerView},
     directories::{DirectoryFault, DirectoryView, FileDamage, FutureView, PathChange},
     failures::{CallbackView, ErrorClass, FailureChannel, ProducerCall, ProducerFailure},
     groups::{DeliveryState, GroupType, Reconciliation, SharePartitionView, ShareRangeView},
@@ -107,6 +109,11 @@ pub enum ProcessState {
 }
 
 impl ProcessState {
+    /// Whether the process handles inputs and timers.
+    fn runs(self) -> bool {
+        matches!(self, Self::Alive | Self::Stopping)
+    }
+
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -154,6 +161,9 @@ pub struct ControllerView {
     /// quorum leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub election_at: Option<Time>,
+    /// The time at which `election_at` was set. `None` if this controller cannot start an election.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub election_since: Option<Time>,
     pub log_end_offset: i64,
     pub high_watermark: i64,
     /// The reason why the metadata log cannot be written, if there is one.
@@ -269,6 +279,9 @@ pub struct BrokerView {
     /// The records that the topics lack, as far as this broker knows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unserved: Vec<UnservedView>,
+    /// The timers of the replicas: those of lagging followers, and the next retention check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deadlines: Vec<Deadline>,
 }
 
 /// A simulated broker's network traffic over the last three whole seconds, in bytes per second.
@@ -365,6 +378,15 @@ pub struct GroupView {
     /// The reason why a streams group is `NotReady`, as its members receive it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_ready: Option<String>,
+    /// The group's partition of `__consumer_offsets`. `None` for an attached cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stored_in: Option<TopicPartition>,
+    /// The leader epoch of `stored_in` in which the broker is the coordinator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coordinator_epoch: Option<i32>,
+    /// The timer that ends a classic group's initial delay or join phase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub join_timer: Option<TimerView>,
 }
 
 /// A transactional ID, as seen by its coordinator.
@@ -387,6 +409,12 @@ pub struct TransactionView {
     /// The `partitions` whose markers an injected fault holds back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<TopicPartition>,
+    /// The leader epoch of `stored_in` in which the broker is the coordinator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coordinator_epoch: Option<i32>,
+    /// The start of an ongoing transaction, and the periodic check that will abort it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub abort_timer: Option<TimerView>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -403,6 +431,9 @@ pub struct MemberView {
     pub awaiting_sync: bool,
     /// When the member's session expires unless a heartbeat arrives.
     pub session_ends: Option<Time>,
+    /// The time at which `session_ends` was set. `None` while the member waits for the coordinator's response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub session_since: Option<Time>,
     pub partitions: Vec<PositionView>,
     /// The member's progress toward its target assignment. `None` in a classic group.
     #[serde(default, skip_serializing_if = "Option::is_none")]

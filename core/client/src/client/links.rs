@@ -100,6 +100,11 @@ impl<T> Links<T> {
         None
     }
 
+    /// Returns the broker and the tag of each request that is in flight to a known broker.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = (Peer, &T)> {
+        self.brokers.keys().flat_map(|&peer| self.network.in_flight(NodeId(peer)).map(move |tag| (peer, tag)))
+    }
+
     pub(crate) fn in_flight(&self, peer: Peer) -> usize {
         self.network.in_flight(NodeId(peer)).count()
     }

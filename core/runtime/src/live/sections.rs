@@ -174,6 +174,7 @@ fn broker_summary(broker: &BrokerView) -> BrokerView {
         parked: broker.parked.clone(),
         directories: broker.directories.clone(),
         delayed_produces: broker.delayed_produces,
+        deadlines: broker.deadlines.clone(),
         ..BrokerView::default()
     }
 }

@@ -85,7 +85,9 @@ impl EventKind {
         match self {
             Self::Sent(frame) => frame.background,
             Self::MetadataAppended { kinds, .. } => kinds.iter().all(|kind| *kind == MetadataKind::NoOp),
-            Self::MetadataReplayed { .. } | Self::MetadataHighWatermark { .. } => true,
+            Self::MetadataReplayed { .. }
+            | Self::MetadataHighWatermark { .. }
+            | Self::Pipeline(PipelineEvent::Emitted { .. } | PipelineEvent::RowRead { .. }) => true,
             _ => false,
         }
     }
@@ -111,6 +113,8 @@ impl EventKind {
             | Self::Recovered { partition, .. }
             | Self::FetchFailed { partition, .. }
             | Self::LogCleaned { partition, .. }
+            | Self::RetentionApplied { partition, .. }
+            | Self::OffsetReset { partition, .. }
             | Self::RecordBuffered { partition, .. }
             | Self::BatchSent { partition, .. }
             | Self::BatchAcked { partition, .. }

@@ -95,6 +95,8 @@ impl EventKind {
             | Self::FollowerCaughtUp { .. }
             | Self::IsrExpandAsked { .. }
             | Self::LogCleaned { .. }
+            | Self::RetentionApplied { .. }
+            | Self::OffsetReset { .. }
             | Self::ProducerIdsAllocated { .. }
             | Self::CoordinatorLoaded { .. }
             | Self::MemberIdGiven { .. }

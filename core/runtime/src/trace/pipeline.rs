@@ -4,6 +4,8 @@ use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
+use super::RecordPreview;
+
 /// A trace event from a simulated data pipeline. It is emitted by an application that processes records, or by the
 /// database, the queue broker or the schema registry.
 // In JSON these fields stand beside those of `Event`, so none may be named `id` there.
@@ -53,6 +55,11 @@ pub enum PipelineEvent {
     Snapshot { table: String, rows: usize, is_done: bool },
     /// A member of a streams group now runs these tasks (KIP-1071).
     TasksAssigned { group: String, active: Vec<String>, standby: Vec<String> },
+    /// An application is about to write `record` to the topic or table `target`, because of the record at `offset` of
+    /// `input`.
+    Emitted { input: TopicPartition, offset: i64, target: String, record: RecordPreview },
+    /// An application took a row from its source `table`, as a change or as part of a snapshot.
+    RowRead { table: String, record: RecordPreview },
 }
 
 /// The action that an application takes after an attempt to process a record has failed.
@@ -155,6 +162,10 @@ impl PipelineEvent {
                 };
                 format!("{who} now runs {} and {} of group {group}", list(active, "active"), list(standby, "standby"))
             }
+            Self::Emitted { input, offset, target, .. } => {
+                format!("{who} writes to {target} because of offset {offset} of {input}")
+            }
+            Self::RowRead { table, .. } => format!("{who} read a row of table {table}"),
             Self::Snapshot { table, rows, is_done } => {
                 format!(
                     "{who} {} its snapshot of the {rows} rows of {table}",
@@ -170,7 +181,8 @@ impl PipelineEvent {
         match self {
             Self::Failed { .. } => "the application's error handler, as in Spring Kafka",
             Self::Dropped { why: DropReason::Late, .. } => "KStreamWindowAggregate (KIP-328)",
-            Self::Dropped { .. } | Self::Configured { .. } => "the application",
+            Self::Dropped { .. } | Self::Configured { .. } | Self::Emitted { .. } => "the application",
+            Self::RowRead { .. } => "SourceTask.poll",
             Self::Restored { .. } => "StoreChangelogReader; for a source task, KafkaOffsetBackingStore",
             Self::Inserted { .. } | Self::InsertRejected { .. } => "a model of a relational database",
             Self::Queued { .. } => "a model of a RabbitMQ queue",
@@ -188,7 +200,7 @@ impl PipelineEvent {
             Self::Dropped { why, .. } => *why != DropReason::Filtered,
             Self::Failed { then, attempt, .. } => *then != Recovery::Retry || *attempt == 1,
             Self::Queued { change, .. } => *change == MessageChange::Requeued,
-            Self::Inserted { .. } => false,
+            Self::Inserted { .. } | Self::Emitted { .. } | Self::RowRead { .. } => false,
             _ => true,
         }
     }

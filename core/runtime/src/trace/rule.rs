@@ -64,6 +64,8 @@ impl EventKind {
             Self::Truncated { .. } => "AbstractFetcherThread, KIP-101",
             Self::Recovered { .. } => "LogLoader",
             Self::LogCleaned { .. } => "LogCleaner, KIP-534",
+            Self::RetentionApplied { .. } => "UnifiedLog.deleteOldSegments",
+            Self::OffsetReset { .. } => "OffsetFetcher.resetPositionsIfNeeded",
             Self::ProducerIdsAllocated { .. } => "ProducerIdControlManager, KIP-730",
             Self::CoordinatorLoaded { .. } => "CoordinatorRuntime",
             Self::PartitionsAssigned { .. } | Self::PartitionsRevoked { .. } => "ConsumerCoordinator, KIP-429",

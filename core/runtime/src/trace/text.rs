@@ -223,6 +223,13 @@ impl EventKind {
             Self::Truncated { partition, from, to, why } => {
                 format!("{who} truncated {} of {partition}{}", span(*to, *from - 1), because(why))
             }
+            Self::RetentionApplied { partition, from, to } => {
+                format!("{who} applied retention to {partition}, and deleted {}", span(*from, *to - 1))
+            }
+            Self::OffsetReset { partition, from, to } => {
+                let why = from.map(|from| format!(", because offset {from} is out of range")).unwrap_or_default();
+                format!("{who} reset its position in {partition} to offset {to}{why}")
+            }
             Self::LogRestarted { partition, end_offset, start_offset, why } => format!(
                 "{who} emptied its log of {partition}, which ended at offset {end_offset}, and continues at {start_offset}{}",
                 because(why)

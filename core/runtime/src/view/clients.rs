@@ -8,7 +8,9 @@ use lab_common::{
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-use super::{AccessView, CallbackView, PendingBatch, PositionView, ProcessState, ProducerFailure, TopologyView};
+use super::{
+    AccessView, CallbackView, Deadline, PendingBatch, PositionView, ProcessState, ProducerFailure, TopologyView,
+};
 use crate::metrics::{ConsumerMetrics, ProducerMetrics};
 
 /// The displayed state of one producer, consumer or read-process-write application.
@@ -144,6 +146,9 @@ pub struct ProducerView {
     /// Set while a simulated producer is running.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Box<ProducerMetrics>>,
+    /// The timers of the producer's batches and requests, including overdue ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deadlines: Vec<Deadline>,
 }
 
 /// The phase of a producer's current transaction.
@@ -280,6 +285,9 @@ pub struct ConsumerView {
     /// Set while a simulated consumer is running, unless it is a share consumer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Box<ConsumerMetrics>>,
+    /// The timers of the consumer and of its application, including overdue ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deadlines: Vec<Deadline>,
 }
 
 /// The records that a share consumer holds, and the results of its acknowledgements. An acknowledgement is counted when

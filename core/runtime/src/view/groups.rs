@@ -94,6 +94,9 @@ pub struct ShareRangeView {
     pub delivery_count: i16,
     /// The member that holds the records, and when its acquisition lock expires.
     pub lock: Option<(String, Time)>,
+    /// The time at which `lock` was acquired or renewed. `None` while an acknowledgement is being stored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locked_since: Option<Time>,
 }
 
 impl SharePartitionView {
@@ -113,12 +116,17 @@ impl SharePartitionView {
 impl ClusterView {
     /// Returns the newest known state of each of a share group's partitions: the leader's, or else the stored one.
     pub fn share_partitions(&self, group: &str) -> Vec<SharePartitionView> {
-        let brokers = self.nodes.iter().filter(|n| n.process != ProcessState::Down).filter_map(|n| n.broker.as_ref());
+        // A former share coordinator can report the same leader epoch as its successor, with less progress.
+        let claim = |view: &SharePartitionView| (view.leader_epoch, !view.is_stored, view.start_offset);
+
         let mut newest: SortedMap<&TopicPartition, &SharePartitionView> = SortedMap::new();
-        for view in brokers.flat_map(|broker| &broker.share_partitions).filter(|view| view.group == group) {
-            let known = newest.entry(&view.name).or_insert(view);
-            if (view.leader_epoch, !view.is_stored) > (known.leader_epoch, !known.is_stored) {
-                *known = view;
+        for node in self.nodes.iter().filter(|node| node.process != ProcessState::Down) {
+            let views = node.broker.iter().flat_map(|broker| &broker.share_partitions).filter(|it| it.group == group);
+            for view in views.filter(|it| it.is_stored || !self.is_deposed(node.id, &it.name, it.leader_epoch)) {
+                let known = newest.entry(&view.name).or_insert(view);
+                if claim(view) > claim(known) {
+                    *known = view;
+                }
             }
         }
         newest.into_values().cloned().collect()

@@ -35,11 +35,11 @@ impl Names for ClusterView {
 }
 
 impl ClusterView {
-    /// Returns the active controller, or `None` if no node claims that role. If several do, prefers a node that is not
-    /// down, and then the highest quorum epoch.
+    /// Returns the active controller, or `None` if no node claims that role. If several do, prefers a node that is
+    /// running, and then the highest quorum epoch.
     pub fn active_controller(&self) -> Option<&NodeView> {
         let active = |n: &&NodeView| n.controller.as_ref().is_some_and(|c| c.active.is_some());
-        let epoch = |n: &&NodeView| (n.process != ProcessState::Down, n.controller.as_ref().map_or(-1, |c| c.epoch));
+        let epoch = |n: &&NodeView| (n.process.runs(), n.controller.as_ref().map_or(-1, |c| c.epoch));
         self.nodes.iter().filter(active).max_by_key(epoch)
     }
 
@@ -113,23 +113,48 @@ impl ClusterView {
         clients
     }
 
-    /// Returns every consumer group as its coordinator sees it, adding each member's fetch positions and the group's
-    /// total lag. If two brokers claim to coordinate a group, one that is not fenced counts, and then the newer generation.
-    pub fn groups(&self) -> Vec<GroupView> {
-        let alive = |n: &&NodeView| n.process != ProcessState::Down;
+    /// Whether `broker`, which leads `partition` in `epoch` as far as it knows, may have been succeeded by a leader with
+    /// newer state. The last report of a broker that is down counts too.
+    pub(super) fn is_deposed(&self, broker: NodeId, partition: &TopicPartition, epoch: i32) -> bool {
+        let mut replicas = self.nodes.iter().filter_map(|node| node.broker.as_ref()?.replica(partition));
+        if replicas.any(|it| it.leader_epoch > epoch && it.leader != broker.0) {
+            return true;
+        }
+
+        // The newest leader epoch has no effect until a replica learns of it. One in between may have had a leader
+        // that has restarted, and reports no replicas yet.
+        let active = self.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+        let mut partitions = active.iter().flat_map(|active| &active.partitions);
+        partitions.any(|it| it.leader_epoch > epoch.saturating_add(1) && it.leader != broker.0 && it.name == *partition)
+    }
+
+    /// Returns each group as its current coordinator reports it, in the order of their IDs. That is the leader of the
+    /// group's partition of `__consumer_offsets` in the newest leader epoch (`CoordinatorRuntime`).
+    pub(super) fn coordinated_groups(&self) -> impl Iterator<Item = &GroupView> {
         let active = self.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
         let is_fenced = |id| active.is_some_and(|it| it.brokers.iter().any(|it| it.id == id && it.fenced));
-        let claim = |group: &GroupView| (!is_fenced(group.coordinator), group.generation);
+        // An attached cluster reports no coordinator epoch.
+        let claim = |group: &GroupView| (group.coordinator_epoch, !is_fenced(group.coordinator), group.generation);
 
-        let mut groups: Vec<GroupView> = Vec::new();
-        let brokers = self.nodes.iter().filter(alive).filter_map(|n| n.broker.as_ref());
-        for group in brokers.flat_map(|b| &b.groups) {
-            match groups.iter_mut().find(|g| g.id == group.id) {
-                Some(known) if claim(known) >= claim(group) => {}
-                Some(known) => *known = group.clone(),
-                None => groups.push(group.clone()),
+        let mut newest: SortedMap<&str, &GroupView> = SortedMap::new();
+        let brokers = self.nodes.iter().filter(|n| n.process != ProcessState::Down).filter_map(|n| n.broker.as_ref());
+        for group in brokers.flat_map(|broker| &broker.groups) {
+            let known = newest.entry(&group.id).or_insert(group);
+            if claim(group) > claim(known) {
+                *known = group;
             }
         }
+
+        newest.into_values().filter(|group| {
+            let led = group.stored_in.as_ref().zip(group.coordinator_epoch);
+            !led.is_some_and(|(partition, epoch)| self.is_deposed(group.coordinator, partition, epoch))
+        })
+    }
+
+    /// Returns every consumer group as its coordinator sees it, adding each member's fetch positions and the group's
+    /// total lag. A group is absent while its coordinator is down or loading, even if a former one still reports it.
+    pub fn groups(&self) -> Vec<GroupView> {
+        let mut groups: Vec<GroupView> = self.coordinated_groups().cloned().collect();
         if groups.is_empty() {
             return groups;
         }
@@ -158,25 +183,28 @@ impl ClusterView {
                 group.lag = group.share_partitions.iter().map(|p| p.lag(high_watermark(&p.name))).sum();
             }
         }
-        groups.sort_by(|a, b| a.id.cmp(&b.id));
         groups
     }
 
-    /// Returns (coordinating broker, state) for every transactional ID. If two brokers claim to coordinate an ID, the
-    /// one with the newer producer ID and epoch is returned.
+    /// Returns (coordinating broker, state) for every transactional ID. An ID is absent while its coordinator is down or
+    /// loading, even if one with an older coordinator epoch still reports it (`TransactionStateManager`).
     pub fn transactions(&self) -> impl Iterator<Item = (NodeId, &TransactionView)> {
-        let mut known: SortedMap<&str, (NodeId, &TransactionView)> = SortedMap::new();
+        let claim = |it: &TransactionView| (it.coordinator_epoch, it.producer_id, it.producer_epoch);
+
+        let mut newest: SortedMap<&str, (NodeId, &TransactionView)> = SortedMap::new();
         for node in self.nodes.iter().filter(|node| node.process != ProcessState::Down) {
-            for t in node.broker.iter().flat_map(|broker| &broker.transactions) {
-                let newer = |(_, known): &(NodeId, &TransactionView)| {
-                    (known.producer_id, known.producer_epoch) >= (t.producer_id, t.producer_epoch)
-                };
-                if !known.get(t.transactional_id.as_str()).is_some_and(newer) {
-                    known.insert(&t.transactional_id, (node.id, t));
+            for transaction in node.broker.iter().flat_map(|broker| &broker.transactions) {
+                let known = newest.entry(&transaction.transactional_id).or_insert((node.id, transaction));
+                if claim(transaction) > claim(known.1) {
+                    *known = (node.id, transaction);
                 }
             }
         }
-        known.into_values()
+
+        newest.into_values().filter(|(coordinator, transaction)| {
+            let led = transaction.stored_in.as_ref().zip(transaction.coordinator_epoch);
+            !led.is_some_and(|(partition, epoch)| self.is_deposed(*coordinator, partition, epoch))
+        })
     }
 
     /// Returns every partition as the active controller sees it, with the offsets that its leader reports.

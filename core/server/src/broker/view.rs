@@ -20,7 +20,8 @@ impl Broker {
         BrokerView {
             groups: self.group_views(),
             share_partitions: self.shares.views(&self.image),
-            transactions: self.transaction_views(),
+            transactions: self.transaction_views(now),
+            deadlines: self.replicas.deadline_views(),
             replicas: self.replica_views(&|p| replica_view(p, disk, now)),
             directories: self.directory_views(),
             unserved: self.replicas.unserved_views(),
@@ -38,7 +39,8 @@ impl Broker {
         BrokerView {
             groups: self.group_views(),
             share_partitions: self.shares.views(&self.image),
-            transactions: self.transaction_views(),
+            transactions: self.transaction_views(now),
+            deadlines: self.replicas.deadline_views(),
             replicas: self.replica_views(&|p| p.brief_view(now.mono)),
             directories: self.directory_views(),
             unserved: self.replicas.unserved_views(),
@@ -110,8 +112,11 @@ impl Broker {
         views
     }
 
-    fn transaction_views(&self) -> Vec<TransactionView> {
+    fn transaction_views(&self, now: Now) -> Vec<TransactionView> {
         let mut views = self.transactions.coordinator.views();
+        for view in &mut views {
+            view.abort_timer = self.transactions.coordinator.abort_timer(view, now);
+        }
         for view in views.iter_mut().filter(|view| view.is_ending) {
             view.held = view.partitions.iter().filter(|it| self.transactions.markers.holds(it)).cloned().collect();
         }

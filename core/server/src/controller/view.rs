@@ -60,6 +60,7 @@ impl Controller {
             voters: raft.voters,
             is_observer: raft.is_observer,
             election_at: raft.election_at,
+            election_since: self.raft.election_since(),
             log_end_offset: raft.log_end_offset,
             high_watermark: raft.high_watermark,
             storage_error: self.raft.is_disk_full().then(|| DiskError::Full.to_string()),

@@ -5,7 +5,10 @@ use lab_protocol::{
     config::NodeConfig,
     wire::batch::{BatchBuilder, EndMarker, NO_SEQUENCE},
 };
-use lab_runtime::machine::{Ctx, Time};
+use lab_runtime::{
+    machine::{Ctx, Time},
+    view::TimerView,
+};
 
 use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
 use crate::metadata::image::MetadataImage;
@@ -95,7 +98,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     pub fn set_timer(&mut self, timer: S::Timer, after_ms: u64) {
         let at = self.now().plus_ms(after_ms);
         let cause = self.ctx.out.cause();
-        self.timers.set(self.partition, timer, at, cause);
+        self.timers.start(self.partition, timer, TimerView { since: self.now(), at }, cause);
     }
 
     pub(crate) fn has_timer(&self, timer: &S::Timer) -> bool {

@@ -9,7 +9,10 @@ use lab_protocol::{
     config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode},
 };
-use lab_runtime::machine::{Ctx, Time};
+use lab_runtime::{
+    machine::{Ctx, Time},
+    view::TimerView,
+};
 
 use super::{Append, CoordinatorContext, CoordinatorShard, Effect, Env, placement, timers::Timers};
 use crate::metadata::image::MetadataImage;
@@ -90,6 +93,10 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     /// Returns the time at which the coordinator's `timer` for `partition` is due, or `None` if that timer is not set.
     pub fn timer(&self, partition: i32, timer: &S::Timer) -> Option<Time> {
         self.timers.when(partition, timer)
+    }
+
+    pub(crate) fn timer_view(&self, partition: i32, timer: &S::Timer) -> Option<TimerView> {
+        self.timers.view(partition, timer)
     }
 
     /// Returns the index and coordinator state of each partition of the coordinator's internal topic that this broker

@@ -4,11 +4,11 @@ use lab_common::{
     id::EventId,
     sorted::{SortedMap, SortedSet},
 };
-use lab_runtime::machine::Time;
+use lab_runtime::{machine::Time, view::TimerView};
 
 #[derive(Clone, Debug)]
 pub struct Timers<Name> {
-    by_name: SortedMap<(i32, Name), (Time, Option<EventId>)>,
+    by_name: SortedMap<(i32, Name), (TimerView, Option<EventId>)>,
     due: SortedSet<(Time, (i32, Name))>,
 }
 
@@ -22,18 +22,23 @@ impl<Name: Clone + Ord> Timers<Name> {
     /// Sets the timer `name` of `partition` to fire at `at`, replacing any earlier time. `cause` is the trace event
     /// that set the timer, and is reported as the cause when the timer fires.
     pub fn set(&mut self, partition: i32, name: Name, at: Time, cause: Option<EventId>) {
+        self.start(partition, name, TimerView { since: at, at }, cause);
+    }
+
+    /// Sets a timer like [`Self::set`], and keeps its start time for display.
+    pub(super) fn start(&mut self, partition: i32, name: Name, timer: TimerView, cause: Option<EventId>) {
         let id = (partition, name);
-        if let Some((before, _)) = self.by_name.insert(id.clone(), (at, cause)) {
-            self.due.remove(&(before, id.clone()));
+        if let Some((before, _)) = self.by_name.insert(id.clone(), (timer, cause)) {
+            self.due.remove(&(before.at, id.clone()));
         }
-        self.due.insert((at, id));
+        self.due.insert((timer.at, id));
     }
 
     /// Cancels the named timer, if it is set.
     pub fn cancel(&mut self, partition: i32, name: &Name) {
         let id = (partition, name.clone());
-        if let Some((at, _)) = self.by_name.remove(&id) {
-            self.due.remove(&(at, id));
+        if let Some((timer, _)) = self.by_name.remove(&id) {
+            self.due.remove(&(timer.at, id));
         }
     }
 
@@ -50,7 +55,11 @@ impl<Name: Clone + Ord> Timers<Name> {
 
     /// Returns the time at which the timer `name` of `partition` is due, or `None` if it is not set.
     pub fn when(&self, partition: i32, name: &Name) -> Option<Time> {
-        self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
+        self.view(partition, name).map(|timer| timer.at)
+    }
+
+    pub(super) fn view(&self, partition: i32, name: &Name) -> Option<TimerView> {
+        self.by_name.get(&(partition, name.clone())).map(|&(timer, _)| timer)
     }
 
     /// Removes the earliest timer if it is due at `now`. Returns its partition and name, and the trace event that set

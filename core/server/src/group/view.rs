@@ -8,9 +8,10 @@ use lab_protocol::{
 use lab_runtime::view::{GroupState, GroupView, MemberView, PositionView};
 
 use super::{
-    GroupCoordinator,
+    GroupCoordinator, OFFSETS_TOPIC,
     classic::{ClassicGroup, State},
     shard::Shard,
+    timer::{GroupTimer, GroupTimerKind},
 };
 use crate::coordinator::CoordinatorContext;
 
@@ -30,13 +31,21 @@ impl GroupCoordinator {
     /// Returns a snapshot, for display, of each classic group that this broker coordinates. `coordinator` is this broker's id.
     pub fn views(&self, coordinator: NodeId) -> Vec<GroupView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
-        let of = |(partition, CoordinatorContext { shard, .. }): (i32, &CoordinatorContext<Shard>)| -> Vec<GroupView> {
-            shard.groups().map(|group| self.group_view(coordinator, partition, shard, group)).collect()
+        let of = |(partition, context): (i32, &CoordinatorContext<Shard>)| -> Vec<GroupView> {
+            context.shard.groups().map(|group| self.group_view(coordinator, partition, context, group)).collect()
         };
         served.flat_map(of).collect()
     }
 
-    fn group_view(&self, coordinator: NodeId, partition: i32, shard: &Shard, group: &ClassicGroup) -> GroupView {
+    fn group_view(
+        &self,
+        coordinator: NodeId,
+        partition: i32,
+        context: &CoordinatorContext<Shard>,
+        group: &ClassicGroup,
+    ) -> GroupView {
+        let shard = &context.shard;
+        let timer = |what| self.runtime.timer_view(partition, &GroupTimer { group: group.id.clone(), what });
         let committed =
             |name: &TopicPartition| shard.offsets().get(&group.id, name, false).map_or(-1, |offset| offset.offset);
         let members = group.members().map(|m| {
@@ -48,6 +57,9 @@ impl GroupCoordinator {
                 position: -1,
                 high_watermark: -1,
             });
+            let session = timer(GroupTimerKind::Session { member: m.id.clone() });
+            // A waiting member needs no heartbeat (`ClassicGroupMember.hasSatisfiedHeartbeat`).
+            let is_waiting = m.awaiting_join.is_some() || m.awaiting_sync.is_some();
             MemberView {
                 id: m.id.clone(),
                 instance_id: m.instance_id.clone(),
@@ -55,7 +67,8 @@ impl GroupCoordinator {
                 host: m.client_host.clone(),
                 awaiting_join: m.awaiting_join.is_some(),
                 awaiting_sync: m.awaiting_sync.is_some(),
-                session_ends: self.session_ends(partition, &group.id, &m.id),
+                session_ends: session.map(|it| it.at),
+                session_since: session.filter(|_| !is_waiting).map(|it| it.since),
                 partitions: partitions.collect(),
                 reconciliation: None,
                 tasks: None,
@@ -71,6 +84,9 @@ impl GroupCoordinator {
             members: members.collect(),
             committed: shard.offsets().of(&group.id, false).map(|(p, o)| (p.clone(), o.offset)).collect(),
             pending: shard.offsets().unstable(&group.id),
+            stored_in: Some(TopicPartition::new(OFFSETS_TOPIC, partition)),
+            coordinator_epoch: Some(context.leader_epoch),
+            join_timer: timer(GroupTimerKind::Join),
             ..GroupView::default()
         }
     }

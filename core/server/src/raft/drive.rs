@@ -40,6 +40,7 @@ impl Raft {
         self.deliver(ctx);
         self.save_committed(ctx.disk);
         self.finish_shutdown();
+        self.note_role_timer();
         if cfg!(debug_assertions) {
             self.assert_invariants();
         }

@@ -63,6 +63,7 @@ use lab_runtime::{
     net::NetworkClient,
     reply::Reply,
     trace::EventKind,
+    view::TimerView,
 };
 use lab_storage::disk::Disk;
 use metadata_log::MetadataLog;
@@ -102,6 +103,8 @@ pub struct Raft {
     committed: committed::Committed,
 
     role: Role,
+    /// The role's deadline after the last input, and the time at which it was set, for display.
+    role_timer: TimerView,
     /// The number of role changes so far, such as from follower to candidate. A response is stale if this number has
     /// changed since its request was sent. A stale response is used only to learn of a newer epoch or leader.
     round: u64,

@@ -133,6 +133,7 @@ impl Raft {
             committed: super::committed::Committed::load(ctx.disk, dir, log.end_offset()),
             log,
             role: Role::Unattached { deadline: Time::MAX },
+            role_timer: Default::default(),
             round: 0,
             high_watermark: None,
             peers: super::requests::peers(config),

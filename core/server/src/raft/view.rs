@@ -6,6 +6,7 @@ use lab_protocol::wire::batch::{Batch, ControlType, Record};
 use lab_runtime::{
     machine::{Ctx, Time},
     trace::{MetadataKind, QuorumRole},
+    view::TimerView,
 };
 use lab_storage::disk::Disk;
 
@@ -40,6 +41,21 @@ pub struct RaftView {
 impl Raft {
     pub(crate) fn channel_stats(&self) -> lab_runtime::stats::ChannelStats {
         self.network.stats()
+    }
+
+    /// Notes the time if the current input has restarted the role's timer.
+    pub(super) fn note_role_timer(&mut self) {
+        let at = self.role.deadline(self.now);
+        if at != self.role_timer.at {
+            self.role_timer = TimerView { since: self.now, at };
+        }
+    }
+
+    /// Returns the time at which the election timer was started, or `None` if this replica cannot start an election.
+    pub(crate) fn election_since(&self) -> Option<Time> {
+        let can_stand = self.is_voter && !self.is_leader() && self.shutdown.is_none() && self.failure.is_none();
+        let is_noted = self.role_timer.at == self.role.deadline(self.now);
+        can_stand.then_some(if is_noted { self.role_timer.since } else { self.now })
     }
 
     pub fn view(&self) -> RaftView {

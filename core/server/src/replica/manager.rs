@@ -104,10 +104,10 @@ pub struct ReplicaManager {
     /// checked for a rolled segment that must be synced to disk.
     pub(super) changed: SortedSet<PartitionKey>,
 
-    isr_check: Walk,
+    pub(super) isr_check: Walk,
     next_high_watermark_checkpoint: Time,
     next_log_checkpoint: Time,
-    retention: Walk,
+    pub(super) retention: Walk,
     pub(super) cleaner: LogCleaner,
     /// Set with `remote.log.storage.system.enable`.
     pub(crate) remote: Option<Box<crate::remote::RemoteLogManager>>,
@@ -464,6 +464,7 @@ impl ReplicaManager {
             Ok(result) => partition.log.remove_deleted(ctx.disk, ctx.now.wall_ms).map(|()| result),
             Err(error) => Err(error),
         };
+        partition.trace_retention(ctx, start);
         // A disk error may follow the deletion of some segments.
         if deleted.as_ref().is_ok_and(|result| result.deleted > 0) || partition.log.log_start_offset() > start {
             partition.log_start_moved();

@@ -36,6 +36,7 @@ mod assigned;
 mod cleaner;
 mod comparison;
 mod damage;
+mod deadlines;
 pub mod delete_records;
 mod dir_failure;
 mod directories;

@@ -472,6 +472,15 @@ impl Partition {
         }
     }
 
+    /// Traces that retention has moved the log start offset, if it is now above `from`.
+    pub(super) fn trace_retention(&self, ctx: &mut Ctx, from: i64) {
+        let to = self.log.log_start_offset();
+        if to > from {
+            // A timer caused this, not any earlier event of this input.
+            ctx.out.trace_aside(None, || EventKind::RetentionApplied { partition: self.name.clone(), from, to });
+        }
+    }
+
     /// Returns a snapshot of the replica's offsets, ISR and follower progress for display. It omits the records, so it
     /// does not read the disk.
     pub fn brief_view(&self, now: Time) -> ReplicaView {

@@ -388,7 +388,9 @@ fn advance_log_start(
     if let Some(tier) = catalog.tier(leader.key, &leader.log).filter(|_| applies_retention) {
         let start = tier.retained_from(leader.high_watermark(), ctx.now.wall_ms);
         let must_roll = !tier.can_start_follower();
+        let before = leader.log.log_start_offset();
         leader.log.increment_log_start_offset(ctx.disk, start)?;
+        leader.trace_retention(ctx, before);
         if must_roll && leader.log.segment_base_offsets().nth(1).is_none() {
             leader.log.roll(ctx.disk)?;
         }

@@ -8,7 +8,7 @@ use super::PartitionKey;
 /// The maximum number of partitions that a periodic scan visits at a time, before it pauses for other work.
 pub(super) const STEP: usize = 500;
 /// The pause between two steps of a periodic scan of all partitions. It lets other work run during the scan.
-const PAUSE_MS: u64 = 20;
+pub(super) const PAUSE_MS: u64 = 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Walk {

@@ -92,7 +92,9 @@ impl SharePartition {
             ShareOutcome::Rejected if !bug!(ShareRejectionNotDeadLettered) => settings.failed,
             ShareOutcome::Rejected | ShareOutcome::Gap => DeliveryState::Archived,
             ShareOutcome::Renewed => {
-                range.lock.iter_mut().for_each(|lock| lock.ends = ctx.now.mono.plus_ms(settings.lock_ms));
+                if let Some(lock) = &mut range.lock {
+                    (lock.since, lock.ends) = (ctx.now.mono, ctx.now.mono.plus_ms(settings.lock_ms));
+                }
                 ctx.out.trace(|| GroupEvent::Settled { records: self.records(first), outcome, archived: false }.into());
                 return;
             }

@@ -93,7 +93,8 @@ impl SharePartition {
             let delivery_count = range.delivery_count.saturating_add(1);
             bug!(ShareRedeliveryNotCounted => delivery_count = 1);
             range.delivery_count = delivery_count;
-            range.lock = Some(Lock { holder: Arc::clone(holder), ends: ctx.now.mono.plus_ms(settings.lock_ms) });
+            let since = ctx.now.mono;
+            range.lock = Some(Lock { holder: Arc::clone(holder), since, ends: since.plus_ms(settings.lock_ms) });
             count = count + range.last - first + 1;
             previous_batch = Some(range.batch);
             match acquired

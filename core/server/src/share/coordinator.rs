@@ -196,6 +196,7 @@ impl Shard {
                 state: delivery_state(batch.delivery_state),
                 delivery_count: batch.delivery_count,
                 lock: None,
+                locked_since: None,
             });
             Some(SharePartitionView {
                 dead_letter_topic: None,

@@ -65,6 +65,8 @@ pub(super) struct Range {
 #[derive(Clone, Debug)]
 pub(super) struct Lock {
     pub holder: Arc<Holder>,
+    /// The time at which the lock was acquired or last renewed.
+    pub since: Time,
     pub ends: Time,
 }
 
@@ -323,6 +325,7 @@ impl SharePartition {
             state: range.state,
             delivery_count: range.delivery_count,
             lock: range.lock.as_ref().map(|lock| (lock.holder.member.clone(), lock.ends)),
+            locked_since: range.lock.as_ref().filter(|_| range.pending.is_none()).map(|lock| lock.since),
         });
         SharePartitionView {
             group: self.group.clone(),

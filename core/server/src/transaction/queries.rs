@@ -36,7 +36,7 @@ impl TransactionCoordinator {
     /// Returns the transactions that this broker coordinates, for display.
     pub fn views(&self) -> Vec<TransactionView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
-        let view = |partition: i32, (id, transaction): (&str, &Transaction)| TransactionView {
+        let view = |partition: i32, epoch: i32, (id, transaction): (&str, &Transaction)| TransactionView {
             transactional_id: id.to_owned(),
             state: transaction.state.to_string(),
             is_ending: matches!(transaction.state, TransactionState::PrepareCommit | TransactionState::PrepareAbort),
@@ -45,9 +45,13 @@ impl TransactionCoordinator {
             partitions: transaction.partitions.iter().cloned().collect(),
             stored_in: Some(TopicPartition::new(TRANSACTION_STATE_TOPIC, partition)),
             held: Vec::new(),
+            coordinator_epoch: Some(epoch),
+            abort_timer: None,
         };
         served
-            .flat_map(|(partition, context)| context.shard.transactions().map(move |it| view(partition, it)))
+            .flat_map(|(partition, context)| {
+                context.shard.transactions().map(move |it| view(partition, context.leader_epoch, it))
+            })
             .collect()
     }
 

@@ -5,10 +5,14 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use lab_common::id::TopicPartition;
 use lab_protocol::config::NodeConfig;
-use lab_runtime::machine::{Ctx, Time};
+use lab_runtime::{
+    machine::{Ctx, Now, Time},
+    view::{TimerView, TransactionView},
+};
 
 use super::{
-    Effect, Env, Markers, ProducerIds, Requester, Shard, add_partitions::Add, end::End, init_producer_id::Init,
+    Effect, Env, Markers, ProducerIds, Requester, Shard, Transaction, TransactionState, add_partitions::Add, end::End,
+    init_producer_id::Init,
 };
 use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
@@ -78,6 +82,21 @@ impl TransactionCoordinator {
         let partition = self.runtime.partition_for(image, transactional_id);
         let mut contexts = self.contexts().filter(|(_, context)| context.is_active());
         contexts.find(|(of, _)| *of == partition).map(|(_, context)| context.leader_epoch)
+    }
+
+    /// Returns the start of the transaction in `view`, if it is ongoing, and the periodic check that will abort it
+    /// (`TransactionStateManager.timedOutTransactions`).
+    pub(crate) fn abort_timer(&self, view: &TransactionView, now: Now) -> Option<TimerView> {
+        let shard = self.runtime.active(view.stored_in.as_ref()?.partition).ok()?;
+        let entry = shard.entries.get(&view.transactional_id)?;
+        let Transaction { state, start_ms, timeout_ms, .. } = entry.transaction;
+        if state != TransactionState::Ongoing || entry.pending.is_some_and(|next| next != state) {
+            return None;
+        }
+
+        let mono_ms = |wall_ms: i64| now.mono.as_ms().saturating_add_signed(wall_ms.saturating_sub(now.wall_ms));
+        let timer = TimerView::from_ms(mono_ms(start_ms), mono_ms(start_ms.saturating_add(i64::from(timeout_ms) + 1)));
+        Some(timer.checked_at(self.next_abort, self.config.transaction_abort_timed_out_transaction_cleanup_interval_ms))
     }
 
     pub fn deadline(&self) -> Option<Time> {

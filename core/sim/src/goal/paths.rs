@@ -207,8 +207,8 @@ pub(super) fn leader<'a>(view: &'a ClusterView, p: &PartitionView) -> Option<&'a
 /// leader. Returns `None` if no leader tracks it as a follower.
 pub(super) fn lag_ms(view: &ClusterView, broker: NodeId, replica: &ReplicaView) -> Option<u64> {
     let all = view.nodes.iter().filter_map(|n| n.broker.as_ref()).flat_map(|b| &b.replicas);
-    let mut leaders = all.filter(|l| l.is_leader && l.name == replica.name);
-    leaders.find_map(|leader| leader.followers.iter().find(|f| f.id == broker)).map(|follower| follower.lag_ms)
+    let leader = all.filter(|l| l.is_leader && l.name == replica.name).max_by_key(|l| l.leader_epoch)?;
+    leader.followers.iter().find(|f| f.id == broker).map(|follower| follower.lag_ms)
 }
 
 pub(super) fn link(view: &ClusterView, a: NodeId, b: NodeId) -> Option<&LinkView> {

@@ -35,7 +35,7 @@ use lab_common::{id::TopicPartition, sorted::SortedMap};
 use lab_runtime::{
     command::{Command, ConsumerCommand},
     machine::{Ctx, Input, Machine, Time},
-    view::ExternalKind,
+    view::{ExternalKind, TimerView},
 };
 
 pub(super) use self::topology_config::topology_settings;
@@ -119,9 +119,11 @@ pub struct Application {
     failures: SortedMap<(TopicPartition, i64), recovery::Failures>,
     /// The time at which the back-off after a failed attempt ends.
     poll_at_ms: u64,
+    /// The latest back-off, with the partition of the record that failed, for display.
+    backoff: Option<(TopicPartition, TimerView)>,
     /// The retry-topic partitions that are paused, each with the time at which the application will resume consuming
     /// it.
-    paused_until: SortedMap<TopicPartition, u64>,
+    paused_until: SortedMap<TopicPartition, TimerView>,
 
     /// The topics whose partitions have a state store.
     stateful_topics: Vec<String>,
@@ -196,6 +198,7 @@ impl Application {
             counts: SortedMap::new(),
             failures: SortedMap::new(),
             poll_at_ms: 0,
+            backoff: None,
             paused_until: SortedMap::new(),
             stateful_topics: topology.stateful_topics(),
             stores: SortedMap::new(),
@@ -241,7 +244,7 @@ impl Application {
             (State::Polling, Source::Queue(_)) => {
                 Some(self.read_at_ms).filter(|_| !self.links[ExternalKind::QueueBroker as usize].is_subscribed)
             }
-            (State::Polling, _) => self.paused_until.values().copied().min(),
+            (State::Polling, _) => self.paused_until.values().map(|timer| timer.at.as_ms()).min(),
             _ => None,
         }
     }

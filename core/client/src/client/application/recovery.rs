@@ -7,6 +7,7 @@ use lab_runtime::{
     command::OffsetReset,
     machine::Ctx,
     trace::{PipelineEvent, Recovery},
+    view::TimerView,
 };
 
 use super::{
@@ -72,7 +73,7 @@ impl Application {
         self.counts.entry(partition.topic.clone()).or_default().1 += 1;
         if let Recovery::RetryTopic(topic) | Recovery::DeadLetter(topic) = &then
             && !is_connector
-            && self.producer.send(ctx, self.forwarded(ctx, run, topic)).is_err()
+            && self.send_output(ctx, run, self.forwarded(ctx, run, topic)).is_err()
         {
             then = Recovery::Retry;
         }
@@ -144,6 +145,7 @@ impl Application {
             self.doing = State::Polling;
             return;
         }
+        self.backoff = Some((run.input.partition.clone(), TimerView::from_ms(ctx.ms(), retry_at)));
         if self.topology.config.source != Source::Topics {
             self.doing = State::Working { done_ms: retry_at + self.processing_ms };
             return;
@@ -176,7 +178,8 @@ impl Application {
             if !bug!(DelayedRetrySkipped) {
                 let _ = self.consumer.seek(ctx, name, OffsetReset::Offset(record.offset));
             }
-            self.paused_until.insert(name.clone(), ctx.ms() + (wait_ms as u64).min(self.topology.retry_delay_ms(5)));
+            let due_ms = ctx.ms() + (wait_ms as u64).min(self.topology.retry_delay_ms(5));
+            self.paused_until.insert(name.clone(), TimerView::from_ms(ctx.ms(), due_ms));
             held.insert(name.clone());
             false
         });
@@ -185,7 +188,7 @@ impl Application {
     /// Resumes each paused retry-topic partition once the retry delay of its next record has elapsed.
     pub(super) fn resume_retries(&mut self, ctx: &mut Ctx<'_>) {
         let now_ms = ctx.ms();
-        for (name, _) in self.paused_until.take_if(|_, at| *at <= now_ms) {
+        for (name, _) in self.paused_until.take_if(|_, timer| timer.at.as_ms() <= now_ms) {
             let _ = self.consumer.pause(ctx, &name, false);
         }
     }

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use lab_runtime::{
     machine::Ctx,
-    trace::{DropReason, PipelineEvent},
-    view::{ExternalKind, Row, WindowedRecord},
+    trace::{DropReason, PipelineEvent, RecordPreview},
+    view::{ExternalKind, Row, TimerView, WindowedRecord},
 };
 
 use super::{
@@ -136,6 +136,15 @@ impl Run {
         Row { id: self.field(Field::Id), key: self.field(Field::Key), value: self.field(Field::Value) }
     }
 
+    /// Traces that the input record causes a write of `key` and `value` to the topic or table `target`.
+    fn trace_output(&self, ctx: &mut Ctx<'_>, target: &str, key: Option<&Bytes>, value: Option<&Bytes>) {
+        ctx.out.trace_aside(ctx.out.cause(), || {
+            let (input, offset) = (self.input.partition.clone(), self.input.offset);
+            PipelineEvent::Emitted { input, offset, target: target.into(), record: RecordPreview::new(key, value) }
+                .into()
+        });
+    }
+
     fn replace(&mut self, old: &str, new: &str) -> Result<(), Interruption> {
         let value = self.field(Field::Value);
         if value.matches(old).count() * new.len() > 1 << 20 {
@@ -217,6 +226,12 @@ impl Application {
             Processor::To(topic) => self.write(ctx, run, topic)?,
             Processor::Route(topic) => return self.write(ctx, run, topic).map(|()| Flow::End),
             Processor::Write { tables, upsert } => {
+                // The second visit only takes the response.
+                if self.reply.is_none() {
+                    let Item { key, value, .. } = &run.items[0];
+                    tables.iter().for_each(|table| run.trace_output(ctx, table, key.as_ref(), value.as_ref()));
+                }
+
                 let request = Request::Write { tables: tables.clone(), row: run.row(), upsert: *upsert };
                 if self.call(ctx, ExternalKind::Database, request)? == Response::Duplicate {
                     if self.is_connector() {
@@ -234,7 +249,11 @@ impl Application {
 
     fn write(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, topic: &str) -> Result<(), Interruption> {
         if self.service.is_direct() {
-            return self.service.call_all(ctx, run, self.topology.config.backoff_ms);
+            let result = self.service.call_all(ctx, run, self.topology.config.backoff_ms);
+            if let Err(Interruption::Wait(ms)) = result {
+                self.backoff = Some((run.input.partition.clone(), TimerView::from_ms(ctx.ms(), ctx.ms() + ms)));
+            }
+            return result;
         }
         let Item { key, value, id, .. } = run.items[0].clone();
         let (name, origin) = if self.topology.is_copier {
@@ -245,9 +264,16 @@ impl Application {
         };
         let headers = vec![(name.into(), Some(origin.into()))];
         let record = Record { topic: topic.into(), key, value, headers, ..Record::default() };
-        self.producer.send(ctx, record).map_err(Interruption::Send)?;
+        self.send_output(ctx, run, record).map_err(Interruption::Send)?;
         run.has_written = true;
         Ok(())
+    }
+
+    /// Sends `record`, which results from the input record of `run`. A record that the producer rejects is not traced.
+    pub(super) fn send_output(&mut self, ctx: &mut Ctx<'_>, run: &Run, record: Record) -> Result<u64, SendError> {
+        self.producer.check_send(&record)?;
+        run.trace_output(ctx, &record.topic, record.key.as_ref(), record.value.as_ref());
+        self.producer.send(ctx, record)
     }
 
     /// Sends `request` to an external system, such as the database, and suspends the record's processing with
@@ -321,9 +347,9 @@ impl Application {
         }
         if let Some(changelog) = &self.topology.config.changelog {
             let change = store.change(changelog, task, &key, value.as_deref());
-            self.producer.send(ctx, change).map_err(Interruption::Send)?;
+            self.send_output(ctx, run, change).map_err(Interruption::Send)?;
         }
-        store.put(key, value);
+        self.stores.entry(task).or_default().put(key, value);
         run.has_written = true;
         Ok(())
     }

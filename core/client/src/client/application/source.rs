@@ -10,6 +10,7 @@ use bytes::Bytes;
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     machine::Ctx,
+    trace::{PipelineEvent, RecordPreview},
     view::{ExternalKind, Row},
 };
 
@@ -38,6 +39,16 @@ fn record(ctx: &Ctx<'_>, name: &str, offset: i64, row: Row) -> FetchedRecord {
         headers: vec![(ID.into(), Some(row.id.into()))],
         is_transactional: false,
     }
+}
+
+/// Converts a row of the source `table` to a consumer record, and traces it.
+fn read_row(ctx: &mut Ctx<'_>, table: &str, offset: i64, row: Row) -> FetchedRecord {
+    let read = record(ctx, table, offset, row);
+    ctx.out.trace_aside(ctx.out.cause(), || {
+        let record = RecordPreview::new(read.key.as_ref(), read.value.as_ref());
+        PipelineEvent::RowRead { table: table.into(), record }.into()
+    });
+    read
 }
 
 impl Application {
@@ -93,7 +104,7 @@ impl Application {
     /// flush interval has elapsed, first saves the read position to the changelog topic.
     pub(super) fn poll_table(&mut self, ctx: &mut Ctx<'_>, table: &str) -> bool {
         if let Some((index, row)) = self.next_snapshot_row() {
-            self.accept(vec![record(ctx, table, index, row)]);
+            self.accept(vec![read_row(ctx, table, index, row)]);
             return self.begin(ctx);
         }
         if ctx.ms() < self.read_at_ms {
@@ -122,7 +133,7 @@ impl Application {
         } else if let (Response::Changes(rows), Some(table), Some(from)) =
             (response, self.source_table(), self.table_position())
         {
-            let records = rows.into_iter().zip(from..).map(|(row, offset)| record(ctx, table, offset, row)).collect();
+            let records = rows.into_iter().zip(from..).map(|(row, offset)| read_row(ctx, table, offset, row)).collect();
             self.accept(records);
             self.begin(ctx);
         }

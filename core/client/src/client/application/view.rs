@@ -1,8 +1,9 @@
 //! The displayed state of an application.
 
+use lab_common::id::NodeId;
 use lab_runtime::view::{
-    ApplicationPhase, ApplicationView, AttemptCounts, ConsumerView, ProducerView, RecordInProgress, StreamsView,
-    TopologyView,
+    ApplicationPhase, ApplicationView, AttemptCounts, ConsumerView, Deadline, DeadlineKind, ProducerView,
+    RecordInProgress, StreamsView, TopologyView,
 };
 
 use super::{
@@ -40,6 +41,7 @@ impl Application {
             (consumer.access.error, consumer.access.is_denied) =
                 (producer.access.error.clone(), producer.access.is_denied);
         }
+        consumer.deadlines.extend(self.retry_deadlines(consumer.id));
         ApplicationView {
             consumer: ConsumerView {
                 working_on: self.given.front().map(|record| (record.partition.clone(), record.offset)),
@@ -59,6 +61,22 @@ impl Application {
             topology: (!self.topology.is_copier).then(|| Box::new(self.topology_view())),
             streams: self.streams_view(),
         }
+    }
+
+    /// Returns the back-off of a blocking retry (`DefaultErrorHandler`), and the time at which each paused partition of a
+    /// retry topic is due (`KafkaConsumerBackoffManager`).
+    fn retry_deadlines(&self, holder: NodeId) -> Vec<Deadline> {
+        if self.doing == State::Leaving {
+            return Vec::new();
+        }
+
+        let blocking = self.backoff.iter().map(|(name, timer)| (name, timer));
+        let paused = self.paused_until.iter().filter(|(name, _)| self.consumer.position(name).is_some());
+        let deadlines = blocking.chain(paused).map(|(name, timer)| Deadline {
+            partition: Some(name.clone()),
+            ..Deadline::new(DeadlineKind::RetryBackoff, holder, *timer)
+        });
+        deadlines.collect()
     }
 
     fn phase(&self) -> ApplicationPhase {

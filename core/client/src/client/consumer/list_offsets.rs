@@ -7,7 +7,7 @@ use lab_protocol::wire::{
     frame,
     list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
-use lab_runtime::machine::Ctx;
+use lab_runtime::{machine::Ctx, trace::EventKind};
 
 use super::{Consumer, Tag};
 use crate::client::producer::is_stale_metadata;
@@ -74,6 +74,10 @@ impl Consumer {
                     let position = self.positions.get_mut(partition).expect("it is there");
                     position.fetch_offset = Some(p.offset);
                     (position.busy, position.failures) = (false, 0);
+                    if let from @ Some(_) = position.reset_from.take() {
+                        let reset = || EventKind::OffsetReset { partition: partition.clone(), from, to: p.offset };
+                        ctx.out.trace_aside(ctx.out.cause(), reset);
+                    }
                     self.metadata.update_last_seen_epoch(partition, p.leader_epoch);
                 }
                 Some(p) if p.error_code == 0 => {

@@ -231,6 +231,7 @@ impl Consumer {
         let work = self.application.as_ref().map_or((None, 0), Application::work);
         let unreadable = self.unreadable();
         let retried = self.membership.as_ref().and_then(Membership::last_error).or(self.last_error.as_ref());
+        let deadlines = self.membership.as_ref().map(|it| it.deadline_views(self.poll_state(), &self.positions()));
         ConsumerView {
             id: self.config.id,
             name: self.config.name.clone(),
@@ -251,6 +252,7 @@ impl Consumer {
             consumer_protocol: self.uses_consumer_protocol(),
             share: None,
             metrics: None,
+            deadlines: deadlines.unwrap_or_default(),
             access: self.access.view(self.links.access_view(&self.config.security)),
             processing_ms: self.application.as_ref().map_or(0, Application::processing_ms),
             last_error: self.failed.clone().or(unreadable).or_else(|| self.access.or(retried)),

@@ -19,6 +19,8 @@ pub(super) struct Position {
     /// The timestamp with which ListOffsets looks up the position while `fetch_offset` is unknown: `EARLIEST`, `LATEST`
     /// or a Unix time in milliseconds. `None` if `auto.offset.reset` is `none`.
     pub(super) reset_to: Option<i64>,
+    /// The fetch offset that was out of range, until the reset completes.
+    pub(super) reset_from: Option<i64>,
     /// The offset requested by the Fetch request in flight, or `None` if there is no such request.
     pub(super) requested_offset: Option<i64>,
     /// Records fetched but not yet returned to the application.
@@ -56,6 +58,7 @@ impl Position {
         Self {
             fetch_offset: committed_offset.or(offset),
             reset_to: timestamp(reset, now_ms),
+            reset_from: None,
             requested_offset: None,
             records: VecDeque::new(),
             timestamp_types: Vec::new(),
@@ -105,6 +108,7 @@ impl Position {
         let Self { fetch_offset, reset_to, .. } = Self::start(to, None, now_ms);
         (self.fetch_offset, self.reset_to) = (fetch_offset, reset_to);
         (self.last_epoch, self.given_epoch) = (-1, -1);
+        self.reset_from = None;
         self.unreadable = None;
         self.records.clear();
     }
@@ -113,7 +117,7 @@ impl Position {
     /// policy. A policy that names a fixed offset or timestamp resets to the earliest offset. `now_ms` is the Unix
     /// time.
     pub(super) fn out_of_range(&mut self, reset: OffsetReset, now_ms: i64) {
-        self.fetch_offset = None;
+        self.reset_from = self.fetch_offset.take();
         (self.last_epoch, self.given_epoch) = (-1, -1);
         self.reset_to = match reset {
             OffsetReset::Timestamp(_) => Some(EARLIEST),

@@ -12,6 +12,7 @@
 
 mod commit;
 mod coordinator;
+mod deadlines;
 mod epoch;
 mod heartbeat;
 mod leave;

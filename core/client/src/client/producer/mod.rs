@@ -208,7 +208,7 @@ impl Producer {
         Ok(self.buffer(ctx, record))
     }
 
-    fn check_send(&self, record: &Record) -> Result<(), SendError> {
+    pub(super) fn check_send(&self, record: &Record) -> Result<(), SendError> {
         if self.is_fenced() {
             return Err(SendError::Fenced);
         }

@@ -38,7 +38,7 @@ impl Producer {
     /// refresh if such a partition has no leader.
     fn due(&mut self, now_ms: u64) -> SortedMap<Peer, Vec<(String, usize)>> {
         let mut leaders: SortedMap<Peer, Vec<(String, usize)>> = SortedMap::new();
-        let full = self.buffered_bytes * 2 > self.config.buffer_memory || self.pool.waiting_threads() > 0;
+        let full = self.is_memory_low();
         // A limit of one in-flight request applies per partition, even across a leader change
         // (`RecordAccumulator.mutePartition`).
         let one_by_one = self.config.max_in_flight_requests_per_connection == 1;
@@ -55,6 +55,10 @@ impl Producer {
             }
         }
         leaders
+    }
+
+    pub(super) fn is_memory_low(&self) -> bool {
+        self.buffered_bytes * 2 > self.config.buffer_memory || self.pool.waiting_threads() > 0
     }
 
     /// Returns the time at which the first pending batch of `queue` may be sent, or `u64::MAX` if there is none.

@@ -1,12 +1,14 @@
 //! The producer as the page shows it: its counters and the batches in its buffer.
 
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{
     machine::Time,
-    view::{FailureChannel, PendingBatch, ProcessState, ProducerView, RecordPreview},
+    view::{
+        Deadline, DeadlineKind, FailureChannel, PendingBatch, ProcessState, ProducerView, RecordPreview, TimerView,
+    },
 };
 
-use super::Producer;
+use super::{Producer, Tag};
 use crate::client::{Partitioner, last_error::LastError};
 
 impl Producer {
@@ -54,7 +56,55 @@ impl Producer {
             clock_ms: Some(self.clock_ms).filter(|ms| *ms != 0),
             uses_crc32: self.config.partitioner == Partitioner::ConsistentRandom,
             metrics: None,
+            deadlines: self.linger_deadlines().chain(self.delivery_deadline()).chain(self.request_deadline()).collect(),
         }
+    }
+
+    /// Returns the end of `linger.ms` for each batch that waits for more records (`RecordAccumulator.ready`).
+    fn linger_deadlines(&self) -> impl Iterator<Item = Deadline> {
+        self.topics.iter().flat_map(move |(name, topic)| {
+            topic.partitions.iter().zip(0..).filter_map(move |(queue, index)| {
+                let batch = queue.pending.front().filter(|batch| !batch.is_sealed())?;
+                let timer = TimerView::from_ms(batch.created_ms, self.due_at(queue, self.is_memory_low()));
+                (timer.at > timer.since).then(|| Deadline {
+                    partition: Some(TopicPartition::new(name, index)),
+                    ..Deadline::new(DeadlineKind::Linger, self.config.id, timer)
+                })
+            })
+        })
+    }
+
+    /// Returns the end of `delivery.timeout.ms` for the oldest batch, or for an older record that has no partition yet
+    /// (`RecordAccumulator.expiredBatches`).
+    fn delivery_deadline(&self) -> Option<Deadline> {
+        let oldest = self.topics.iter().flat_map(|(name, topic)| {
+            let placed = topic.partitions.iter().zip(0..).flat_map(move |(queue, index)| {
+                let first = queue.in_flight.front().into_iter().chain(queue.pending.front());
+                first.map(move |batch| (batch.created_ms, Some((name, index))))
+            });
+            placed.chain(topic.waiting.first().map(|(.., created_ms)| (*created_ms, None)))
+        });
+        let (created_ms, partition) = oldest.min()?;
+
+        let timer = TimerView::from_ms(created_ms, created_ms + self.config.delivery_timeout_ms);
+        let partition = partition.map(|(name, index)| TopicPartition::new(name, index));
+        Some(Deadline { partition, ..Deadline::new(DeadlineKind::Delivery, self.config.id, timer) })
+    }
+
+    /// Returns the end of `request.timeout.ms` for the oldest Produce request (`InFlightRequests.hasExpiredRequest`).
+    fn request_deadline(&self) -> Option<Deadline> {
+        let requests = self.links.requests().filter_map(|(leader, tag)| match tag {
+            Tag::Produce(batches, sent_ms) => Some((*sent_ms, leader, batches.first()?)),
+            _ => None,
+        });
+        let (sent_ms, leader, (topic, index, _)) = requests.min()?;
+
+        let timer = TimerView::from_ms(sent_ms, sent_ms + self.config.request_timeout_ms);
+        Some(Deadline {
+            subject: NodeId(leader),
+            partition: Some(TopicPartition::new(topic, *index)),
+            ..Deadline::new(DeadlineKind::Request, self.config.id, timer)
+        })
     }
 
     /// Returns the oldest unacknowledged batches, for display, up to `PendingBatch::LISTED` entries. Records not yet in

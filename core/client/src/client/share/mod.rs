@@ -241,6 +241,7 @@ impl ShareConsumer {
             member_id: Some(self.membership.member_id().to_owned()),
             generation: self.membership.generation(),
             share: Some(ShareConsumerView { held: held.collect(), ..self.counts.clone() }),
+            deadlines: self.membership.deadline_views(self.poll_state(), &SortedMap::new()),
             ..self.application.as_ref().map(Application::view).unwrap_or_default()
         }
     }

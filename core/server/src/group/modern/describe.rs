@@ -1,6 +1,6 @@
 //! Describes consumer groups and share groups, for ConsumerGroupDescribe, ShareGroupDescribe, ListGroups and the page.
 
-use lab_common::id::NodeId;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_protocol::wire::{
     consumer_group_describe as consumer, error::ErrorCode, list_groups::ListedGroup, share_group_describe as share,
 };
@@ -8,7 +8,7 @@ use lab_runtime::view::{GroupType, GroupView, MemberView, PositionView, Reconcil
 
 use super::{GroupError, Member, ModernGroup, Unit, Units, by_topic, named, partitions};
 use crate::{
-    group::{GroupCoordinator, Shard, timer::GroupTimerKind},
+    group::{GroupCoordinator, OFFSETS_TOPIC, Shard, timer::GroupTimerKind},
     metadata::image::MetadataImage,
 };
 
@@ -113,12 +113,12 @@ impl GroupCoordinator {
         let mut views = Vec::new();
         for (partition, context) in self.contexts().filter(|(_, context)| context.is_active()) {
             let groups = context.shard.modern.values();
-            views.extend(
-                groups.map(|group| GroupView {
-                    coordinator,
-                    ..self.modern_view(image, partition, &context.shard, group)
-                }),
-            );
+            views.extend(groups.map(|group| GroupView {
+                coordinator,
+                stored_in: Some(TopicPartition::new(OFFSETS_TOPIC, partition)),
+                coordinator_epoch: Some(context.leader_epoch),
+                ..self.modern_view(image, partition, &context.shard, group)
+            }));
         }
         views
     }
@@ -134,6 +134,9 @@ impl GroupCoordinator {
             true => group.active_input(image, &units),
             false => named(image, units),
         };
+        let session = |id: &String| {
+            self.runtime.timer_view(partition, &group.timer(GroupTimerKind::MemberSession { member: id.clone() }))
+        };
         let members = group.members.iter().map(|(id, member)| MemberView {
             id: id.clone(),
             instance_id: member.subscription.instance_id.clone(),
@@ -141,9 +144,8 @@ impl GroupCoordinator {
             host: member.subscription.client_host.clone(),
             awaiting_join: false,
             awaiting_sync: false,
-            session_ends: self
-                .runtime
-                .timer(partition, &group.timer(GroupTimerKind::MemberSession { member: id.clone() })),
+            session_ends: session(id).map(|it| it.at),
+            session_since: session(id).map(|it| it.since),
             partitions: named(member.owned().iter().collect()).into_iter().map(position).collect(),
             reconciliation: Some(Reconciliation {
                 epoch: member.current.epoch,

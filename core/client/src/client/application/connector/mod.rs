@@ -119,8 +119,9 @@ impl Application {
 
     /// Decides what follows the failure in `run`, and writes the record to the dead-letter topic if it belongs there.
     pub(super) fn recover_task(&mut self, ctx: &mut Ctx<'_>, run: &Run) -> Recovery {
-        let config = &self.topology.config.connector;
-        let step = run.items.front().and_then(|item| self.topology.steps.get(item.step));
+        let topology = self.topology.clone();
+        let config = &topology.config.connector;
+        let step = run.items.front().and_then(|item| topology.steps.get(item.step));
         let Some(Processor::Stage(stage)) = step.map(|step| &step.processor) else {
             // `errors.tolerance` does not cover `put()` (`WorkerSinkTask.deliverMessages`).
             let is_retriable = |it: &str| it.starts_with("RetriableException") || it.ends_with("is unavailable");
@@ -131,7 +132,7 @@ impl Application {
             let (key, value) = (run.input.key.clone(), run.input.value.clone());
             let mut headers = vec![(ID.into(), Some(event_id(&run.input).into()))];
             headers.extend(error_headers(run, stage).filter(|_| config.has_error_headers));
-            if self.producer.send(ctx, Record { topic, key, value, headers, ..Record::default() }).is_err() {
+            if self.send_output(ctx, run, Record { topic, key, value, headers, ..Record::default() }).is_err() {
                 return Recovery::Retry;
             }
             self.task.dead_lettered += 1;

@@ -142,7 +142,7 @@ fn merge(old: &SharePartitionView, leader_epoch: i32, start_offset: i64, batches
         let (first, last) = (offsets.start, offsets.end - 1);
         match ranges.last_mut().filter(|it| (it.state, it.delivery_count) == (state, count)) {
             Some(previous) => previous.last = last,
-            None => ranges.push(ShareRangeView { first, last, state, delivery_count: count, lock: None }),
+            None => ranges.push(ShareRangeView { first, last, state, delivery_count: count, ..Default::default() }),
         }
     }
     SharePartitionView { leader_epoch: leader_epoch.max(old.leader_epoch), start_offset, ranges, ..Default::default() }

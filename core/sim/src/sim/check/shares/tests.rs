@@ -95,6 +95,7 @@ fn a_loss_of_the_group_exempts_only_a_repeated_initialization() {
 #[test]
 fn an_overdue_lock_exempts_only_the_unlocked_records_from_it_on_and_only_until_it_has_expired() {
     let range = |offset, until_ms: Option<u64>| ShareRangeView {
+        locked_since: None,
         first: offset,
         last: offset,
         state: if until_ms.is_some() { DeliveryState::Acquired } else { DeliveryState::Available },
