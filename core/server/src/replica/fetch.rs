@@ -72,6 +72,13 @@ struct PartitionRead {
     remote: Option<Box<remote::RemoteRead>>,
 }
 
+impl PartitionRead {
+    /// Returns a result without records, for which the fetch does not wait.
+    fn immediate(data: PartitionData) -> Self {
+        Self { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal, remote: None }
+    }
+}
+
 impl ReplicaManager {
     /// Finds or creates the fetch session (KIP-227) for a Fetch request. `asker` describes the client or follower that
     /// sent it. Returns the session's context and the partitions to read, or an error that fails the whole request.
@@ -231,13 +238,8 @@ impl ReplicaManager {
         for planned in &plan.partitions {
             let redirect = self.redirect(image, plan, planned);
             let read = redirect.map_or_else(|| self.read_partition(disk, image, plan, planned, left, min_one), Ok);
-            let slice = read.unwrap_or_else(|error| PartitionRead {
-                data: self.fetch_error_response(image, plan, planned, error),
-                bytes: 0,
-                urgent: true,
-                is_level: false,
-                position: Ordering::Equal,
-                remote: None,
+            let slice = read.unwrap_or_else(|error| {
+                PartitionRead::immediate(self.fetch_error_response(image, plan, planned, error))
             });
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
@@ -252,7 +254,7 @@ impl ReplicaManager {
         let partition = self.readable(image, plan, planned).ok()?;
         let preferred_read_replica = client.preferred_read_replica(partition, planned.fetch_offset, image)?.0;
         let data = PartitionData { preferred_read_replica, aborted_transactions: None, ..offsets(partition, plan) };
-        Some(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal, remote: None })
+        Some(PartitionRead::immediate(data))
     }
 
     fn read_partition(
@@ -282,14 +284,7 @@ impl ReplicaManager {
         if let Some((epoch, end_offset)) = diverging(partition, planned).transpose()? {
             data.diverging_epoch = EpochEndOffset { epoch, end_offset };
             data.aborted_transactions = None;
-            return Ok(PartitionRead {
-                data,
-                bytes: 0,
-                urgent: true,
-                is_level: false,
-                position: Ordering::Equal,
-                remote: None,
-            });
+            return Ok(PartitionRead::immediate(data));
         }
         // A consumer between the high watermark and the log end gets an empty response; beyond the end it is out of
         // range.
@@ -301,14 +296,7 @@ impl ReplicaManager {
         }
         if let Some(hole) = plan.replica.and_then(|_| hole_at(&partition.log, planned.fetch_offset)) {
             data.snapshot_id = hole;
-            return Ok(PartitionRead {
-                data,
-                bytes: 0,
-                urgent: true,
-                is_level: false,
-                position: Ordering::Equal,
-                remote: None,
-            });
+            return Ok(PartitionRead::immediate(data));
         }
         let limit = planned.max_bytes.min(left);
         let end = end_for(partition, plan);
