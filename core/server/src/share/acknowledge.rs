@@ -93,7 +93,8 @@ impl SharePartition {
             ShareOutcome::Rejected | ShareOutcome::Gap => DeliveryState::Archived,
             ShareOutcome::Renewed => {
                 if let Some(lock) = &mut range.lock {
-                    (lock.since, lock.ends) = (ctx.now.mono, ctx.now.mono.plus_ms(settings.lock_ms));
+                    lock.since = ctx.now.mono;
+                    lock.ends = ctx.now.mono.plus_ms(settings.lock_ms);
                 }
                 ctx.out.trace(|| GroupEvent::Settled { records: self.records(first), outcome, archived: false }.into());
                 return;

@@ -139,7 +139,8 @@ impl Run {
     /// Traces that the input record causes a write of `key` and `value` to the topic or table `target`.
     fn trace_output(&self, ctx: &mut Ctx<'_>, target: &str, key: Option<&Bytes>, value: Option<&Bytes>) {
         ctx.out.trace_aside(ctx.out.cause(), || {
-            let (input, offset) = (self.input.partition.clone(), self.input.offset);
+            let input = self.input.partition.clone();
+            let offset = self.input.offset;
             PipelineEvent::Emitted { input, offset, target: target.into(), record: RecordPreview::new(key, value) }
                 .into()
         });

@@ -139,7 +139,8 @@ fn produce(names: &TopicNames, request: &ProduceRequest) -> Summary {
 }
 
 fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Summary {
-    let (mut parts, mut offsets) = (Vec::new(), Vec::new());
+    let mut parts = Vec::new();
+    let mut offsets = Vec::new();
     for topic in &request.topics {
         let name = topic_name(names, &topic.topic, topic.topic_id);
         for partition in &topic.partitions {
