@@ -37,6 +37,8 @@ pub struct Offsets {
     /// The offset commits and deletions that are in the log but not yet replicated to all in-sync replicas, in log
     /// order. Each moves to `committed` once the high watermark passes its record.
     pending: VecDeque<Pending>,
+    /// The end of the records that an earlier coordinator wrote, if any of them was still pending after the load.
+    inherited_to: i64,
     /// The offset commits of each open transaction, by producer id. They take effect only if the transaction commits.
     transactional: SortedMap<i64, PendingOffsets>,
 }
@@ -141,6 +143,24 @@ impl Offsets {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
             set(&mut self.committed, &pending.group, pending.partition, pending.value);
         }
+    }
+
+    pub(super) fn loaded(&mut self) {
+        self.inherited_to = self.pending.back().map_or(0, |pending| pending.at + 1);
+    }
+
+    /// Returns the committed offsets of `group` for a view. A new coordinator's high watermark may lag (KIP-207), so they
+    /// include what it has loaded: its predecessor may have acknowledged that, and a consumer would resume from there.
+    pub(super) fn for_view(&self, group: &str) -> SortedMap<TopicPartition, i64> {
+        let mut offsets: SortedMap<_, _> = self.of(group, false).map(|(name, it)| (name.clone(), it.offset)).collect();
+        let inherited = self.pending.iter().take_while(|pending| pending.at < self.inherited_to);
+        for Pending { partition, value, .. } in inherited.filter(|pending| pending.group == group) {
+            match value {
+                Some(value) => offsets.insert(partition.clone(), value.offset),
+                None => offsets.remove(partition),
+            };
+        }
+        offsets
     }
 
     pub fn is_pending(&self) -> bool {

@@ -160,6 +160,8 @@ impl CoordinatorShard for Shard {
     /// Resumes the groups once the partition has been loaded, giving each member one session timeout to send a
     /// heartbeat (`GroupMetadataManager.onLoaded`). `records` is the number of records loaded, for the trace.
     fn loaded(&mut self, env: &mut Env, records: u64) {
+        self.offsets.loaded();
+
         let partition = env.partition;
         let groups = (self.groups.len() + self.modern.len()) as u32;
         env.ctx.out.trace(|| EventKind::CoordinatorLoaded { partition, groups, records });

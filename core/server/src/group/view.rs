@@ -46,13 +46,12 @@ impl GroupCoordinator {
     ) -> GroupView {
         let shard = &context.shard;
         let timer = |what| self.runtime.timer_view(partition, &GroupTimer { group: group.id.clone(), what });
-        let committed =
-            |name: &TopicPartition| shard.offsets().get(&group.id, name, false).map_or(-1, |offset| offset.offset);
+        let committed = shard.offsets().for_view(&group.id);
         let members = group.members().map(|m| {
             // Only the consumer protocol's assignments can be decoded; other protocols are opaque.
             let assignment: ConsumerProtocolAssignment = consumer_protocol::decode(&m.assignment).unwrap_or_default();
             let partitions = assign::flat(&assignment.assigned_partitions).into_iter().map(|name| PositionView {
-                committed: committed(&name),
+                committed: committed.get(&name).copied().unwrap_or(-1),
                 name,
                 position: -1,
                 high_watermark: -1,
@@ -82,7 +81,7 @@ impl GroupCoordinator {
             leader: group.leader().map(str::to_owned),
             coordinator,
             members: members.collect(),
-            committed: shard.offsets().of(&group.id, false).map(|(p, o)| (p.clone(), o.offset)).collect(),
+            committed: committed.into_iter().collect(),
             pending: shard.offsets().unstable(&group.id),
             stored_in: Some(TopicPartition::new(OFFSETS_TOPIC, partition)),
             coordinator_epoch: Some(context.leader_epoch),

@@ -124,8 +124,9 @@ impl GroupCoordinator {
     }
 
     fn modern_view(&self, image: &MetadataImage, partition: i32, shard: &Shard, group: &ModernGroup) -> GroupView {
+        let committed = shard.offsets().for_view(&group.id);
         let position = |name| PositionView {
-            committed: shard.offsets().get(&group.id, &name, false).map_or(-1, |offset| offset.offset),
+            committed: committed.get(&name).copied().unwrap_or(-1),
             name,
             position: -1,
             high_watermark: -1,
@@ -161,11 +162,7 @@ impl GroupCoordinator {
             generation: group.epoch,
             protocol: if group.is_empty() { String::new() } else { group.assignor(&self.config) },
             members: members.collect(),
-            committed: shard
-                .offsets()
-                .of(&group.id, false)
-                .map(|(name, offset)| (name.clone(), offset.offset))
-                .collect(),
+            committed: committed.into_iter().collect(),
             group_type: group.group_type(),
             assignment_epoch: Some(group.assignment_epoch),
             pending: shard.offsets().unstable(&group.id),
