@@ -1,11 +1,15 @@
 //! The model of every picture that the page draws, computed from the cluster's view and events without a browser.
 #![forbid(unsafe_code)]
 
+pub mod activity;
 pub mod cause;
+pub mod frame;
 pub mod marks;
 pub mod motion;
 pub mod narrative;
 mod order;
+pub mod place;
+pub mod replica;
 pub mod rows;
 mod scene;
 

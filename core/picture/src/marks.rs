@@ -1,5 +1,7 @@
 //! The marks that need only the cluster's view. A directed step and the picture of a whole cluster share them.
 
+use std::ops::Range;
+
 use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::{
     trace::QuorumRole,
@@ -111,6 +113,13 @@ pub fn metadata_log(node: &NodeView, first: i64) -> Shelf {
     };
     let records = drawn_metadata(log).filter(|record| record.offset >= first).take(METADATA_COLUMNS);
     Shelf { folded: 0, tiles: records.zip(0..).map(tile).collect() }
+}
+
+/// Returns those tiles of [`metadata_log`] whose records have one of these `offsets`.
+pub fn metadata_tiles(node: &NodeView, first: i64, offsets: &Range<i64>) -> Vec<Tile> {
+    let records = node.controller.iter().flat_map(drawn_metadata).filter(|record| record.offset >= first);
+    let tiles = records.zip(metadata_log(node, first).tiles);
+    tiles.filter(|(record, _)| offsets.contains(&record.offset)).map(|(_, tile)| tile).collect()
 }
 
 /// Returns one word for what a metadata record does, or `None` for one that only keeps the cluster running.
@@ -248,23 +257,6 @@ pub fn has_diverged(record: &RecordView, leader: &ReplicaView) -> bool {
     let epoch = leader.epochs.iter().rfind(|(_, start)| *start <= record.offset).filter(|(_, start)| *start >= 0);
     let differs = record.offset >= leader.log_end_offset || epoch.is_some_and(|(epoch, _)| *epoch != record.epoch);
     leader.is_leader && (0..leader.leader_epoch).contains(&record.epoch) && differs
-}
-
-/// Returns the tile at `offset` of a replica, as it stands to the `leader`'s log and to the `high_watermark`.
-pub fn replicated_tile(
-    replica: &ReplicaView,
-    leader: Option<&ReplicaView>,
-    high_watermark: i64,
-    offset: i64,
-) -> Option<Tile> {
-    let tile = tile(replica, None, offset)?;
-    let record = replica.tail.iter().rfind(|record| record.offset == offset);
-    let kind = match tile.kind {
-        _ if record.zip(leader).is_some_and(|(record, leader)| has_diverged(record, leader)) => TileKind::Diverged,
-        TileKind::Record if offset >= high_watermark => TileKind::Uncommitted,
-        kind => kind,
-    };
-    Some(Tile { kind, ..tile })
 }
 
 /// Returns `value` without the padding that gives a generated record its size, and cut to fit a tile. A value

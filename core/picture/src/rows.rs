@@ -4,7 +4,10 @@ use std::fmt;
 
 use lab_runtime::machine::Time;
 
-use crate::Scene;
+use crate::{
+    Scene,
+    place::{Place, Spot},
+};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Picture {
@@ -114,12 +117,14 @@ pub enum TileKind {
 /// An offset that matters, drawn as a line before that offset's column.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pin {
+    /// Its index among the pins that the step declares.
+    pub id: usize,
     pub part: &'static str,
     pub offset: i64,
     pub text: String,
     /// Whether this is where the pin was at the step's premise.
     pub is_past: bool,
-    /// The number of columns by which a sliding pin has left `offset`.
+    /// The number of columns by which a pin that is still sliding is away from `offset`.
     pub slide: f64,
 }
 
@@ -189,6 +194,8 @@ pub struct Messages {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Hop {
+    /// The number of the event that it stands for, counted from the start of the run.
+    pub event: u64,
     pub at: Time,
     pub heading: Heading,
     /// What the left party did, the message, and what the right party did.
@@ -330,6 +337,10 @@ impl fmt::Display for Tile {
 }
 
 impl Row {
+    pub fn place(&self, spot: Spot) -> Place {
+        Place::Row(self.id.clone(), spot)
+    }
+
     /// Describes the row's marks, one in each string.
     pub fn marks(&self) -> Vec<String> {
         match &self.body {

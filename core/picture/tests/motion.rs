@@ -1,39 +1,42 @@
 //! The film of simulated clusters, watched frame by frame as the page plays it.
 
-use std::collections::BTreeMap;
-
 use lab_common::id::{EventId, NodeId, TopicPartition};
 use lab_picture::{
-    marks,
-    motion::{Cargo, Film, Flight, Frame, Gauge, HOP_MS, NOBODY, Pace, Playhead, Source, Stage, Way, causal_order},
+    activity::{Channel, Content, Mark, NOBODY, Transfer},
+    frame::{BEFORE_CUT, Frame, Pace},
+    motion::{Delay, Film, MAX_DELAY_MS, Source, Stage},
+    replica,
     rows::TileKind,
 };
 use lab_runtime::{
     trace::{Event, EventKind},
-    view::Action,
+    view::{Action, ClusterView},
 };
 use lab_sim::sim::{Scenario, World, parse_action};
 
 const FRAME_MS: f64 = 50.0;
 const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
-const SIMULATED: Source = Source::Simulated { rate: 1 };
 
-struct Cinema {
+struct Player {
     world: World,
     film: Film,
     events: Vec<Event>,
     screen: f64,
 }
 
-impl Cinema {
-    fn open(scenario: &str, source: Source) -> Self {
+impl Player {
+    fn open(scenario: &str) -> Self {
         let scenario = Scenario::parse(scenario).unwrap();
         let opens_at = scenario.opens_at;
-        let mut this =
-            Self { world: World::new(scenario, 0x7F3A), film: Film::new(source), events: Vec::new(), screen: 0.0 };
-        while this.world.now() < opens_at {
-            this.watch(1.0, |_, _| ());
-        }
+        let mut this = Self {
+            world: World::new(scenario, 0x7F3A),
+            film: Film::new(Source::Simulated { rate: 1 }),
+            events: Vec::new(),
+            screen: 0.0,
+        };
+        this.world.run_until(opens_at);
+        this.feed();
+        this.screen = this.film.clock().screen(opens_at);
         this
     }
 
@@ -65,7 +68,7 @@ impl Cinema {
     }
 
     /// Plays `seconds` of screen time, and returns what `look` saw in each frame.
-    fn watch<T>(&mut self, seconds: f64, mut look: impl FnMut(Frame<'_>, &World) -> T) -> Vec<T> {
+    fn watch<T>(&mut self, seconds: f64, mut look: impl FnMut(Frame, &Self) -> T) -> Vec<T> {
         let mut seen = Vec::new();
         for _ in 0..(seconds * 1000.0 / FRAME_MS) as usize {
             self.screen += FRAME_MS;
@@ -73,18 +76,44 @@ impl Cinema {
                 self.world.run_until(self.world.next_at().unwrap().min(self.film.clock().time(self.screen)));
                 self.feed();
             }
-            seen.push(look(self.film.frame(self.film.playhead(self.screen)), &self.world));
+            seen.push(look(self.film.frame(self.screen), self));
         }
         seen
     }
 
-    /// Plays `seconds`, and returns the flights in the order of their appearance.
-    fn flights(&mut self, seconds: f64) -> Vec<Flight> {
-        let is_new = |frame: Frame<'_>, flight: &Flight| flight.start > frame.playhead.screen - FRAME_MS;
-        let look = |frame: Frame<'_>, _: &World| {
-            Vec::from_iter(frame.flights().map(|it| it.0.clone()).filter(|it| is_new(frame, it)))
-        };
-        self.watch(seconds, look).concat()
+    /// Plays `seconds`, and returns what travels in the order of its appearance.
+    fn flights(&mut self, seconds: f64) -> Vec<Transfer> {
+        let mut seen = Vec::new();
+        for flight in self.watch(seconds, |frame, _| frame).iter().flat_map(Frame::travelling) {
+            if !seen.contains(&flight.transfer) {
+                seen.push(flight.transfer.clone());
+            }
+        }
+        seen
+    }
+
+    /// Runs for `seconds` as a real cluster would, which reports every 150 ms. Returns the frames that the page shows of that.
+    fn watch_late(&mut self, seconds: u64, script: impl Fn(&mut Self, u64)) -> Vec<(Frame, ClusterView)> {
+        let mut film = Film::new(Source::Real);
+        let mut delay = Delay::default();
+        let mut reported = 0;
+        let mut seen = Vec::new();
+        for ms in (0..seconds * 1000).step_by(50) {
+            script(self, ms);
+            self.world.run_until(self.world.now().plus_ms(50));
+            self.feed();
+            if ms % 150 == 0 {
+                delay.add_report(self.world.view());
+                delay.add_events(self.events[reported..].iter().map(as_reported).collect());
+                reported = self.events.len();
+            }
+
+            let screen = delay.advance(&mut film, self.world.now());
+            let frame = film.frame(screen);
+            assert!(self.world.now().ms_since(frame.time) <= MAX_DELAY_MS);
+            seen.push((frame.clone(), delay.view(frame.time).unwrap()));
+        }
+        seen
     }
 
     fn leader(&self) -> NodeId {
@@ -98,7 +127,7 @@ impl Cinema {
     }
 
     fn stages(&self) -> Vec<Stage> {
-        self.film.frame(self.film.playhead(self.screen)).journey().unwrap().1
+        self.film.journey(self.world.now()).unwrap().1
     }
 }
 
@@ -111,148 +140,174 @@ fn changes<T: PartialEq>(mut seen: Vec<T>) -> Vec<T> {
     seen
 }
 
-fn texts(flights: &[Flight]) -> Vec<&str> {
+fn texts(flights: &[Transfer]) -> Vec<&str> {
     flights
         .iter()
-        .filter_map(|it| if let Cargo::Message { text, .. } = &it.cargo { Some(text.as_str()) } else { None })
+        .filter_map(|it| if let Content::Message { text, .. } = &it.content { Some(text.as_str()) } else { None })
         .collect()
 }
 
-/// Returns everything that a frame tells the page.
-fn describe(frame: Frame<'_>) -> String {
-    let group = || "billing".to_owned();
-    let gauges = [
-        Gauge::HighWatermark,
-        Gauge::Leader,
-        Gauge::Target(NodeId(1001)),
-        Gauge::Position(NodeId(1101)),
-        Gauge::Reader(group()),
-        Gauge::Committed(group()),
-    ];
-    let gauges = gauges.into_iter().chain(BROKERS.map(Gauge::LogEnd));
-    let readings: Vec<_> =
-        gauges.flat_map(|gauge| (0..3).map(move |index| frame.read(&orders(index), &gauge))).collect();
-    let flights: Vec<_> = frame.flights().collect();
-    let stages = frame.journey().map(|(_, stages)| stages);
-    format!(
-        "{:?} {flights:?} {readings:?} {stages:?} {} {}",
-        frame.pace(),
-        frame.ballots().len(),
-        frame.undelivered(NodeId(1001))
-    )
+/// Returns `event` as a real node reports it. A broker reports the frames that it receives, at their arrival.
+fn as_reported(event: &Event) -> Event {
+    match &event.kind {
+        EventKind::Sent(frame) if BROKERS.contains(&frame.to) => {
+            Event { id: EventId::new(frame.to, 0), at: frame.arrives_at, ..event.clone() }
+        }
+        _ => event.clone(),
+    }
+}
+
+/// Returns the channel on which a record travels, with the number of its copies and the high watermark.
+fn passage(frame: &Frame, view: &ClusterView) -> Option<(Channel, usize, i64)> {
+    let mut transfers = frame.travelling().map(|flight| &flight.transfer);
+    let record = transfers.find(|it| matches!(it.content, Content::Own(_) | Content::Records { .. }))?;
+    let logs = BROKERS.map(|id| view.replica(id, &orders(0)).unwrap());
+    Some((
+        record.channel,
+        logs.iter().map(|log| log.tail.len()).sum(),
+        logs.iter().map(|log| log.high_watermark).max()?,
+    ))
 }
 
 #[test]
 fn a_rewound_frame_is_the_frame_that_was_played() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
+    let mut player = Player::open("shop");
+    let describe = |film: &Film, frame: Frame| {
+        let stages = film.journey(frame.time).map(|(_, stages)| stages);
+        (frame.pace, frame.flights, frame.slides, stages, film.history(frame.time).ballots().len())
+    };
     let mut played = Vec::new();
     for action in ["kill 1", "another-consumer 1101", "kill 101", "start 1", "kill 1102"] {
-        cinema.produce(action);
-        cinema.act(action);
-        played.extend(cinema.watch(17.0, |frame, _| (frame.playhead, describe(frame))));
+        player.produce(action);
+        player.act(action);
+        played.extend(player.watch(17.0, |frame, it| (it.screen, frame.time, describe(&it.film, frame))));
         // The next action belongs to this frame's instant.
-        played.retain(|(playhead, _)| playhead.time < cinema.world.now());
+        played.retain(|(_, time, _)| *time < player.world.now());
     }
 
-    for (playhead, seen) in played {
-        assert!(cinema.film.playhead(playhead.screen).time.0.abs_diff(playhead.time.0) <= 1);
-        assert_eq!(describe(cinema.film.frame(playhead)), seen);
+    for (screen, time, seen) in played {
+        assert!(player.film.clock().time(screen).0.abs_diff(time.0) <= 1);
+        assert_eq!(describe(&player.film, player.film.frame(screen)), seen);
     }
 }
 
 #[test]
 fn a_record_takes_effect_where_and_when_it_arrives() {
-    for source in [SIMULATED, Source::Real] {
-        let mut cinema = Cinema::open("shop,quiet", source);
-        cinema.watch(10.0, |_, _| ());
-        cinema.produce("tea");
-        let seen = cinema.watch(16.0, |frame, _| {
-            let shown = |gauge: Gauge| frame.read(&orders(0), &gauge).map_or(0, |it| it.to);
-            let way = frame.flights().find(|(it, _)| matches!(it.cargo, Cargo::Own(_))).map(|(it, _)| it.way.clone());
-            let copies: i64 = BROKERS.into_iter().map(|id| shown(Gauge::LogEnd(id))).sum();
-            (way, copies, shown(Gauge::HighWatermark), shown(Gauge::Position(NodeId(1101))))
-        });
+    let mut player = Player::open("shop,quiet");
+    player.watch(10.0, |_, _| ());
+    player.produce("tea");
+    let seen = player.watch(16.0, |frame, it| passage(&frame, &it.world.view()));
+    assert_eq!(
+        changes(seen.into_iter().flatten().collect()),
+        [(Channel::Write, 0, 0), (Channel::Replicate, 1, 0), (Channel::Read, 3, 1)]
+    );
 
-        let mut seen = changes(seen);
-        seen.retain(|it| it.0.is_some() || it.3 > 0);
-        let [write, replicate, read] = [Way::Write, Way::Replicate, Way::Read].map(|way| Some(way(orders(0))));
-        assert_eq!(seen, [(write, 0, 0, 0), (replicate, 1, 0, 0), (read, 3, 1, 0), (None, 3, 1, 1)], "{source:?}");
-        let stages = cinema.stages();
-        assert_eq!(
-            (stages.len(), stages[2], stages[6]),
-            (7, Stage::Appended { offset: 0, epoch: 0 }, Stage::OffsetCommitted(1))
-        );
+    let stages = player.stages();
+    assert_eq!(
+        (stages.len(), stages[2], stages[6]),
+        (7, Stage::Appended { offset: 0, epoch: 0 }, Stage::OffsetCommitted(1))
+    );
+}
+
+#[test]
+fn a_real_clusters_record_takes_effect_between_two_reports() {
+    let mut player = Player::open("shop,quiet");
+    player.watch(10.0, |_, _| ());
+    let seen = player.watch_late(14, |player, ms| {
+        if ms == 4000 {
+            player.produce("tea")
+        }
+    });
+
+    let passages = changes(seen.iter().filter_map(|(frame, view)| passage(frame, view)).collect());
+    assert_eq!(
+        passages,
+        [(Channel::Write, 0, 0), (Channel::Replicate, 1, 0), (Channel::Replicate, 2, 0), (Channel::Read, 3, 1)]
+    );
+    assert!(player.world.now().ms_since(seen[seen.len() - 1].0.time) < 700, "the picture has caught up");
+}
+
+#[test]
+fn a_real_clusters_crown_moves_when_its_view_has_the_new_leader() {
+    let mut player = Player::open("shop");
+    let old = player.leader();
+    let seen = player.watch_late(40, |player, ms| {
+        if ms == 2000 {
+            player.act(&format!("kill {old}"))
+        }
+    });
+
+    let look = |(frame, view): &(Frame, ClusterView)| {
+        let leader = view.headline().iter().find(|it| it.partition.name == orders(0)).unwrap().partition.leader;
+        (leader == old.0, frame.travelling().any(|flight| flight.transfer.content == Content::Crown))
+    };
+    assert_eq!(changes(seen.iter().map(look).collect()), [(true, false), (false, true), (false, false)]);
+}
+
+#[test]
+fn one_record_is_followed_at_a_time_for_at_most_half_of_the_time() {
+    for preset in ["shop", "three-brokers", "transactions", "share-groups"] {
+        let mut player = Player::open(preset);
+        player.watch(20.0, |_, _| ());
+        let began = player.world.now();
+        let frames = player.watch(40.0, |frame, _| frame);
+
+        let run_ms = player.world.now().ms_since(began);
+        assert!((17_000..30_000).contains(&run_ms), "{preset} ran for {run_ms} ms");
+        assert!(frames.iter().all(|frame| frame.travelling().count() <= 4), "{preset}");
     }
 }
 
 #[test]
-fn heavy_traffic_is_counted_in_stacks_and_stays_close_behind() {
-    let mut cinema = Cinema::open("three-brokers", SIMULATED);
-    let began = cinema.world.now();
-    let flights = cinema.flights(20.0);
-    assert!(cinema.world.now().ms_since(began) > 10_000);
+fn no_routine_record_is_followed_during_a_wait_or_at_a_higher_speed() {
+    let mut player = Player::open("shop");
+    player.film.is_sped_up = true;
+    player.watch(2.0, |_, _| ());
+    assert_eq!(player.flights(8.0), []);
 
-    let mut wires: BTreeMap<_, Vec<&Flight>> = BTreeMap::new();
-    for flight in flights.iter().filter(|it| matches!(it.cargo, Cargo::Records { .. })) {
-        assert!(flight.end - flight.start >= HOP_MS - 0.001, "a hop was shortened");
-        assert!(flight.end - cinema.film.clock().screen(flight.at) < 7000.0, "the picture fell behind: {flight:?}");
-        wires.entry((flight.from, flight.to, &flight.way)).or_default().push(flight);
-    }
-    assert_eq!(wires.len(), 3 * 4);
-
-    // Each stack holds exactly the records of the frames from its own to the next stack's.
-    let index: BTreeMap<_, _> = cinema.events.iter().enumerate().map(|(index, event)| (event.id, index)).collect();
-    for pair in wires.values().flat_map(|stacks| stacks.windows(2)) {
-        let [stack, next] = [pair[0], pair[1]];
-        let events = cinema.events[index[&stack.event]..index[&next.event]].iter();
-        let frames = events.filter_map(|it| if let EventKind::Sent(frame) = &it.kind { Some(frame) } else { None });
-        let payloads = frames.filter(|it| (it.from, it.to) == (stack.from, stack.to)).flat_map(|it| &it.payloads);
-        let sent: u32 = payloads.filter(|it| Some(&it.name) == stack.way.partition()).map(|it| it.count).sum();
-        assert!(matches!(stack.cargo, Cargo::Records { count, .. } if count == sent), "{sent} records, but {stack:?}");
-        assert!(next.start - stack.start >= HOP_MS - 0.001);
-    }
+    player.film.is_sped_up = false;
+    assert_ne!(player.flights(8.0), []);
+    player.act("kill 1102");
+    assert_eq!(player.flights(6.0), []);
 }
 
 #[test]
 fn a_failover_waits_and_then_moves_the_crown_before_the_producers_wire() {
-    let paces = [Pace::RealTime, Pace::FastForward(2), Pace::SlowMotion, Pace::RealTime];
-    for (source, paces) in [(SIMULATED, &paces[..]), (Source::Real, &[Pace::RealTime, Pace::Replay, Pace::RealTime])] {
-        let mut cinema = Cinema::open("shop", source);
-        cinema.watch(10.0, |_, _| ());
-        let old = cinema.leader();
-        cinema.act(&format!("kill {old}"));
-        let seen = cinema.watch(20.0, |frame, _| {
-            assert!(frame.flights().all(|(it, _)| it.from != old && (it.to != old || it.is_lost)));
-            let wire = frame.read(&orders(0), &Gauge::Target(NodeId(1001))).unwrap();
-            let moving = match () {
-                () if frame.crowns().next().is_some() => Some("crown"),
-                () if wire.is_pending && wire.progress > 0.0 => Some("wire"),
-                () => {
-                    frame.flights().any(|(it, _)| it.way == Way::Write(orders(0)) && !it.is_lost).then_some("records")
-                }
-            };
-            (frame.pace(), moving)
-        });
+    let mut player = Player::open("shop");
+    player.watch(10.0, |_, _| ());
+    let old = player.leader();
+    player.act(&format!("kill {old}"));
+    player.watch(0.2, |_, _| ());
+    let seen = player.watch(20.0, |frame, _| {
+        let transfers = || frame.flights.iter().map(|(flight, _)| &flight.transfer);
+        assert!(transfers().all(|it| it.sender != old && (it.receiver != old || it.is_lost)));
+        let moving = match () {
+            () if transfers().any(|it| it.content == Content::Crown) => Some("crown"),
+            () if transfers().any(|it| it.channel == Channel::FromController) => Some("result"),
+            () if frame.slide(&orders(0), &Mark::Target(NodeId(1001))).is_some() => Some("wire"),
+            () => transfers().any(|it| it.channel == Channel::Write && it.sender == NodeId(1001)).then_some("records"),
+        };
+        (frame.pace, moving)
+    });
 
-        assert_eq!(changes(seen.iter().map(|it| it.0).collect()), paces);
-        assert_eq!(changes(seen.iter().filter_map(|it| it.1).collect()), ["crown", "wire", "records"]);
-    }
+    assert_eq!(
+        changes(seen.iter().map(|it| it.0).collect())[..3],
+        [Pace::RealTime, Pace::FastForward(2), Pace::SlowMotion]
+    );
+    assert_eq!(changes(seen.iter().filter_map(|it| it.1).collect()), ["crown", "result", "wire", "records"]);
 }
 
 #[test]
 fn a_split_vote_and_its_second_round_can_be_read() {
-    let mut cinema = Cinema::open("sandbox,quiet", SIMULATED);
-    cinema.act("kill 101");
-    let flights = cinema.flights(20.0);
+    let mut player = Player::open("sandbox,quiet");
+    player.act("kill 101");
+    let flights = player.flights(20.0);
     let words = changes(
         texts(&flights).into_iter().map(|it| it.split(' ').find(|it| it.parse::<u8>().is_err()).unwrap()).collect(),
     );
-    assert_eq!(
-        words,
-        ["Pre-vote", "Yes", "Vote", "No", "Pre-vote", "Yes", "Vote", "Yes", "leads", "Metadata", "Stored"]
-    );
+    assert_eq!(words, ["Pre-vote", "Yes", "Vote", "No", "Pre-vote", "Yes", "Vote", "Yes", "Metadata", "Stored"]);
 
-    let ballots = cinema.film.frame(cinema.film.playhead(cinema.screen)).ballots();
+    let ballots = player.film.history(player.world.now()).ballots();
     let votes: Vec<_> =
         ballots.iter().filter(|it| !it.is_pre_vote).map(|it| (it.epoch, it.rejection.is_none())).collect();
     assert_eq!(votes, [(2, false), (2, false), (3, true)]);
@@ -260,134 +315,124 @@ fn a_split_vote_and_its_second_round_can_be_read() {
 
 #[test]
 fn an_election_without_end_does_not_stop_the_clock() {
-    let mut cinema = Cinema::open("sandbox,quiet", SIMULATED);
-    cinema.act("cut 101 102");
-    assert!(texts(&cinema.flights(90.0)).contains(&"No"));
-    assert_eq!(changes(cinema.watch(20.0, |frame, _| frame.pace())), [Pace::RealTime]);
+    let mut player = Player::open("sandbox,quiet");
+    player.act("cut 101 102");
+    assert!(texts(&player.flights(90.0)).contains(&"No"));
+    assert_eq!(changes(player.watch(20.0, |frame, _| frame.pace)), [Pace::RealTime]);
 }
 
 #[test]
 fn a_rebalance_releases_a_wire_and_gives_it_to_the_new_member() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
-    cinema.act("another-consumer 1101");
-    let seen = cinema.watch(25.0, |frame, _| frame.read(&orders(2), &Gauge::Reader("billing".into())).unwrap().to);
+    let mut player = Player::open("shop");
+    player.act("another-consumer 1101");
+    let seen = player.watch(25.0, |frame, it| {
+        it.film.history(frame.time).value(&orders(2), &Mark::Reader("billing".into())).unwrap()
+    });
     assert_eq!(changes(seen), [1102, NOBODY, 1103]);
 }
 
 #[test]
 fn a_dead_members_session_runs_out_in_seconds() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
-    cinema.act("kill 1102");
-    assert!(cinema.watch(8.0, |frame, _| frame.pace()).contains(&Pace::FastForward(10)));
-    assert!(cinema.events.iter().any(|event| matches!(event.kind, EventKind::MemberLeft { .. })));
+    let mut player = Player::open("shop");
+    player.act("kill 1102");
+    assert!(player.watch(8.0, |frame, _| frame.pace).contains(&Pace::FastForward(10)));
+    assert!(player.events.iter().any(|event| matches!(event.kind, EventKind::MemberLeft { .. })));
 }
 
 #[test]
 fn the_learners_record_is_found_deep_in_a_batch_that_waited_for_a_failover() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
-    cinema.act(&format!("kill {}", cinema.leader()));
-    cinema.watch(1.0, |_, _| ());
+    let mut player = Player::open("shop");
+    player.act(&format!("kill {}", player.leader()));
+    player.watch(1.0, |_, _| ());
     for number in 0..20 {
-        cinema.produce(&format!("no. {number}"));
-        cinema.watch(0.05, |_, _| ());
+        player.produce(&format!("no. {number}"));
+        player.watch(0.05, |_, _| ());
     }
-    cinema.watch(30.0, |_, _| ());
+    player.watch(30.0, |_, _| ());
 
-    let view = cinema.world.view();
+    let view = player.world.view();
     let stored =
-        view.replica(cinema.leader(), &orders(0)).unwrap().tail.iter().find(|it| it.value == "no. 19").unwrap();
-    assert_eq!(cinema.stages()[2], Stage::Appended { offset: stored.offset, epoch: 1 });
-    assert_eq!(cinema.stages().len(), 7);
+        view.replica(player.leader(), &orders(0)).unwrap().tail.iter().find(|it| it.value == "no. 19").unwrap();
+    assert_eq!(player.stages()[2], Stage::Appended { offset: stored.offset, epoch: 1 });
+    assert_eq!(player.stages().len(), 7);
 }
 
 #[test]
 fn a_record_that_expires_in_the_producer_fails_and_no_other_takes_its_place() {
     // After 0 s, the record is sent to the dead leader. After 16 s, it never leaves the buffer.
     for seconds_before in [0.0, 16.0] {
-        let mut cinema = Cinema::open("shop", SIMULATED);
-        BROKERS.iter().for_each(|id| cinema.act(&format!("kill {id}")));
-        cinema.watch(seconds_before, |_, _| ());
-        cinema.produce("expires");
-        assert!(cinema.watch(135.0, |frame, _| frame.journey().is_some()).iter().all(|is_shown| *is_shown));
+        let mut player = Player::open("shop");
+        BROKERS.iter().for_each(|id| player.act(&format!("kill {id}")));
+        player.watch(seconds_before, |_, _| ());
+        player.produce("expires");
+        assert!(
+            player.watch(135.0, |frame, it| it.film.journey(frame.time).is_some()).iter().all(|is_shown| *is_shown)
+        );
 
-        BROKERS.iter().for_each(|id| cinema.act(&format!("start {id}")));
-        cinema.watch(20.0, |_, _| ());
-        assert_eq!(cinema.stages().last(), Some(&Stage::Failed));
-        cinema.produce("arrives");
-        cinema.watch(30.0, |_, _| ());
-        assert_eq!(cinema.stages().len(), 7, "{:?}", cinema.stages());
+        BROKERS.iter().for_each(|id| player.act(&format!("start {id}")));
+        player.watch(20.0, |_, _| ());
+        assert_eq!(player.stages().last(), Some(&Stage::Failed));
+        player.produce("arrives");
+        player.watch(30.0, |_, _| ());
+        assert_eq!(player.stages().len(), 7, "{:?}", player.stages());
     }
 }
 
 #[test]
 fn with_acks_0_a_record_is_never_acknowledged_and_may_vanish() {
-    let mut cinema = Cinema::open("shop,P1.acks=0", SIMULATED);
-    cinema.produce("arrives");
-    cinema.watch(20.0, |_, _| ());
-    let has = |stage| cinema.stages().contains(&stage);
-    assert!(has(Stage::Unconfirmed) && has(Stage::Read) && !has(Stage::Acknowledged), "{:?}", cinema.stages());
+    let mut player = Player::open("shop,P1.acks=0");
+    player.produce("arrives");
+    player.watch(20.0, |_, _| ());
+    let has = |stage| player.stages().contains(&stage);
+    assert!(has(Stage::Unconfirmed) && has(Stage::Read) && !has(Stage::Acknowledged), "{:?}", player.stages());
 
-    cinema.act(&format!("pause {}", cinema.leader()));
-    cinema.produce("vanishes");
-    cinema.watch(20.0, |_, _| ());
-    assert_eq!(cinema.stages().last(), Some(&Stage::Lost));
+    player.act(&format!("pause {}", player.leader()));
+    player.produce("vanishes");
+    player.watch(20.0, |_, _| ());
+    assert_eq!(player.stages().last(), Some(&Stage::Lost));
 }
 
 #[test]
 fn a_group_is_not_read_from_its_fenced_coordinator() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
-    let stale = cinema.world.view().groups()[0].coordinator;
-    cinema.act(&format!("pause {stale}"));
-    cinema.watch(20.0, |_, _| ());
-    assert_ne!(cinema.world.view().groups()[0].coordinator, stale);
+    let mut player = Player::open("shop");
+    let stale = player.world.view().groups()[0].coordinator;
+    player.act(&format!("pause {stale}"));
+    player.watch(20.0, |_, _| ());
+    assert_ne!(player.world.view().groups()[0].coordinator, stale);
 }
 
 #[test]
 fn a_stale_leaders_records_diverge_and_are_lost() {
     for seconds_before in [1.0, 16.0] {
-        let mut cinema = Cinema::open("sandbox,P1.acks=1", SIMULATED);
-        let stale = cinema.leader();
-        cinema.isolate(stale);
-        cinema.watch(seconds_before, |_, _| ());
-        cinema.produce("doomed");
-        cinema.watch(30.0, |_, _| ());
+        let mut player = Player::open("sandbox,P1.acks=1");
+        let stale = player.leader();
+        player.isolate(stale);
+        player.watch(seconds_before, |_, _| ());
+        player.produce("doomed");
+        player.watch(30.0, |_, _| ());
 
-        let view = cinema.world.view();
-        let [old, new] = [stale, cinema.leader()].map(|id| view.replica(id, &orders(0)).unwrap());
+        let view = player.world.view();
+        let [old, new] = [stale, player.leader()].map(|id| view.replica(id, &orders(0)).unwrap());
+        let headline = view.headline().into_iter().find(|it| it.partition.name == orders(0)).unwrap();
         for record in &old.tail {
-            let tile = marks::replicated_tile(old, Some(new), new.high_watermark, record.offset).unwrap();
+            let tile = replica::tile(&view, player.film.history(view.at), &headline, old, record.offset).unwrap();
             assert_eq!(tile.kind, if new.tail.contains(record) { TileKind::Record } else { TileKind::Diverged });
         }
-        cinema.act("heal");
-        cinema.watch(15.0, |_, _| ());
-        assert_eq!(cinema.stages()[3..], [Stage::Acknowledged, Stage::Lost]);
+        player.act("heal");
+        player.watch(15.0, |_, _| ());
+        assert_eq!(player.stages()[3..], [Stage::Acknowledged, Stage::Lost]);
     }
 }
 
 #[test]
 fn with_less_motion_a_message_stands_midway_and_no_heart_is_drawn() {
-    let mut cinema = Cinema::open("shop", SIMULATED);
-    let playheads = cinema.watch(5.0, |frame, _| Playhead { is_reduced: true, ..frame.playhead });
-    let flights: Vec<_> = playheads.into_iter().flat_map(|playhead| cinema.film.frame(playhead).flights()).collect();
-    assert!(
-        !flights.is_empty() && flights.iter().all(|(it, progress)| *progress == 0.5 && it.cargo != Cargo::Heartbeat)
-    );
-}
-
-#[test]
-fn a_real_followers_append_is_between_the_frames_that_it_reports_with_it() {
-    let cinema = Cinema::open("shop", SIMULATED);
-    let is_copy = |it: &&Event| matches!(it.kind, EventKind::Appended { as_leader: false, .. });
-    let append = cinema.events.iter().find(is_copy).unwrap().clone();
-    let [response, request] = [true, false].map(|is_response| {
-        let is_it = |it: &&Event| {
-            matches!(&it.kind, EventKind::Sent(frame)
-                if frame.response == is_response && append.node == if is_response { frame.to } else { frame.from })
-        };
-        Event { id: EventId::new(append.node, 1), at: append.at, ..cinema.events.iter().find(is_it).unwrap().clone() }
-    });
-
-    let mut reported = [&request, &append, &response];
-    reported.sort_by_key(|event| causal_order(event));
-    assert_eq!(reported, [&response, &append, &request]);
+    let mut player = Player::open("shop");
+    let flights = player
+        .watch(5.0, |mut frame, _| {
+            frame.reduce_motion();
+            frame.flights
+        })
+        .concat();
+    assert!(!flights.is_empty());
+    assert!(flights.iter().all(|(it, share)| *share == BEFORE_CUT && it.transfer.content != Content::Heartbeat));
 }

@@ -1,67 +1,53 @@
-//! The names of the places in a step's picture. Wires and flights run between them, and the page measures where they are.
-//!
-//! A row's place is its ID. [`within`] names a place inside it: a record's offset, a shelf's column, a card, a group's
-//! partition or member, or one of the constants below.
+//! Finds the place at which a step's picture draws a node, a client or another part.
 
-use std::fmt::Display;
+use lab_common::id::NodeId;
+use lab_picture::place::{Place, Spot};
+use lab_runtime::view::ClusterView;
 
-use super::picture::{Body, Picture, Row};
+use super::picture::{Body, Party, Picture, Row, Tone};
 
-/// The row of the overview, which has a place for each node and client, by its name.
-pub const OVERVIEW: &str = "overview";
-/// The row of a scene, which has a place for each of its parts.
-pub const SCENE: &str = "scene";
+/// The part that stands for whichever controller is active.
 pub const CONTROLLER: &str = "controller";
-pub const HEAD: &str = "head";
-/// The parties of a row of messages.
-pub const LEFT: &str = "left";
-pub const RIGHT: &str = "right";
-/// The end of the latest message at the right party.
-pub const INBOX: &str = "inbox";
 
-pub fn within(row: &str, item: &dyn Display) -> String {
-    format!("{row}/{item}")
-}
-
-/// Returns the name of the node or client that `part` stands for, such as `1` for `broker:1`.
-pub(super) fn process(part: &str) -> Option<&str> {
+/// Returns the node or client that a lesson declares with `part`, such as `broker:1` or `consumer:A`.
+pub fn process(view: &ClusterView, part: &str) -> Option<NodeId> {
     match part.split_once(':').unwrap_or((part, "")) {
-        (CONTROLLER, _) => Some(CONTROLLER),
-        ("broker" | "producer" | "consumer" | "application", name) => Some(name),
+        (CONTROLLER, "") => view.active_controller().map(|node| node.id),
+        (CONTROLLER | "broker", id) => id.parse().ok().map(NodeId),
+        ("producer" | "consumer" | "application", name) => {
+            view.clients.iter().map(|client| client.who()).find(|client| client.name == name).map(|client| client.id)
+        }
         _ => None,
     }
 }
 
-/// Returns the parts that `row` draws, each with its place.
-pub(super) fn parts(row: &Row) -> Vec<(&str, String)> {
-    let mut parts = vec![(row.party.part.as_str(), row.id.clone())];
+/// Returns the parties that `row` draws, each with its place.
+pub fn parties(row: &Row) -> Vec<(&Party, Place)> {
+    let mut parties = vec![(&row.party, Spot::Whole)];
     match &row.body {
-        Body::Messages(messages) => {
-            parts[0].1 = within(&row.id, &LEFT);
-            parts.push((&messages.other.part, within(&row.id, &RIGHT)));
-        }
-        Body::Cards(cards) => {
-            for card in cards {
-                parts.push((&card.party.part, within(&row.id, &card.name)));
-            }
-        }
+        Body::Messages(messages) => parties = vec![(&row.party, Spot::Left), (&messages.other, Spot::Right)],
+        Body::Cards(cards) => parties.extend(cards.iter().map(|card| (&card.party, Spot::Item(card.name.clone())))),
         Body::Group(group) => {
-            for member in group.queues.iter().map(|queue| &queue.reader).chain(&group.others) {
-                parts.push((&member.part, within(&row.id, &member.part)));
-            }
+            let members = group.queues.iter().map(|queue| &queue.reader).chain(&group.others);
+            parties.extend(members.map(|member| (member, Spot::Item(member.part.clone()))));
         }
         _ => {}
     }
-    parts
+    parties.into_iter().map(|(party, spot)| (party, row.place(spot))).collect()
 }
 
-/// Returns the first place in the rows of the node or client `name`, or of any other part with that name.
-pub(super) fn in_rows(picture: &Picture, name: &str) -> Option<String> {
-    let mut all = picture.rows.iter().flat_map(parts);
-    all.find(|(part, _)| process(part).unwrap_or(part) == name).map(|(_, place)| place)
+pub(super) fn of_part(picture: &Picture, part: &str) -> Option<Place> {
+    picture.rows.iter().flat_map(parties).find(|(party, _)| party.part == part).map(|(_, place)| place)
 }
 
-/// Returns the place of the node or client `name`: in the rows, or else in the overview.
-pub(super) fn of(picture: &Picture, name: &str) -> String {
-    in_rows(picture, name).unwrap_or_else(|| within(OVERVIEW, &name))
+/// Returns the first place in the rows of the node or client `id`. Of a consumer's runs, the present one counts.
+pub(super) fn in_rows(picture: &Picture, view: &ClusterView, id: NodeId) -> Option<Place> {
+    let own = picture.rows.iter().flat_map(parties).filter(|(party, _)| process(view, &party.part) == Some(id));
+    own.min_by_key(|(party, _)| matches!(party.tone, Tone::Down | Tone::Absent)).map(|(_, place)| place)
+}
+
+/// Returns the place of the node or client `id`: in the rows, or else in the overview.
+pub(super) fn of(picture: &Picture, view: &ClusterView, id: NodeId) -> Place {
+    let is_controller = view.node(id).is_some_and(|node| node.broker.is_none());
+    in_rows(picture, view, id).unwrap_or(if is_controller { Place::Quorum } else { Place::Node(id) })
 }

@@ -1,180 +1,168 @@
-//! The motion of a directed step. The whole run is known in advance, so only a visible change gets screen time.
+//! The scheduler for a directed step. Its whole run is known in advance, so only what its rows show gets screen time.
 //!
-//! `stills` draws the picture at the instants of the step's events. `changes` compares each still with the next, and
-//! `origins` finds in the events where a new mark came from. `schedule` holds the clock while those travel, and hurries
-//! it in between. `waits` adds what goes on during a wait. A [`Frame`] is a pure function of the screen time.
+//! `trace` pairs each event with the frame that caused it. `records`, `messages` and `scenes` turn those into flights
+//! between the rows, whose places they look up in `samples`. `stops` lists the instants at which the clock stands still,
+//! and `schedule` gives screen time to them and to the `waits` in between.
 
-mod changes;
-mod origins;
+mod ends;
+mod messages;
+mod records;
+mod samples;
 mod scenes;
 mod schedule;
-mod stills;
+mod stops;
+mod trace;
 mod waits;
 
-use std::rc::Rc;
+use std::ops::Range;
 
-use lab_picture::motion::{HOP_MS, Pace, Timer, ease};
-use lab_runtime::{machine::Time, trace::FrameFacts};
+use lab_picture::{
+    frame::{Flight, Frame, Pace, Schedule, progress},
+    place::Spot,
+};
+use lab_runtime::{
+    machine::Time,
+    view::{ClusterView, Deadline},
+};
 
-use self::{stills::Still, waits::Timeout};
+use self::{ends::Context, stops::PinSlide};
 use super::{
     Take,
-    picture::{Body, Picture, Tile},
-    places::CONTROLLER,
+    picture::{Body, Messages, Picture},
 };
 use crate::Lesson;
 
-/// Something that goes from one of the [`places`](super::places) to another.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Move {
-    pub load: Load,
-    pub from: String,
-    pub to: String,
-    /// A place on its way.
-    pub via: Option<String>,
+/// The screen time for which a reel begins with its premise, before the step's action.
+pub const PREMISE_MS: f64 = 250.0;
+
+/// A flight that has no screen time yet.
+#[derive(Clone)]
+struct Cue {
+    /// The instant at which it is shown. For a frame, that is the last one before it takes effect.
+    at: Time,
+    flight: Flight,
+    reveals: Option<Reveal>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
-pub enum Load {
-    Record(Tile),
-    /// A record that has no column, with its key.
-    Routine(Option<String>),
-    Heartbeat,
-    Message(String),
-    Crown,
-    /// A partition on its way to a member or a broker.
-    Partition(String),
-    /// The latest message in the row `to`, which draws it on its own wire.
-    Hop,
-    /// The pin with this index in the row `to`, which slides by this number of columns.
-    Pin(usize, i64),
+/// A mark that appears with a flight, where one instant has several events that must be seen in turn.
+#[derive(Clone)]
+enum Reveal {
+    /// The last of these messages of the row at which the flight ends.
+    Hop(Messages),
+    /// The delivery in the column at which the flight ends.
+    Delivery,
 }
 
-impl Move {
-    fn new(load: Load, from: String, to: String) -> Self {
-        Self { load, from, to, via: None }
+impl Cue {
+    fn at(at: Time, flight: Flight) -> Self {
+        Self { at, flight, reveals: None }
+    }
+
+    /// Returns the cue of a flight that takes effect at the time `effect`.
+    fn before(effect: Time, flight: Flight) -> Self {
+        Self::at(Time(effect.0.saturating_sub(1)), flight)
     }
 }
 
-/// A span of screen time. While something travels or a callout is read, it has a picture of its own.
-struct Shot {
-    start: f64,
-    length: f64,
-    from: Time,
-    to: Time,
-    pace: Pace,
-    held: Option<Rc<Picture>>,
-    moves: Vec<Move>,
-}
-
 pub struct Reel {
-    stills: Vec<Rc<Still>>,
-    shots: Vec<Shot>,
+    schedule: Schedule,
     /// The screen times at which the callouts appear, in the order of their numbers.
     pub callouts: Vec<f64>,
-    /// The heartbeats and records that travel while the clock runs, with the screen times of their departures.
-    routine: Vec<(f64, Move)>,
-    timeouts: Vec<Timeout>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Frame {
-    pub pace: Pace,
-    /// Everything that is on its way, with the share of that way which it has covered.
-    pub moves: Vec<(Move, f64)>,
-    pub countdown: Option<Countdown>,
-}
-
-/// A ring with a text, on the part that is waited for.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Countdown {
-    pub place: Option<String>,
-    pub text: String,
-    pub timer: Timer,
+    /// The screen times at which something has arrived or changed.
+    changes: Vec<f64>,
+    reveals: Vec<(Range<f64>, Cue)>,
+    slides: Vec<(Range<f64>, PinSlide)>,
+    /// The deadlines that get a countdown while the cluster holds them.
+    awaited: Vec<Deadline>,
 }
 
 impl Reel {
-    /// Directs `take`. A scene draws frames by itself, so the clock is slowed for those that are `in_scene`.
-    pub fn new(lesson: &Lesson, take: &Take, in_scene: &dyn Fn(&FrameFacts) -> bool) -> Self {
-        let flights = stills::flights(take, in_scene);
-        let mut reel = schedule::fit(take, &stills::draw(lesson, take, &flights), &flights);
-        reel.add_waits(take);
-        reel
+    pub fn new(lesson: &Lesson, take: &Take) -> Self {
+        let entries = trace::entries(take);
+        let samples = samples::draw(lesson, take, &entries);
+        let cues = Context::new(lesson, take, &entries, &samples).cues();
+        schedule::fit(lesson, take, &samples, cues)
     }
 
     /// Returns the screen time of the ending, in milliseconds.
     pub fn length(&self) -> f64 {
-        self.shots.last().map_or(0.0, |shot| shot.start + shot.length)
-    }
-
-    /// Returns the shot at `screen`, and the share of it that has passed.
-    fn shot(&self, screen: f64) -> (&Shot, f64) {
-        let shot = &self.shots[self.shots.partition_point(|shot| shot.start <= screen).max(1) - 1];
-        (shot, ((screen - shot.start) / shot.length).clamp(0.0, 1.0))
+        self.schedule.clock.end().1
     }
 
     pub fn time(&self, screen: f64) -> Time {
-        let (shot, share) = self.shot(screen);
-        Time(shot.from.0 + ((shot.to.0 - shot.from.0) as f64 * share) as u64)
+        self.schedule.clock.time(screen.clamp(0.0, self.length()))
     }
 
-    /// Returns the screen time at which the clock reaches `time`.
+    /// Returns the screen time from which the clock runs on from `time`.
     pub fn screen(&self, time: Time) -> f64 {
-        let Some(shot) = self.shots.iter().find(|shot| shot.to >= time) else { return self.length() };
-        shot.start + shot.length * time.0.saturating_sub(shot.from.0) as f64 / (shot.to.0 - shot.from.0).max(1) as f64
+        self.schedule.clock.screen(time).min(self.length())
+    }
+
+    pub fn pace(&self, screen: f64) -> Pace {
+        self.schedule.clock.pace(screen)
     }
 
     /// Returns the screen time of the next change after `screen`, or of the one before it.
     pub fn neighbour(&self, screen: f64, is_later: bool) -> f64 {
-        let is_change = |pair: &&[Shot]| !pair[0].moves.is_empty() || pair[1].moves.is_empty();
-        let mut changes = self.shots.windows(2).filter(is_change).map(|pair| pair[1].start);
+        let mut changes = self.changes.iter().copied();
         match is_later {
-            true => changes.find(|start| *start > screen).unwrap_or(self.length()),
-            false => changes.rfind(|start| *start < screen).unwrap_or_default(),
+            true => changes.find(|change| *change > screen).unwrap_or(self.length()),
+            false => changes.rfind(|change| *change < screen).unwrap_or_default(),
         }
     }
 
-    fn still(&self, time: Time) -> &Still {
-        &self.stills[self.stills.partition_point(|still| still.at <= time).max(1) - 1]
-    }
-
-    pub fn frame(&self, screen: f64) -> Frame {
-        let (shot, share) = self.shot(screen);
-        let mut moves: Vec<(Move, f64)> = shot.moves.iter().map(|it| (it.clone(), ease(share))).collect();
-        for (start, it) in self.routine.iter().filter(|(start, _)| (*start..start + HOP_MS).contains(&screen)) {
-            moves.push((it.clone(), ease((screen - start) / HOP_MS)));
+    /// Returns the frame at `screen`, from the cluster's `view` at that time and the `picture` that is drawn from it.
+    pub fn frame(&self, screen: f64, picture: &Picture, view: &ClusterView) -> Frame {
+        let mut frame = self.schedule.frame(screen);
+        if screen >= PREMISE_MS {
+            frame.countdowns = waits::countdowns(&self.awaited, picture, view);
         }
-        Frame { pace: shot.pace, moves, countdown: self.countdown(shot, self.time(screen)) }
+        frame
     }
 
-    /// Returns the picture at `screen`. Values that change without an event come from `exact`, which is drawn from the
-    /// cluster at that time.
-    pub fn picture(&self, screen: f64, exact: Picture) -> Picture {
-        let (shot, share) = self.shot(screen);
+    /// Sets `picture` in motion, which is drawn from the cluster at the time of `screen`. This changes none of its
+    /// values: it only reveals the callouts and events of one instant in turn, and lets pins glide to their offsets.
+    pub fn animate(&self, screen: f64, picture: &mut Picture) {
         let time = self.time(screen);
-        let mut picture = Picture::clone(shot.held.as_ref().unwrap_or(&self.still(time).picture));
-        // At its first instant, the cluster has already performed the step's action.
-        let has_begun = time > self.stills[0].at;
-
-        for (row, exact) in picture.rows.iter_mut().zip(exact.rows) {
-            match (&mut row.body, exact.body) {
-                (Body::Log(log), _) => {
-                    for it in shot.moves.iter().filter(|it| it.to == row.id) {
-                        if let Load::Pin(index, columns) = it.load {
-                            log.pins[index].slide = columns as f64 * ease(share);
+        let revealed = self.callouts.partition_point(|start| *start <= screen);
+        for (index, row) in picture.rows.iter_mut().enumerate() {
+            for note in &mut row.notes {
+                note.is_due &= note.number.is_some_and(|number| number <= revealed);
+            }
+            match &mut row.body {
+                Body::Messages(messages) => self.reveal_hops(screen, &row.id, messages),
+                Body::Lane(lane) => {
+                    for (_, cue) in self.reveals.iter().filter(|(span, cue)| cue.at == time && screen < span.end) {
+                        lane.deeds.retain(|deed| cue.flight.to.spot_in(&row.id) != Some(&Spot::Column(deed.offset)));
+                    }
+                }
+                Body::Log(log) => {
+                    for (span, slide) in self.slides.iter().filter(|(_, it)| it.row == index && it.at == time) {
+                        if let Some(pin) = log.pins.iter_mut().find(|pin| pin.id == slide.pin) {
+                            pin.slide = slide.columns as f64 * (progress(span, screen) - 1.0);
                         }
                     }
                 }
-                _ if !has_begun => {}
-                (Body::Group(group), Body::Group(exact)) => {
-                    group.queues.iter_mut().zip(exact.queues).for_each(|(queue, exact)| queue.lag = exact.lag);
-                }
-                (Body::Cards(cards), _)
-                    if cards.iter().any(|it| !it.chips.is_empty() || it.party.part == CONTROLLER) => {}
-                (body, exact @ (Body::Cards(_) | Body::Lines(_) | Body::Plot(_) | Body::Bands(_))) => *body = exact,
                 _ => {}
             }
         }
-        picture
+    }
+
+    /// Makes the message that is on its wire the last of `messages`, which are those of the row with the ID `row`.
+    fn reveal_hops(&self, screen: f64, row: &str, messages: &mut Messages) {
+        let time = self.time(screen);
+        for (span, cue) in self.reveals.iter().filter(|(span, cue)| cue.at == time || span.contains(&screen)) {
+            let (Some(Reveal::Hop(so_far)), Some(_)) = (&cue.reveals, cue.flight.to.spot_in(row)) else { continue };
+            let has_happened = so_far.hops.last().is_some_and(|hop| hop.at <= time);
+            if has_happened && span.end <= screen || !has_happened && screen < span.start {
+                continue;
+            }
+
+            messages.folded = so_far.folded;
+            messages.hops = so_far.hops[..so_far.hops.len() - usize::from(screen < span.start)].to_vec();
+            if screen < span.end {
+                return;
+            }
+        }
     }
 }

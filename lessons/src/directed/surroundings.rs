@@ -1,6 +1,7 @@
 //! The wires between a step's rows, and the overview of the cluster of which those rows are a close-up.
 
 use lab_common::id::{NodeId, NodeKind, TopicPartition};
+use lab_picture::place::{Place, Spot};
 use lab_runtime::view::{ClusterView, Headline, ProcessState};
 use lab_sim::goal::Fact;
 
@@ -9,7 +10,7 @@ use super::{
     draw::has,
     marks, of,
     picture::{Body, Picture, Tone},
-    places::{self, CONTROLLER, LEFT, RIGHT},
+    places::{self, CONTROLLER},
     plan::Source,
 };
 use crate::{Lesson, Progress, Scene, glossary};
@@ -38,6 +39,7 @@ pub struct Overview {
 pub struct Miniature {
     pub kind: &'static str,
     pub name: String,
+    pub place: Place,
     /// The lesson's own name for it.
     pub label: Option<String>,
     pub process: ProcessState,
@@ -51,8 +53,8 @@ pub struct Miniature {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Link {
     pub kind: LinkKind,
-    pub from: String,
-    pub to: String,
+    pub from: Place,
+    pub to: Place,
     /// Whether the network is cut, or a process at one end is not running.
     pub is_silent: bool,
 }
@@ -79,7 +81,7 @@ pub(super) struct Cast {
     running: Vec<NodeId>,
     /// The terms, among those that decide what is drawn, that the course has introduced.
     terms: Vec<&'static str>,
-    has_overview: bool,
+    pub(super) has_overview: bool,
 }
 
 impl Cast {
@@ -193,7 +195,7 @@ impl Context<'_> {
         for producer in self.view.writers() {
             let is_application = self.view.applications().any(|it| it.producer.id == producer.id);
             if (!is_application || cast.sources.contains(&producer.id)) && cast.running.contains(&producer.id) {
-                overview.producers.push(self.miniature("producer", &producer.name, producer.process));
+                overview.producers.push(self.miniature("producer", producer.id, &producer.name, producer.process));
             }
         }
         keep_most(&mut overview.producers, MAX_PRODUCERS);
@@ -201,7 +203,7 @@ impl Context<'_> {
         let mut consumers = Vec::new();
         for consumer in self.view.consumers().filter(|it| cast.running.contains(&it.id)) {
             if !cast.sources.contains(&consumer.id) {
-                consumers.push(self.miniature("consumer", &consumer.name, consumer.process));
+                consumers.push(self.miniature("consumer", consumer.id, &consumer.name, consumer.process));
             }
         }
         keep_most(&mut consumers, MAX_CONSUMERS);
@@ -227,7 +229,7 @@ impl Context<'_> {
 
         let mut nodes = Vec::new();
         for node in self.view.nodes.iter().filter(|node| node.kind != NodeKind::Controller) {
-            let mut broker = self.miniature("broker", &node.id.to_string(), node.process);
+            let mut broker = self.miniature("broker", node.id, &node.id.to_string(), node.process);
             broker.is_in_focus |= self.logs.iter().any(|log| log.broker == node.id);
             for partition in partitions().filter(|it| Some(&it.name.topic) == topic && cast.knows("partition")) {
                 let chip = marks::replica_chip(partition, node.id);
@@ -238,15 +240,18 @@ impl Context<'_> {
         }
         if cast.knows(CONTROLLER) {
             let process = self.view.running_controller().map_or(ProcessState::Down, |node| node.process);
-            nodes.push(self.miniature(CONTROLLER, CONTROLLER, process));
+            let mut parties = self.picture.rows.iter().flat_map(places::parties);
+            let is_in_focus = parties.any(|(party, _)| party.part.split(':').next() == Some(CONTROLLER));
+            let controller = self.miniature(CONTROLLER, NodeId(-1), CONTROLLER, process);
+            nodes.push(Miniature { place: Place::Quorum, is_in_focus, ..controller });
         }
         nodes
     }
 
-    fn miniature(&self, kind: &'static str, name: &str, process: ProcessState) -> Miniature {
+    fn miniature(&self, kind: &'static str, id: NodeId, name: &str, process: ProcessState) -> Miniature {
         let label = self.lesson.labels.get(name).cloned();
-        let is_in_focus = places::in_rows(self.picture, name).is_some();
-        Miniature { kind, name: name.into(), label, process, is_in_focus, replicas: Vec::new() }
+        let is_in_focus = places::in_rows(self.picture, self.view, id).is_some();
+        Miniature { kind, name: name.into(), place: Place::Node(id), label, process, is_in_focus, replicas: Vec::new() }
     }
 
     fn links(&self) -> Vec<Link> {
@@ -258,14 +263,14 @@ impl Context<'_> {
 
         let runs = self.logs.chunk_by(|a, b| a.is_in_sync == b.is_in_sync && a.index + 1 == b.index);
         for run in runs.filter(|run| run[0].is_in_sync && self.plan.cast.knows("in-sync replicas")) {
-            let [from, to] = [&run[0], &run[run.len() - 1]].map(|log| self.id(log));
+            let [from, to] = [&run[0], &run[run.len() - 1]].map(|log| self.place(log));
             links.push(Link { kind: LinkKind::InSync, from, to, is_silent: false });
         }
         for pair in self.picture.rows.windows(2) {
             let is_own = pair[0].party.part == "buffer" || pair[0].party.part == pair[1].party.part;
             if is_own && matches!((&pair[0].body, &pair[1].body), (Body::Shelf(_), Body::Messages(_))) {
-                let from = places::within(&pair[1].id, &LEFT);
-                links.push(Link { kind: LinkKind::Holds, from, to: pair[0].id.clone(), is_silent: false });
+                let from = pair[1].place(Spot::Left);
+                links.push(Link { kind: LinkKind::Holds, from, to: pair[0].place(Spot::Whole), is_silent: false });
             }
         }
         links
@@ -278,8 +283,8 @@ impl Context<'_> {
             && [format!("broker:{}", log.broker), format!("topic:{}", log.partition.topic)]
                 .contains(&messages.other.part)
         {
-            let from = places::within(&above.id, &RIGHT);
-            return links.push(Link { kind: LinkKind::Holds, from, to: self.id(log), is_silent: false });
+            let from = above.place(Spot::Right);
+            return links.push(Link { kind: LinkKind::Holds, from, to: self.place(log), is_silent: false });
         }
 
         if !log.is_leader {
@@ -287,7 +292,12 @@ impl Context<'_> {
                 return;
             };
             let is_silent = self.is_silent(leader.broker, log.broker);
-            return links.push(Link { kind: LinkKind::Fetch, from: self.id(leader), to: self.id(log), is_silent });
+            return links.push(Link {
+                kind: LinkKind::Fetch,
+                from: self.place(leader),
+                to: self.place(log),
+                is_silent,
+            });
         }
 
         // A producer is joined to every drawn partition of its topic, so that no wire gives its choice away.
@@ -295,9 +305,9 @@ impl Context<'_> {
             |to: &TopicPartition| to.topic == log.partition.topic && self.logs.iter().any(|it| it.partition == to);
         for producer in self.view.writers() {
             if self.plan.cast.writers.iter().any(|(name, to)| *name == producer.name && is_drawn(to)) {
-                let from = places::of(self.picture, &producer.name);
+                let from = places::of(self.picture, self.view, producer.id);
                 let is_silent = self.is_silent(producer.id, log.broker);
-                links.push(Link { kind: LinkKind::Write, from, to: self.id(log), is_silent });
+                links.push(Link { kind: LinkKind::Write, from, to: self.place(log), is_silent });
             }
         }
     }
@@ -313,18 +323,23 @@ impl Context<'_> {
                 continue;
             }
 
-            let consumer = self.view.consumers().find(|it| places::process(&row.party.part) == Some(&it.name));
+            let consumer = self.view.consumers().find(|it| places::process(self.view, &row.party.part) == Some(it.id));
             let is_assigned = consumer.is_none_or(|it| it.positions.iter().any(|it| it.name == *log.partition));
             let preferred = consumer.and_then(|it| it.read_replicas.iter().find(|(name, _)| name == log.partition));
             if is_assigned && preferred.map_or(log.is_leader, |(_, broker)| *broker == log.broker) {
                 let is_silent = self.is_silent(log.broker, consumer.map_or(log.broker, |it| it.id));
-                links.push(Link { kind: LinkKind::Fetch, from: self.id(log), to: row.id.clone(), is_silent });
+                links.push(Link {
+                    kind: LinkKind::Fetch,
+                    from: self.place(log),
+                    to: row.place(Spot::Whole),
+                    is_silent,
+                });
             }
         }
     }
 
-    fn id(&self, log: &DrawnLog<'_>) -> String {
-        self.plan.rows[log.index].id.clone()
+    fn place(&self, log: &DrawnLog<'_>) -> Place {
+        self.picture.rows[log.index].place(Spot::Whole)
     }
 
     fn is_silent(&self, a: NodeId, b: NodeId) -> bool {

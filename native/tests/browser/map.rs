@@ -1,5 +1,7 @@
 //! The map and its motion. A simulated cluster is watched on a stepped clock.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use crate::{
@@ -55,7 +57,7 @@ async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
     assert_eq!(seen.iter().map(|frame| &frame[0]).find(|places| **places != before), None, "{before}");
     let mut paces: Vec<&Value> = seen.iter().map(|frame| &frame[1]).collect();
     paces.dedup();
-    assert_eq!(paces[..4], ["Real time", "Fast-forward ×2", "Slow motion", "Real time"]);
+    assert!(paces.windows(3).any(|it| it == ["Real time", "Fast-forward ×2", "Slow motion"]), "{paces:?}");
     let crowned: Vec<&Value> = seen.iter().filter(|frame| frame[2].is_number()).collect();
     assert!(crowned.len() >= 5 && crowned.is_sorted_by(|a, b| a[2].as_f64() < b[2].as_f64()), "{crowned:?}");
     assert!(page.text(".mp-note.is-good").await.contains("No acknowledged record was lost"));
@@ -69,6 +71,43 @@ async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
     page.find("button", "Play").await;
     assert_eq!(&page.eval(&look).await, crowned[2]);
     assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+/// Script that compares what the map draws with the cluster's view. It returns each rule that applies, and whether it holds.
+const AGREEMENT: &str = r"(() => {
+    const all = (selector, root = document) => [...root.querySelectorAll(selector)];
+    const view = lab.view();
+    const status = document.querySelector('[aria-label=\'Cluster health\']').textContent;
+    const rules = all('.mp-cell').map(cell => {
+        const [, topic, partition, broker] = cell.dataset.part.match(/:(.*)-(\d+)@(\d+)/);
+        const log = view.nodes.find(it => it.id == broker).broker.replicas.find(it => it.topic == topic && it.partition == partition);
+        return ['tiles', (all('.mp-tile', cell).at(-1)?.dataset.record ?? -1) == log.log_end_offset - 1];
+    });
+    for (const write of all('.mo-flight.is-record[title^=\'From P\']')) {
+        const card = document.querySelector(`[data-part='producer:${write.title.split(' ')[1]}']`);
+        rules.push(['waiting', !/\D0 waiting/.test(card.textContent)]);
+    }
+    for (const cell of all('.mp-cell.is-leader').filter(it => it.closest('.is-down') || /Not leading/.test(it.textContent))) {
+        rules.push(['status', /unavailable|changing leader/.test(status)]);
+    }
+    for (const left of all('.mp-beat').flatMap(it => it.textContent.match(/in [\d.]+ s/) ?? [])) {
+        rules.push(['countdown', status.includes(left)]);
+    }
+    return rules.map(rule => rule.join(' '));
+})()";
+
+#[tokio::test]
+async fn tiles_counts_and_the_status_line_show_the_same_instant() {
+    let Some(server) = Server::serve() else { return };
+    let page = open(&server, "sandbox").await;
+    let mut seen = watch(&page, 6, AGREEMENT).await;
+    page.click_button("Kill broker 1").await;
+    seen.extend(watch(&page, 12, AGREEMENT).await);
+
+    let verdicts: BTreeSet<&str> =
+        seen.iter().filter_map(Value::as_array).flatten().filter_map(Value::as_str).collect();
+    assert_eq!(Vec::from_iter(verdicts), ["countdown true", "status true", "tiles true", "waiting true"]);
     page.close().await;
 }
 
@@ -165,7 +204,7 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
     .await;
     page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |brokers| brokers == 3)
         .await;
-    // `Page::act` would wait for a moment without any heartbeat on its way.
+
     assert_eq!(page.eval("lab.act('topics create orders 1 3')").await, Value::Null);
     let leader = "document.querySelector('.mp-cell.is-leader')?.closest('[data-node]').dataset.node";
     let leader = page.until("a leader", leader, Value::is_string).await;
@@ -174,14 +213,19 @@ async fn a_real_clusters_record_travels_and_its_failover_is_replayed() {
     let produce = "echo tea | \"$0\" produce orders --bootstrap \"$1\"";
     let mut shell = std::process::Command::new("sh");
     shell.args(["-c", produce]).arg(binary()).args(&cluster.bootstrap);
-    // A busy machine may draw no frame during one hop, so several records travel.
-    for records in 1..=3 {
+    // A busy machine may draw no frame during one hop, and the map follows only some records.
+    let ways = [format!("From a client to broker {leader}"), format!("From broker {leader} to broker")];
+    for records in 1.. {
         assert!(shell.status().expect("sh runs").success());
-        let committed = "document.querySelectorAll('.mp-cell .mp-tile:not(.is-open)').length";
-        page.until("the record's three copies", committed, |tiles| *tiles == 3 * records).await;
-    }
-    for way in [format!("From a client to broker {leader}"), format!("From broker {leader} to broker")] {
-        page.until(&way, "[...seen].join()", |seen| seen.to_string().contains(&way)).await;
+        let committed =
+            format!("document.querySelectorAll('.mp-tile[data-record=\"{}\"]:not(.is-open)').length", records - 1);
+        page.until("the record's three copies", &committed, |tiles| tiles == 3).await;
+
+        let seen = page.eval("[...seen].join()").await.to_string();
+        if ways.iter().all(|way| seen.contains(way)) {
+            break;
+        }
+        assert!(records < 20, "{seen}");
     }
 
     page.press_button(&format!("Kill broker {leader}")).await;

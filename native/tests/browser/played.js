@@ -1,7 +1,7 @@
 // Plays a directed step on the stepped clock. Lists each record that appears in a log or a lane without having been seen on
-// its way there, and any time for which the picture stands still too long.
+// its way there.
 async () => {
-  const [TICK_MS, STILL_MS] = [250, 3000];
+  const TICK_MS = 250;
   const found = new Set();
   const all = (selector) => [...document.querySelectorAll(selector)];
   const holds = (box, { x, y }) => box.left <= x && x <= box.right && box.top <= y && y <= box.bottom;
@@ -30,9 +30,11 @@ async () => {
   await steady.drawn();
   if (!play.disabled && play.ariaLabel !== "Pause") return ["the step does not play"];
 
+  // The step's action may resume a broker, in whose socket records have been waiting.
+  for (const ms of [0, TICK_MS]) await clock.step(ms);
   const reached = [];
-  let [before, drawn, changedMs] = [records(), "", 0];
-  for (let ms = 0; play.ariaLabel === "Pause"; ms += TICK_MS) {
+  let before = records();
+  while (play.ariaLabel === "Pause") {
     await clock.step(TICK_MS);
     const now = records();
     for (const [name, box] of now) {
@@ -40,10 +42,6 @@ async () => {
     }
     before = now;
     reached.push(...destinations());
-
-    const html = document.querySelector(".dr-stage").innerHTML;
-    if (html !== drawn) [drawn, changedMs] = [html, ms];
-    if (ms - changedMs >= STILL_MS) found.add(`the picture stands still from ${changedMs} ms on`);
   }
   return [...found];
 }

@@ -1,17 +1,7 @@
 //! The speeds of playback, and the formats of times.
-//!
-//! The map takes its pace from `lab_picture::motion`. A scene with a layout of its own slows down while a message is in
-//! flight, so that the hop takes [`HOP_MS`]. Neither affects the simulation itself.
 
 use lab_runtime::machine::Time;
 
-/// The wall-clock time, in milliseconds, that a message takes to cross the screen in slow motion. Playback uses slow
-/// motion for a short time after a user action or a notable event.
-pub const HOP_MS: f64 = 450.0;
-pub const ROUTINE_HOP_MS: f64 = 60.0;
-/// How long playback stays slow after an action or a notable event, in simulated time. During this period, each message
-/// takes `HOP_MS` to cross the screen.
-pub const ATTENTION_MS: u64 = 600;
 /// Playback pauses once the cluster has been idle for this much simulated time. Idle means no pending work, and only
 /// background traffic such as heartbeats.
 pub const IDLE_MS: u64 = 10_000;

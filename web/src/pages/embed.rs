@@ -161,7 +161,7 @@ fn Controls(ControlsProps { snapshot, span, clock_ms }: &ControlsProps) -> Html 
     let step = snapshot.course.as_ref().and_then(|course| course.directed.as_ref());
     let has_film = step.is_none();
     let [first, last, now] = match step {
-        None => [snapshot.motion.screen(start), snapshot.motion.screen(end), snapshot.motion.playhead.screen],
+        None => [snapshot.playhead.screen_of(start), snapshot.playhead.screen_of(end), snapshot.playhead.screen],
         Some(view) => [0.0, 1.0, view.position.share],
     };
     let percent = (100.0 * (now - first) / (last - first).max(1.0)).clamp(0.0, 100.0);

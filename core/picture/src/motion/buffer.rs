@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use lab_common::id::EventId;
 use lab_runtime::trace::{Event, EventKind};
 
-use super::evict;
+use crate::activity::evict;
 
 const MAX_UNSENT: usize = 1 << 16;
 /// More than any producer has in flight. It matters only if a real cluster's events have a gap.

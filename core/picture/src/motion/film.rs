@@ -1,114 +1,59 @@
-//! The film: everything that moves, scheduled in screen time.
+//! The film: a schedule that grows with each event.
 
-use lab_common::{
-    id::{EventId, NodeId, TopicPartition},
-    sorted::{SortedMap, SortedSet},
-};
 use lab_runtime::{
     machine::Time,
-    trace::{Event, EventKind, QuorumRole},
+    trace::{Event, EventKind},
 };
 
-use super::{
-    Ballot, Cargo, Clock, Flight, Journey, MAX_DELAY_MS, Way,
-    decisions::Decisions,
-    evict,
-    records::{Receipt, Traffic},
-    track::{Change, Track},
-    waits::Waits,
+use super::{decisions::Decisions, delay::MAX_HELD_MS, following::Following, journey::Journeys, waits::Waits};
+use crate::{
+    activity::{Activity, Channel, Content, Effects, History, Shift, Transfer},
+    frame::{Clock, Flight, Focus, Frame, HOP_MS, LONG_HOP_MS, Pace, Schedule},
 };
-
-/// The value of a gauge that names no node.
-pub const NOBODY: i64 = -1;
-
-const MAX_FLIGHTS: usize = 40_000;
-/// The most slow motion after one action, so that endless elections or rebalances cannot stop the clock.
-const SLOW_BUDGET_MS: f64 = 30_000.0;
-/// The cluster's time without a decisive event after which the budget is full again.
-const CALM_MS: u64 = 20_000;
 
 /// The kind of cluster whose events a film shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// A simulation, which usually runs at `rate` times real time.
     Simulated { rate: u32 },
-    /// A real cluster, whose clock cannot be held or hurried.
+    /// A real cluster. Its screen time is wall-clock time, so the film must make up for each hold.
     Real,
 }
 
-/// A value of one partition that the picture changes gradually.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Gauge {
-    LogEnd(NodeId),
-    /// The number of produced records that wait in a broker's connections.
-    Unread(NodeId),
-    HighWatermark,
-    Position(NodeId),
-    /// A group's committed offset.
-    Committed(String),
-    Leader,
-    /// The broker that a client takes for the leader.
-    Target(NodeId),
-    /// The member of a group that reads the partition.
-    Reader(String),
-}
-
 pub struct Film {
+    /// The transfers that the picture can draw. A change applies to later events.
+    pub focus: Focus,
+    /// Whether the user plays the film faster than usual, and so does not want to wait for routine records.
+    pub is_sped_up: bool,
     pub(super) source: Source,
-    pub(super) clock: Clock,
-    /// The time and the ID of the event that is being observed.
+    pub(super) activity: Activity,
+    pub(super) schedule: Schedule,
+    /// The time of the event that is being observed.
     pub(super) now: Time,
-    pub(super) event: EventId,
+    /// The screen time until which the clock stands still for a crown or a wire. Frames leave afterwards.
+    stands_until: f64,
 
-    // The output, which frames read.
-    pub(super) flights: Vec<Flight>,
-    pub(super) gauges: SortedMap<TopicPartition, SortedMap<Gauge, Track>>,
-    pub(super) roles: SortedMap<NodeId, Track<(QuorumRole, i32)>>,
-    pub(super) heartbeats: SortedMap<NodeId, Track<Time>>,
-    pub(super) receipts: Vec<Receipt>,
-    pub(super) ballots: Vec<Ballot>,
-    pub(super) journeys: Vec<Journey>,
-    /// The times of faults. Earlier records have arrived by then, so none may be drawn crossing the fault afterwards.
-    pub(super) faults: Vec<Time>,
-    /// For a real cluster, the spans of screen time in which decisive events are replayed.
-    pub(super) replays: Vec<(f64, f64)>,
-
-    // The state of the fold.
-    pub(super) traffic: Traffic,
     pub(super) decisions: Decisions,
+    pub(super) journeys: Journeys,
+    pub(super) following: Following,
     pub(super) waits: Waits,
-    pub(super) brokers: SortedSet<NodeId>,
-    stopped: SortedSet<NodeId>,
-    /// The cut links, as (sender, receiver).
-    cuts: SortedSet<(NodeId, NodeId)>,
-    slow_budget_ms: f64,
-    held_at: Time,
 }
 
 impl Film {
     pub fn new(source: Source) -> Self {
+        let rate = if let Source::Simulated { rate } = source { rate } else { 1 };
         Self {
+            focus: Focus::default(),
+            is_sped_up: false,
             source,
-            clock: Clock::new(if let Source::Simulated { rate } = source { rate } else { 1 }),
+            activity: Activity::default(),
+            schedule: Schedule::new(Clock::new(Time::ZERO, rate)),
             now: Time::ZERO,
-            event: EventId(0),
-            flights: Vec::new(),
-            gauges: SortedMap::new(),
-            roles: SortedMap::new(),
-            heartbeats: SortedMap::new(),
-            receipts: Vec::new(),
-            ballots: Vec::new(),
-            journeys: Vec::new(),
-            faults: Vec::new(),
-            replays: Vec::new(),
-            traffic: Traffic::default(),
+            stands_until: 0.0,
             decisions: Decisions::default(),
+            journeys: Journeys::default(),
+            following: Following::default(),
             waits: Waits::default(),
-            brokers: SortedSet::new(),
-            stopped: SortedSet::new(),
-            cuts: SortedSet::new(),
-            slow_budget_ms: SLOW_BUDGET_MS,
-            held_at: Time::ZERO,
         }
     }
 
@@ -117,138 +62,123 @@ impl Film {
     }
 
     pub fn clock(&self) -> &Clock {
-        &self.clock
+        &self.schedule.clock
     }
 
-    /// Schedules the following events no earlier than `now`. Those of a real cluster reach the page late.
-    pub fn skip_to(&mut self, now: Time) {
-        self.now = self.now.max(now);
+    pub fn frame(&self, screen: f64) -> Frame {
+        self.schedule.frame(screen)
+    }
+
+    pub fn history(&self, time: Time) -> History<'_> {
+        self.activity.until(time)
     }
 
     /// Adds the cluster's next event, which may be a background event.
     pub fn observe(&mut self, event: &Event) {
-        self.skip_to(event.at);
-        self.event = event.id;
-        if event.kind.is_action() {
-            self.refill_budget();
-        }
+        // A real cluster's event can reach the page after its instant has been shown, and nothing may travel for it then.
+        let is_in_time = event.at >= self.now;
+        self.now = self.now.max(event.at);
+        let Effects { transfers, shifts } = self.activity.observe(event);
 
-        self.observe_topology(event);
+        if event.kind.is_action() || event.kind == EventKind::Stopped {
+            self.interrupt();
+        }
         self.observe_waits(event);
-        if event.kind.partition().is_none_or(is_drawn) {
-            self.observe_records(event);
-            self.observe_decisions(event);
+        self.observe_journey(event);
+        self.following.observe(event);
+
+        for shift in shifts.into_iter().filter(|_| is_in_time) {
+            self.show_shift(event, shift);
+        }
+        for mut transfer in transfers {
+            let is_own = self.recognize_own(event, &mut transfer);
+            if is_in_time && self.focus.has_channel(transfer.channel) {
+                self.show_transfer(transfer, is_own);
+            }
         }
     }
 
-    fn observe_topology(&mut self, event: &Event) {
-        match event.kind {
-            EventKind::Appended { .. } | EventKind::BecameFollower { .. } => _ = self.brokers.insert(event.node),
-            EventKind::Killed | EventKind::PowerLost | EventKind::Stopped | EventKind::Paused => {
-                self.stopped.insert(event.node);
-                self.land_everything();
-            }
-            EventKind::Started | EventKind::Resumed => _ = self.stopped.remove(&event.node),
-            EventKind::LinkCut { a, b, one_way } => {
-                self.cuts.insert((a, b));
-                self.cuts.extend((!one_way).then_some((b, a)));
-                self.land_everything();
-            }
-            EventKind::LinkHealed { a, b } => self.cuts.retain(|cut| ![(a, b), (b, a)].contains(cut)),
-            EventKind::LinksHealed => self.cuts.clear(),
-            _ => {}
+    fn show_transfer(&mut self, transfer: Transfer, is_own: bool) {
+        match transfer.channel {
+            _ if is_own => self.send_decisive(transfer, LONG_HOP_MS),
+            Channel::ToController => self.pulse(transfer),
+            // The map has no wire for a member's heartbeats, or for a follower's requests.
+            _ if transfer.content == Content::Heartbeat => {}
+            Channel::Confirm => {}
+            Channel::Quorum | Channel::FromController | Channel::Membership => self.send_decision(transfer),
+            _ if !self.focus.includes(&transfer) => {}
+            Channel::Replicate if self.begins_catching_up(&transfer) => self.send_decisive(transfer, LONG_HOP_MS),
+            _ => self.follow(transfer),
         }
     }
 
-    fn land_everything(&mut self) {
-        self.faults.push(self.now);
-        self.traffic.stacks.clear();
+    /// Ends whatever travels, so that nothing is drawn crossing a new fault, and an action is not kept waiting.
+    pub(super) fn interrupt(&mut self) {
+        self.schedule.cancel_flights(self.now);
+        self.schedule.clock.release(self.now);
+        self.decisions = Decisions::default();
+        self.journeys.forget_after(self.now);
+        self.following.rest(self.screen());
+        self.plan_waits();
     }
 
     /// Returns the screen time of the event that is being observed.
     pub(super) fn screen(&self) -> f64 {
-        self.clock.screen(self.now)
+        self.clock().screen(self.now)
     }
 
-    /// Limits a screen time to those at which something may begin for the current event.
-    pub(super) fn soon(&self, screen: f64) -> f64 {
-        screen.clamp(self.screen(), self.screen() + MAX_DELAY_MS)
+    /// Returns the screen time by which holds have put the picture of a real cluster behind.
+    pub(super) fn held_ms(&self) -> f64 {
+        if self.source == Source::Real { self.departure() - self.now.0 as f64 / 1000.0 } else { 0.0 }
     }
 
-    /// Returns a flight for the current event between `ends`, which leaves at `start` and takes `ms`.
-    pub(super) fn flight(&self, ends: (NodeId, NodeId), way: Way, cargo: Cargo, start: f64, ms: f64) -> Flight {
-        let (from, to) = ends;
-        let is_lost = self.cuts.contains(&ends) || self.stopped.contains(&to);
-        let start = self.soon(start);
-        Flight { event: self.event, at: self.now, from, to, way, cargo, start, end: start + ms, is_lost }
+    pub(super) fn can_hold(&self) -> bool {
+        self.held_ms() + LONG_HOP_MS <= MAX_HELD_MS
     }
 
-    /// Adds `flight`, and returns the screen time of its arrival unless it is lost.
-    pub(super) fn launch(&mut self, flight: Flight) -> Option<f64> {
-        if evict(&mut self.flights, MAX_FLIGHTS) > 0 {
-            self.traffic.stacks.clear();
-        }
-        let arrival = (!flight.is_lost).then_some(flight.end);
-        self.flights.push(flight);
-        arrival
+    fn departure(&self) -> f64 {
+        self.screen().max(self.stands_until)
     }
 
-    pub(super) fn track(&self, partition: &TopicPartition, gauge: &Gauge) -> Option<&Track> {
-        self.gauges.get(partition)?.get(gauge)
-    }
-
-    pub(super) fn latest(&self, partition: &TopicPartition, gauge: &Gauge) -> Option<Change<i64>> {
-        self.track(partition, gauge)?.last().copied()
-    }
-
-    /// Moves a gauge between two `values` for `ms`, from `start` on or as soon as it is free.
-    pub(super) fn shift(
-        &mut self,
-        partition: &TopicPartition,
-        gauge: Gauge,
-        values: (i64, i64),
-        start: f64,
-        ms: f64,
-    ) -> Change<i64> {
-        let start = self.soon(start);
-        let change = Change { at: self.now, from: values.0, to: values.1, start, end: start + ms };
-        self.gauges.entry(partition.clone()).or_default().entry(gauge).or_default().push(change)
-    }
-
-    pub(super) fn refill_budget(&mut self) {
-        self.slow_budget_ms = SLOW_BUDGET_MS;
-    }
-
-    /// Keeps the clock from passing `time` before `screen`. Events within a millisecond share their slow motion.
-    pub(super) fn hold(&mut self, time: Time, screen: f64) {
-        if self.source == Source::Real {
-            evict(&mut self.replays, 256);
-            return self.replays.push((self.screen(), screen));
+    /// Lets `transfer` travel for `ms`, or on a slow link for as long as it takes. Returns the screen time that this adds.
+    pub(super) fn send(&mut self, transfer: Transfer, ms: f64) -> f64 {
+        let start = self.departure();
+        let mut end = start + ms;
+        let mut added_ms = 0.0;
+        // A lost frame really stays on its wire, so the clock need not wait for it.
+        if !transfer.is_lost {
+            added_ms = self.hold(transfer.arrives_at, end);
+            end = end.max(self.clock().screen(transfer.arrives_at));
         }
 
-        if self.now.ms_since(self.held_at) > CALM_MS {
-            self.refill_budget();
-        }
-        self.held_at = self.now;
-        if self.slow_budget_ms > 0.0 {
-            self.slow_budget_ms -= self.clock.hold(self.now, time.max(self.now.plus_ms(1)), screen);
-            self.plan_waits();
+        self.schedule.add_flight(Flight::on_map(transfer), start..end);
+        added_ms
+    }
+
+    /// Stops the clock at this instant for a long hop. Returns the screen time that this adds.
+    pub(super) fn stand_still(&mut self) -> f64 {
+        self.stands_until = self.screen() + LONG_HOP_MS;
+        self.hold(self.now, self.stands_until)
+    }
+
+    fn hold(&mut self, time: Time, screen: f64) -> f64 {
+        let added_ms = self.schedule.clock.hold(self.now, time.max(Time(self.now.0 + 1)), screen);
+        self.plan_waits();
+        added_ms
+    }
+
+    pub(super) fn slide(&mut self, shift: Shift, ms: f64) {
+        let start = self.screen();
+        if self.focus.has_partition(&shift.partition) {
+            self.schedule.add_slide(shift, start..start + ms);
         }
     }
-}
 
-/// Whether a partition's records and elections move. Those of internal topics would hold the clock for nothing visible.
-pub(super) fn is_drawn(partition: &TopicPartition) -> bool {
-    !partition.topic.starts_with("__")
-}
-
-/// Returns the key by which to sort a real cluster's events before a film observes them. One end of a connection reports
-/// its frames in both directions. In one instant, what it receives comes before its other events, and what it sends after.
-pub fn causal_order(event: &Event) -> (Time, u8) {
-    let rank = match &event.kind {
-        EventKind::Sent(frame) if frame.to == event.id.node() => 0,
-        EventKind::Sent(_) => 2,
-        _ => 1,
-    };
-    (event.at, rank)
+    fn pulse(&mut self, transfer: Transfer) {
+        // At a high rate, pulses would merge into a flicker.
+        let start = self.screen();
+        if !matches!(self.clock().pace(start), Pace::FastForward(4..)) {
+            self.schedule.add_flight(Flight { is_pulse: true, ..Flight::on_map(transfer) }, start..start + HOP_MS);
+        }
+    }
 }

@@ -1,17 +1,27 @@
 //! The learner's own record, from its key to its committed offset. It travels as a tile of its own, in slow motion.
 
 use bytes::Bytes;
-use lab_common::id::{EventId, NodeId, TopicPartition};
+use lab_common::{
+    id::{EventId, NodeId, TopicPartition},
+    sorted::SortedMap,
+};
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind, FrameFacts, Payload, RecordPreview},
     view::Action,
 };
 
-use super::{Cargo, Film, Flight, Gauge, LONG_HOP_MS, Way, evict};
-use crate::rows::Tone;
+use super::{Film, Source, buffer::Buffer};
+use crate::{
+    activity::{Channel, Content, Shift, Transfer, evict, is_drawn},
+    rows::Tone,
+};
 
 const MAX_JOURNEYS: usize = 200;
+/// The cluster's time for which a finished journey stays in the picture.
+const REMEMBERED_MS: u64 = 60_000;
+/// The default of `delivery.timeout.ms`.
+const DELIVERY_TIMEOUT_MS: u64 = 120_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
@@ -38,7 +48,7 @@ pub enum Stage {
 
 impl Stage {
     /// Whether the producer will not send the record again.
-    pub(super) fn ends_delivery(self) -> bool {
+    fn ends_delivery(self) -> bool {
         matches!(self, Self::Acknowledged | Self::Unconfirmed | Self::Failed)
     }
 }
@@ -49,8 +59,7 @@ pub struct Journey {
     pub record: RecordPreview,
     /// The partition, whose number is known from [`Stage::Assigned`] on.
     pub partition: TopicPartition,
-    /// The stages, each with the time of its event and the screen time from which it is shown.
-    pub(super) stages: Vec<(Stage, Time, f64)>,
+    stages: Vec<(Stage, Time)>,
     producer: Option<NodeId>,
     /// The event with which the producer buffered it.
     buffered: Option<EventId>,
@@ -71,6 +80,12 @@ pub struct Journey {
 impl Journey {
     fn has(&self, stage: Stage) -> bool {
         self.stages.iter().any(|(it, ..)| *it == stage)
+    }
+
+    fn reach(&mut self, stage: Stage, at: Time) {
+        if !self.has(stage) {
+            self.stages.push((stage, at));
+        }
     }
 
     fn has_left_producer(&self) -> bool {
@@ -105,11 +120,79 @@ impl Journey {
             }
             _ if self.has_left_producer() => {}
             EventKind::BatchAcked { base_offset: ..0, .. } if index.is_some() => return Some(Stage::Unconfirmed),
+            EventKind::BatchAcked { .. } if index.is_some() => return Some(Stage::Acknowledged),
             EventKind::BatchFailed { .. } if index.is_some() => return Some(Stage::Failed),
             EventKind::Killed | EventKind::Stopped if self.producer == Some(event.node) => return Some(Stage::Failed),
             _ => {}
         }
         None
+    }
+
+    /// Follows the record through the logs of its partition, which `event` is about.
+    fn follow_log(&mut self, event: &Event) -> Option<Stage> {
+        let is_holder = self.holder == Some(event.node);
+        let has_arrived = self.destination.is_some_and(|(broker, at)| broker == event.node && at <= event.at);
+        let is_replicated = self.has(Stage::Replicated);
+        let is_consumed = self.stages.iter().any(|(stage, _)| matches!(stage, Stage::OffsetCommitted(_)));
+        match event.kind {
+            EventKind::Appended { base_offset, leader_epoch, as_leader: true, .. } if has_arrived => {
+                let offset = base_offset + i64::from(self.ahead);
+                self.destination = None;
+                self.offset = Some(offset);
+                self.holder = Some(event.node);
+                return Some(Stage::Appended { offset, epoch: leader_epoch });
+            }
+            EventKind::AppendRefused { .. } | EventKind::DuplicateRecognized { .. } if has_arrived => {
+                self.destination = None
+            }
+            EventKind::HighWatermark { to, as_leader: true, .. } if is_holder && self.is_before(to) => {
+                return Some(Stage::Replicated);
+            }
+            EventKind::RecordsRead { from, to, .. }
+                if is_replicated && self.is_before(to + 1) && !self.is_before(from) =>
+            {
+                return Some(Stage::Read);
+            }
+            EventKind::OffsetCommitted { offset, .. } if is_replicated && !is_consumed && self.is_before(offset) => {
+                return Some(Stage::OffsetCommitted(offset));
+            }
+            // A new leader's epoch starts at the end of its log (KIP-101).
+            EventKind::BecameLeader { start_offset, .. } if self.is_before(start_offset) => {
+                self.holder = Some(event.node)
+            }
+            EventKind::BecameLeader { .. } => return self.lose(),
+            EventKind::Truncated { to, .. } if is_holder && !self.is_before(to) => return self.lose(),
+            _ => {}
+        }
+        None
+    }
+
+    /// Forgets the offset of a record that its log does not have. A producer that still waits for it sends it again.
+    fn lose(&mut self) -> Option<Stage> {
+        let was_stored = self.offset.take().is_some();
+        (was_stored && self.has(Stage::Acknowledged) || self.has(Stage::Unconfirmed)).then_some(Stage::Lost)
+    }
+
+    /// Whether `transfer`, a part of `frame`, carries or acknowledges the record.
+    fn is_in(&mut self, frame: &FrameFacts, transfer: &Transfer) -> bool {
+        let Some(partition) = &transfer.partition else { return false };
+        if transfer.channel == Channel::Write {
+            // A retry that follows a rejection is routine, or each one would hold the clock.
+            return frame
+                .payloads
+                .iter()
+                .any(|payload| payload.name == *partition && self.is_written_by(frame, payload))
+                && self.sent_to.replace(frame.to) != Some(frame.to);
+        }
+
+        let is_there = *partition == self.partition && (self.holder == Some(frame.from) || self.has(Stage::Replicated));
+        let Some(offset) = self.offset.filter(|_| is_there) else { return false };
+        match transfer.channel {
+            Channel::Acknowledge => transfer.offsets.contains(&(offset - i64::from(self.ahead))),
+            Channel::Replicate => transfer.offsets.contains(&offset) && !self.has(Stage::Replicated),
+            Channel::Read => transfer.offsets.contains(&offset) && !self.has(Stage::Read),
+            _ => false,
+        }
     }
 
     /// Whether a Produce request has the record. A request previews only its first records.
@@ -138,129 +221,95 @@ fn preview(key: Option<&str>, value: &str) -> RecordPreview {
     RecordPreview::new(key.map(bytes).as_ref(), Some(&bytes(value)))
 }
 
+#[derive(Default)]
+pub(super) struct Journeys {
+    all: Vec<Journey>,
+    buffers: SortedMap<(NodeId, TopicPartition), Buffer>,
+}
+
+impl Journeys {
+    /// Whether `shift` passes the learner's latest record.
+    pub fn is_in(&self, shift: &Shift) -> bool {
+        let journey = self.all.last().filter(|journey| journey.partition == shift.partition);
+        journey.is_some_and(|journey| journey.is_before(shift.to) && !journey.is_before(shift.from))
+    }
+
+    /// Forgets the arrivals that were due after `time`, because a fault may keep them from happening.
+    pub fn forget_after(&mut self, time: Time) {
+        self.all.last_mut().into_iter().for_each(|journey| journey.stages.retain(|(_, at)| *at <= time));
+    }
+}
+
 impl Film {
     /// Adds an action of the user's, before its events. If it produces a record, the film follows that from now on.
     pub fn note(&mut self, at: Time, action: &Action) {
+        match (self.source, action) {
+            // The picture is still before the action, and must hurry to get there.
+            (Source::Real, _) => self.interrupt(),
+            (_, Action::Produce { .. }) => {
+                self.now = self.now.max(at);
+                self.interrupt();
+            }
+            _ => {}
+        }
+
         let Action::Produce { topic, key, value, .. } = action else { return };
         let record = preview(key.as_deref(), value);
-        evict(&mut self.journeys, MAX_JOURNEYS);
-        self.journeys.push(Journey { at, record, partition: TopicPartition::new(topic, -1), ..Journey::default() });
-        self.refill_budget();
+        let partition = TopicPartition::new(topic, -1);
+        evict(&mut self.journeys.all, MAX_JOURNEYS);
+        self.journeys.all.push(Journey { at, record, partition, ..Journey::default() });
+    }
+
+    /// Returns the learner's latest record at `time`, and the stages that it has reached.
+    pub fn journey(&self, time: Time) -> Option<(&Journey, Vec<Stage>)> {
+        let journey = self.journeys.all.iter().rfind(|journey| journey.at <= time)?;
+        let (stages, times): (Vec<Stage>, Vec<Time>) = journey.stages.iter().copied().filter(|it| it.1 <= time).unzip();
+
+        let is_pending = !stages.iter().any(|stage| stage.ends_delivery());
+        let shown_ms = REMEMBERED_MS + if is_pending { DELIVERY_TIMEOUT_MS } else { 0 };
+        (time.ms_since(*times.last().unwrap_or(&journey.at)) < shown_ms).then_some((journey, stages))
     }
 
     pub(super) fn observe_journey(&mut self, event: &Event) {
         let batch = self.batch_of(event).unwrap_or_default();
-        let Some(journey) = self.journeys.last_mut() else { return };
-        if let Some(stage) = journey.follow_producer(event, &batch) {
-            return self.reach(stage, 0.0);
-        }
+        let Some(journey) = self.journeys.all.last_mut() else { return };
 
-        let Some(partition) = event.kind.partition().filter(|it| **it == journey.partition) else { return };
-        let is_holder = journey.holder == Some(event.node);
-        let has_arrived = journey.destination.is_some_and(|(broker, at)| broker == event.node && at <= event.at);
-        let is_replicated = journey.has(Stage::Replicated);
-        let is_consumed = journey.stages.iter().any(|(stage, ..)| matches!(stage, Stage::OffsetCommitted(_)));
-        match &event.kind {
-            EventKind::Appended { base_offset, leader_epoch, as_leader: true, .. } if has_arrived => {
-                let offset = base_offset + i64::from(journey.ahead);
-                journey.destination = None;
-                journey.offset = Some(offset);
-                journey.holder = Some(event.node);
-                let stage = Stage::Appended { offset, epoch: *leader_epoch };
-                self.reach(stage, self.stored(event.node, partition, offset + 1));
-            }
-            EventKind::AppendRefused { .. } | EventKind::DuplicateRecognized { .. } if has_arrived => {
-                journey.destination = None
-            }
-            EventKind::HighWatermark { to, as_leader: true, .. }
-                if is_holder && !is_replicated && journey.is_before(*to) =>
-            {
-                let screen = self.committed(partition, *to);
-                self.reach(Stage::Replicated, screen);
-                self.hold(self.now, screen);
-            }
-            EventKind::OffsetCommitted { group, offset, .. }
-                if is_replicated && !is_consumed && journey.is_before(*offset) =>
-            {
-                let slide = self.latest(partition, &Gauge::Committed(group.clone()));
-                self.reach(Stage::OffsetCommitted(*offset), slide.map_or(0.0, |slide| slide.end));
-            }
-            // A new leader's epoch starts at the end of its log (KIP-101).
-            EventKind::BecameLeader { start_offset, .. } if journey.is_before(*start_offset) => {
-                journey.holder = Some(event.node);
-            }
-            EventKind::BecameLeader { .. } => self.lose_own(),
-            EventKind::Truncated { to, .. } if is_holder && !journey.is_before(*to) => self.lose_own(),
-            _ => {}
+        let mut stage = journey.follow_producer(event, &batch);
+        if stage.is_none() && event.kind.partition() == Some(&journey.partition) {
+            stage = journey.follow_log(event);
         }
-    }
-
-    /// Forgets the offset of a record that its log does not have. A producer that still waits for it sends it again.
-    fn lose_own(&mut self) {
-        let Some(journey) = self.journeys.last_mut() else { return };
-        let was_stored = journey.offset.take().is_some();
-        if (was_stored && journey.has(Stage::Acknowledged)) || journey.has(Stage::Unconfirmed) {
-            self.reach(Stage::Lost, 0.0);
-        }
+        stage.into_iter().for_each(|stage| journey.reach(stage, event.at));
     }
 
     /// Updates the buffer of the producer that reported `event`, and returns the records that the event is about.
     fn batch_of(&mut self, event: &Event) -> Option<Vec<EventId>> {
-        let buffers = &mut self.traffic.buffers;
+        let buffers = &mut self.journeys.buffers;
         if matches!(event.kind, EventKind::Started) {
             buffers.retain(|(producer, _), _| *producer != event.node);
         }
-        let partition = event.kind.partition().filter(|_| !self.brokers.contains(&event.node))?;
+        let partition =
+            event.kind.partition().filter(|it| is_drawn(it) && !self.activity.brokers.contains(&event.node))?;
         buffers.entry((event.node, partition.clone())).or_default().observe(event)
     }
 
-    /// Whether `payload` carries or acknowledges the learner's record.
-    pub(super) fn is_own(&mut self, frame: &FrameFacts, payload: &Payload, way: &Way) -> bool {
-        let Some(journey) = self.journeys.last_mut() else { return false };
-        if matches!(way, Way::Write(_)) {
-            // A retry that follows a rejection is routine, or each one would hold the clock.
-            return journey.is_written_by(frame, payload) && journey.sent_to.replace(frame.to) != Some(frame.to);
+    /// Returns whether `transfer` carries or acknowledges the learner's record, and if so reduces its content to that.
+    pub(super) fn recognize_own(&mut self, event: &Event, transfer: &mut Transfer) -> bool {
+        let (EventKind::Sent(frame), Some(journey)) = (&event.kind, self.journeys.all.last_mut()) else { return false };
+        if !journey.is_in(frame, transfer) {
+            return false;
         }
 
-        let is_there =
-            payload.name == journey.partition && (journey.holder == Some(frame.from) || journey.has(Stage::Replicated));
-        let Some(offset) = journey.offset.filter(|_| is_there) else { return false };
-        let is_inside = (0..i64::from(payload.count)).contains(&(offset - payload.base_offset));
-        match way {
-            Way::Acknowledge(_) => payload.error == 0 && payload.base_offset + i64::from(journey.ahead) == offset,
-            Way::Replicate(_) => is_inside && !journey.has(Stage::Replicated),
-            _ => is_inside && !journey.has(Stage::Read),
-        }
-    }
-
-    /// Launches the learner's record in place of `flight`, and the other records of its batch as a routine stack.
-    pub(super) fn carry_own(&mut self, frame: &FrameFacts, mut flight: Flight) -> Option<f64> {
-        let journey = self.journeys.last()?;
-        let cargo = match (&flight.way, journey.offset) {
-            (Way::Acknowledge(_), Some(offset)) => Cargo::message(format!("Stored at {offset}"), Tone::Good),
-            _ => Cargo::Own(journey.record.clone()),
+        transfer.content = match (transfer.channel, journey.offset) {
+            (Channel::Acknowledge, Some(offset)) => Content::message(format!("Stored at {offset}"), Tone::Good),
+            _ => Content::Own(journey.record.clone()),
         };
-        let mut others = flight.clone();
-        if let Cargo::Records { count: count @ 2.., .. } = &mut others.cargo {
-            *count -= 1;
-            self.stack(others);
-        }
-
-        flight.cargo = cargo;
-        flight.end = flight.end.max(flight.start + LONG_HOP_MS);
-        match flight.way {
-            Way::Write(_) => [Stage::Assigned, Stage::Sent].into_iter().for_each(|it| self.reach(it, flight.start)),
-            Way::Acknowledge(_) if !flight.is_lost => self.reach(Stage::Acknowledged, flight.end),
-            Way::Read(_) if !flight.is_lost => self.reach(Stage::Read, flight.end),
+        // A real cluster's clients report no events, so these stages are also taken from their frames.
+        match transfer.channel {
+            Channel::Write => [Stage::Assigned, Stage::Sent].into_iter().for_each(|it| journey.reach(it, event.at)),
+            Channel::Acknowledge if !transfer.is_lost => journey.reach(Stage::Acknowledged, transfer.arrives_at),
+            Channel::Read if !transfer.is_lost => journey.reach(Stage::Read, transfer.arrives_at),
             _ => {}
         }
-        self.hold(frame.arrives_at, flight.end);
-        self.launch(flight)
-    }
-
-    fn reach(&mut self, stage: Stage, screen: f64) {
-        if let Some(journey) = self.journeys.last_mut().filter(|journey| !journey.has(stage)) {
-            journey.stages.push((stage, self.now, screen));
-        }
+        true
     }
 }

@@ -10,6 +10,8 @@ use super::{Film, Source};
 
 /// The cluster's time that passes at the usual speed after a fault or a decisive event, so that its callout can be read.
 const READING_MS: u64 = 2500;
+/// The rate at which the picture of a real cluster makes up for a hold.
+const CATCH_UP_RATE: u32 = 3;
 
 /// The time-outs, from the least hurried to the most.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,22 +48,28 @@ pub(super) struct Waits {
     controller: Option<NodeId>,
 }
 
+impl Waits {
+    pub fn is_pending(&self, now: Time) -> bool {
+        self.pending.iter().any(|wait| wait.until > now)
+    }
+}
+
 impl Film {
     pub(super) fn observe_waits(&mut self, event: &Event) {
         let node = event.node;
         let pending = &mut self.waits.pending;
         match &event.kind {
-            EventKind::Killed | EventKind::PowerLost | EventKind::Paused if self.brokers.contains(&node) => {
+            EventKind::Killed | EventKind::PowerLost | EventKind::Paused if self.activity.brokers.contains(&node) => {
                 self.begin_wait(Timeout::BrokerSession, node, None);
             }
-            EventKind::Killed | EventKind::Paused if self.heartbeats.contains_key(&node) => {
+            EventKind::Killed | EventKind::Paused if self.activity.members.contains(&node) => {
                 self.begin_wait(Timeout::MemberSession, node, None);
             }
             EventKind::LinkCut { a, b, .. } => {
                 for (node, peer) in [(*a, *b), (*b, *a)] {
-                    if self.brokers.contains(&node) && self.waits.controller == Some(peer) {
+                    if self.activity.brokers.contains(&node) && self.waits.controller == Some(peer) {
                         self.begin_wait(Timeout::BrokerSession, node, Some(peer));
-                    } else if self.brokers.contains(&node) && self.brokers.contains(&peer) {
+                    } else if self.activity.brokers.contains(&node) && self.activity.brokers.contains(&peer) {
                         self.begin_wait(Timeout::ReplicaLag, node, Some(peer));
                     }
                 }
@@ -84,7 +92,7 @@ impl Film {
             EventKind::LinkHealed { a, b } => {
                 pending.retain(|it| ![(*a, Some(*b)), (*b, Some(*a))].contains(&(it.node, it.peer)))
             }
-            kind if kind.is_action() => {}
+
             _ => return,
         }
         self.plan_waits();
@@ -98,15 +106,21 @@ impl Film {
     /// Hurries the clock through the pending waits. Where several overlap, the least hurried sets the rate.
     pub(super) fn plan_waits(&mut self) {
         self.waits.pending.retain(|wait| wait.until > self.now);
+        let clock = &mut self.schedule.clock;
+        clock.stop_hurrying(self.now);
+
+        // The picture of a real cluster can hurry only until it has caught up.
         if self.source == Source::Real {
-            return;
+            let (time, screen) = clock.end();
+            let behind_us = (screen * 1000.0 - time.0 as f64) as u64;
+            let rate = u64::from(CATCH_UP_RATE);
+            return clock.extend(Time(time.0 + behind_us * rate / (rate - 1)), CATCH_UP_RATE);
         }
 
-        self.clock.stop_hurrying(self.now);
-        self.clock.extend(self.now.plus_ms(READING_MS), 1);
+        clock.extend(self.now.plus_ms(READING_MS), 1);
         for timeout in [Timeout::BrokerSession, Timeout::ReplicaLag, Timeout::MemberSession] {
             for wait in self.waits.pending.iter().filter(|wait| wait.timeout == timeout) {
-                self.clock.extend(wait.until, timeout.length_and_rate().1);
+                clock.extend(wait.until, timeout.length_and_rate().1);
             }
         }
     }

@@ -89,6 +89,7 @@ impl Context<'_> {
             let variables = with_event(&self.variables, event);
             let texts = fields(self.lesson.words.label(key, &hop.name).unwrap_or_default());
             Hop {
+                event: event.event,
                 at: event.at,
                 heading: hop.heading,
                 texts: [0, 1, 2].map(|at| variables.fill(texts.get(at).unwrap_or(&""))),

@@ -1,7 +1,7 @@
 //! A partition's log or one replica of it: the records, the offsets that matter, and a field under each record.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::view::{ClusterView, ReplicaView};
+use lab_runtime::view::{BrokerState, ClusterView, ProcessState, ReplicaView};
 use lab_sim::goal::committed_offset;
 
 use super::{Context, is_about, leader_log};
@@ -19,8 +19,9 @@ impl Context<'_> {
             Some(broker) => ClusterView::replica(view, broker, partition),
             None => leader_log(view, partition),
         };
-        let now = log_in(self.view);
         let before = log_in(&self.plan.opening.view);
+        // Until a starting broker has loaded its logs, they are drawn as they last were, as they are while it is down.
+        let now = log_in(self.view).or(before.filter(|_| broker.is_some_and(|broker| self.is_starting(broker))));
         let is_replica_at = |at: Option<usize>| {
             broker.is_some() && at.and_then(|at| rows.get(at)).is_some_and(|it| matches!(it.source, Source::Replica(_)))
         };
@@ -41,7 +42,7 @@ impl Context<'_> {
             start_offset: now.map_or(0, |log| log.log_start_offset),
             end_offset: now.map_or(0, |log| log.log_end_offset),
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
-            pins: self.direction.pins.iter().filter_map(|pin| self.pin(pin, partition)).collect(),
+            pins: self.direction.pins.iter().enumerate().filter_map(|(id, pin)| self.pin(id, pin, partition)).collect(),
             stamps: now.map(|log| self.stamps(log, broker, axis)).unwrap_or_default(),
             has_flags: !is_replica_at(index.checked_sub(1)),
             has_offsets: self.plan.has_offsets && !is_replica_at(Some(index + 1)) && !shares_columns,
@@ -61,12 +62,20 @@ impl Context<'_> {
         (party, Body::Log(log))
     }
 
+    fn is_starting(&self, broker: NodeId) -> bool {
+        let running = self.view.node(broker).filter(|node| node.process == ProcessState::Alive);
+        running.is_some_and(|node| {
+            node.broker.as_ref().is_none_or(|it| matches!(it.state, BrokerState::Starting | BrokerState::Recovery))
+        })
+    }
+
     fn replica(&self, broker: NodeId, partition: &TopicPartition) -> Party {
         let party = self.party(&format!("broker:{broker}"));
         let described = |view: &ClusterView| view.headline().into_iter().find(|it| it.partition.name == *partition);
         let Some(now) = described(self.view).filter(|_| party.state.is_empty()) else { return party };
         let has_led = described(&self.plan.opening.view).is_none_or(|it| it.partition.leader == broker.0);
         let (state, tone) = match now.partition.leader == broker.0 {
+            _ if self.is_starting(broker) => ("Starting", Tone::Bad),
             true if has_led => ("Leader", Tone::Leader),
             true => ("New leader", Tone::NewLeader),
             false if !now.partition.replicas.contains(&broker) => ("No replica", Tone::Absent),
@@ -78,7 +87,7 @@ impl Context<'_> {
 
     /// Returns the pin that `text` declares, such as `committed:billing`, or `was:committed:billing` for its place at
     /// the premise. That one is drawn only once the pin has moved.
-    fn pin(&self, text: &str, partition: &TopicPartition) -> Option<Pin> {
+    fn pin(&self, id: usize, text: &str, partition: &TopicPartition) -> Option<Pin> {
         let text = self.plan.opening.variables.fill(text);
         let is_past = text.starts_with("was:");
         let declared = text.trim_start_matches("was:");
@@ -112,7 +121,7 @@ impl Context<'_> {
         let offset = if is_past { offset_in(&self.plan.opening.view).filter(|was| Some(*was) != now)? } else { now? };
         let own = self.captions.named("pin", &text, &self.plan.opening.variables).map(|fields| fields.concat());
         let name = own.unwrap_or_else(|| if is_past { format!("{default} was") } else { default.into() });
-        Some(Pin { part, offset, text: format!("{name} {offset}"), is_past, slide: 0.0 })
+        Some(Pin { id, part, offset, text: format!("{name} {offset}"), is_past, slide: 0.0 })
     }
 
     fn stamps(&self, log: &ReplicaView, broker: Option<NodeId>, axis: Axis) -> Vec<Stamp> {

@@ -1,24 +1,25 @@
-//! Gives screen time to each visible change, to each callout, and to the waits between them.
+//! Gives screen time to each stop, and to the waits between them.
 
-use std::rc::Rc;
-
-use lab_picture::motion::{HOP_MS, LONG_HOP_MS, Pace, SLIDE_MS};
-use lab_runtime::{
-    machine::Time,
-    trace::{Event, EventKind},
+use lab_picture::{
+    Order,
+    activity::{Channel, Content},
+    frame::{Clock, Flight, HOP_MS, LONG_HOP_MS, SLIDE_MS, Schedule},
+    place::Place,
 };
+use lab_runtime::{machine::Time, trace::EventKind};
 
 use super::{
-    Load, Move, Reel, Shot,
-    changes::{Change, Phase, Stage},
-    stills::Still,
+    Cue, PREMISE_MS, Reel,
+    samples::Sample,
+    stops::{self, Reason, Stop, TOGETHER_MS},
+    waits::{self, Wait, WaitKind},
 };
-use crate::directed::{
-    Take,
-    picture::{Body, Picture, TileKind},
+use crate::{
+    Lesson,
+    directed::{Knob, Take},
 };
 
-/// A longer step leaves out stills, so that more things move at once. A hop is never shortened.
+/// In a longer step, only the first flights of each kind travel. A hop is never shortened.
 const MAX_LENGTH_MS: f64 = 36_000.0;
 /// The screen time that a step's hops share, while each can have between a short and a long hop's.
 const HOPS_MS: f64 = 8000.0;
@@ -26,199 +27,165 @@ const HOPS_MS: f64 = 8000.0;
 const WAITS_MS: f64 = 9000.0;
 /// A wait plays in real time up to the first length, and never takes more than the second.
 const WAIT_MS: (f64, f64) = (4000.0, 5500.0);
-/// The least screen time between two changes.
-const REST_MS: f64 = 250.0;
+/// The most screen time of a wait without a countdown, while something goes on and while nothing does.
+const BUSY_MS: f64 = 2500.0;
+const IDLE_MS: f64 = 500.0;
+/// The screen time for which a change stands before the next, and the most that all changes get.
+const REST_MS: (f64, f64) = (200.0, 4000.0);
 /// After a callout, nothing moves for the first time, and no other callout appears for the second.
 const READING_MS: (f64, f64) = (1300.0, 2500.0);
-/// Moves of one kind that are this close in the cluster's time travel together.
-const TOGETHER_MS: u64 = 20;
-/// A shelf that changes more often shows routine traffic.
-const MAX_SHELF_CHANGES: usize = 14;
-/// The most screen time for the rest of a run in which nothing changes any more.
-const TAIL_MS: f64 = 1000.0;
+/// The most routine records that a step follows.
+const MAX_FOLLOWED: usize = 3;
 
-/// A visible change, from the instant `at` to that of the still `after`.
-struct Beat {
-    at: Time,
-    phases: Vec<Phase>,
-    after: Rc<Still>,
-    has_callout: bool,
-}
+/// Returns the reel with as many of `cues` as can be played in time.
+pub(super) fn fit(lesson: &Lesson, take: &Take, samples: &[Sample], mut cues: Vec<Cue>) -> Reel {
+    let mut pulses: Vec<Cue> = cues.extract_if(.., |cue| cue.flight.is_pulse).collect();
+    pulses.order_by_key(|cue| cue.at);
+    let mut stops = stops::list(samples, cues);
 
-impl Beat {
-    /// Takes the `phases` of a change that follows closely, if they belong to this one. Returns whether they do.
-    fn absorb(&mut self, phases: &mut Vec<Phase>) -> bool {
-        // A commit or an assignment takes effect just after its event, and a callout on that event waits for it.
-        let is_effect = |next: &Phase| matches!(next.stage, Stage::Commit | Stage::Assignment | Stage::Decision);
-        match (self.phases.last_mut(), phases.first()) {
-            (Some(last), Some(next)) if !self.has_callout && goes_with(last, next) => {
-                last.moves.extend(phases.remove(0).moves)
-            }
-            (None, next) if self.has_callout && next.is_none_or(is_effect) => {}
-            _ => return false,
-        }
-        self.phases.append(phases);
-        true
-    }
-}
+    let instants = [take.starts_at()].into_iter().chain(stops.iter().map(|stop| stop.at)).chain([take.ends_at()]);
+    let instants: Vec<Time> = instants.collect();
+    let (waits, awaited) = waits::find(take, samples, &instants, &pulses);
 
-/// Returns the reel of as many of `stills` as can be played in time.
-pub(super) fn fit(take: &Take, stills: &[Rc<Still>], flights: &[(Time, Time)]) -> Reel {
-    let is_busy = |&row: &usize| {
-        let changes = stills.windows(2).filter(|pair| pair[0].picture.rows[row].body != pair[1].picture.rows[row].body);
-        matches!(stills[0].picture.rows[row].body, Body::Shelf(_)) && changes.count() > MAX_SHELF_CHANGES
-    };
-    let busy: Vec<usize> = (0..take.plan.rows.len()).filter(is_busy).collect();
+    // Time passes evenly where it is an axis of the picture, or where the learner chooses a moment.
+    let mut knobs = take.plan.opening.direction(lesson).play.iter().flat_map(|play| &play.knobs);
+    let mut pacing =
+        Pacing { waits, has_time_axis: take.plan.has_time_axis(), has_moment: knobs.any(Knob::is_moment), haste: 1.0 };
+    let wanted_ms: f64 = instants.array_windows().map(|[from, to]| pacing.screen_ms(*from, *to)).sum();
+    pacing.haste = (wanted_ms / WAITS_MS).max(1.0);
 
-    let mut stride = 1;
+    let mut most = stops.len();
     loop {
-        let is_kept = |index: &usize| {
-            *index < 2
-                || index.is_multiple_of(stride)
-                || *index + 1 == stills.len()
-                || callouts(&stills[*index].picture) > callouts(&stills[index - 1].picture)
-        };
-        let kept: Vec<Rc<Still>> = (0..stills.len()).filter(is_kept).map(|it| stills[it].clone()).collect();
-        let reel = schedule(take, beats(take, &kept, &busy, flights), kept, flights);
-        if reel.length() <= MAX_LENGTH_MS || stride > stills.len() {
+        let mut reel = schedule(take, &stops, &pacing, &pulses);
+        if reel.length() <= MAX_LENGTH_MS || most == 0 {
+            reel.awaited = awaited;
+            reel.add_pulses(pulses, take);
             return reel;
         }
-        stride *= 2;
+        most = most * 3 / 4;
+        keep_first(&mut stops, most);
     }
 }
 
-fn schedule(take: &Take, beats: Vec<Beat>, stills: Vec<Rc<Still>>, flights: &[(Time, Time)]) -> Reel {
-    let phases: usize = beats.iter().map(|beat| beat.phases.len()).sum();
-    let hop_ms = (HOPS_MS / phases as f64).clamp(HOP_MS, LONG_HOP_MS);
-
-    // Where time is an axis of the picture, it passes evenly.
-    let wanted_ms = |gap_ms: f64| match gap_ms - WAIT_MS.0 {
-        excess if excess > 0.0 && !take.plan.has_time_axis() => (WAIT_MS.0 + excess / 4.0).min(WAIT_MS.1),
-        _ => gap_ms,
-    };
-    let mut now = take.starts_at();
-    let gaps = beats.iter().map(|beat| ms_between(std::mem::replace(&mut now, beat.after.at), beat.at));
-    let haste = (gaps.map(wanted_ms).sum::<f64>() / WAITS_MS).max(1.0);
-
-    let premise = stills[0].picture.clone();
-    let mut reel = Reel { stills, shots: Vec::new(), callouts: Vec::new(), routine: Vec::new(), timeouts: Vec::new() };
-    let mut now = take.starts_at();
-    reel.hold(now, premise, REST_MS, Vec::new());
-    for beat in beats {
-        // The cluster stays just before the event until its cause has been seen.
-        let eve = Time(beat.at.0.saturating_sub(1)).max(now);
-        // A message on a slow link travels while the clock runs.
-        let has_message = beat.phases.first().is_some_and(|phase| phase.stage == Stage::Message);
-        let mut departure =
-            has_message.then(|| slow_departure(take, beat.at)).flatten().map_or(eve, |sent| sent.clamp(now, eve));
-        if departure > now {
-            let gap_ms = ms_between(now, departure);
-            let flying = flights.iter().filter(|(sent, arrives)| (*sent..*arrives).contains(&now));
-            let slowed_ms =
-                flying.map(|(sent, arrives)| HOP_MS * gap_ms / ms_between(*sent, *arrives)).reduce(f64::max);
-            let rate = (haste * gap_ms / wanted_ms(gap_ms)).round();
-            reel.wait(now, departure, rate, slowed_ms.map_or(REST_MS, |ms| ms.min(HOP_MS)));
+/// Leaves the first `most` slides and flights of each channel. What the others bring simply appears.
+fn keep_first(stops: &mut [Stop], most: usize) {
+    let mut kinds: Vec<Option<Channel>> = Vec::new();
+    for stop in stops {
+        let kind = match &stop.reason {
+            Reason::Flights(cues) => Some(cues[0].flight.transfer.channel),
+            Reason::Slides(_) => None,
+            Reason::Change | Reason::Callout => continue,
+        };
+        // Records are the last to go.
+        let is_detail = matches!(kind, None | Some(Channel::Confirm | Channel::Acknowledge | Channel::Commit));
+        kinds.push(kind);
+        if kinds.iter().filter(|other| **other == kind).count() > if is_detail { most.div_ceil(4) } else { most } {
+            stop.reason = Reason::Change;
         }
-        for Phase { stage, picture, moves } in beat.phases {
-            let length = match stage {
-                Stage::Watermark | Stage::Pin => SLIDE_MS,
-                Stage::Decision | Stage::Crown => LONG_HOP_MS,
-                // Its label must be read.
-                Stage::Message | Stage::Assignment => hop_ms.midpoint(LONG_HOP_MS),
-                _ => hop_ms,
-            };
-            let from = std::mem::replace(&mut departure, eve);
-            let picture = with_callouts(&picture, reel.callouts.len());
-            reel.add_shot((from, eve), length.max(ms_between(from, eve).min(WAIT_MS.0)), Some(picture), moves);
+    }
+}
+
+/// The routine records that a step may follow, and the number that it still may.
+struct Routine<'a> {
+    records: Vec<&'a Cue>,
+    left: usize,
+}
+
+impl<'a> Routine<'a> {
+    /// The rows are the subject. The overview is only their context, unless the step would have no other flights.
+    fn of(pulses: &'a [Cue], has_flights: bool) -> Self {
+        let records = pulses.iter().filter(|cue| cue.flight.transfer.content != Content::Heartbeat);
+        let (in_overview, in_rows): (Vec<_>, Vec<_>) = records.partition(|cue| is_in_overview(&cue.flight));
+        match in_rows.is_empty() {
+            true => Self { records: in_overview, left: usize::from(!has_flights) },
+            false => Self { records: in_rows, left: MAX_FOLLOWED },
         }
-        now = beat.after.at;
-        reel.add_callouts(&beat.after);
+    }
+}
+
+struct Pacing {
+    waits: Vec<Wait>,
+    has_time_axis: bool,
+    has_moment: bool,
+    /// The factor by which all waits are shortened, so that they fit their share.
+    haste: f64,
+}
+
+impl Pacing {
+    fn kind(&self, from: Time) -> Option<WaitKind> {
+        self.waits.iter().find(|wait| (wait.from..wait.to).contains(&from)).map(|wait| wait.kind)
     }
 
-    let end = take.ends_at();
-    if now < end {
-        reel.wait(now, end, (ms_between(now, end) / TAIL_MS).ceil(), 0.0);
+    /// Returns the screen time in which the clock runs between two stops.
+    fn screen_ms(&self, from: Time, to: Time) -> f64 {
+        let gap_ms = ms_between(from, to);
+        let most_ms = match self.kind(from) {
+            _ if self.has_time_axis => gap_ms,
+            Some(WaitKind::Busy) if !self.has_moment => BUSY_MS,
+            Some(WaitKind::Idle) if !self.has_moment => IDLE_MS,
+            _ => (WAIT_MS.0 + (gap_ms - WAIT_MS.0) / 4.0).min(WAIT_MS.1),
+        };
+        // The label of the pace names a whole rate.
+        gap_ms / (self.haste * (gap_ms / most_ms).max(1.0)).round()
     }
-    let ending = reel.still(end).picture.clone();
-    reel.hold(end, ending, REST_MS, Vec::new());
+}
+
+fn schedule(take: &Take, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> Reel {
+    let flights = stops.iter().filter(|stop| matches!(stop.reason, Reason::Flights(_))).count();
+    let changes = stops.iter().filter(|stop| matches!(stop.reason, Reason::Change)).count();
+    let hop_ms = (HOPS_MS / flights as f64).clamp(HOP_MS, LONG_HOP_MS);
+    let rest_ms = (REST_MS.1 / changes as f64).min(REST_MS.0);
+
+    let mut reel = Reel::starting_at(take.starts_at());
+    let mut routine = Routine::of(pulses, flights > 0);
+    for (index, stop) in stops.iter().enumerate() {
+        // A frame on a slow link travels while the clock runs.
+        let departure = match &stop.reason {
+            Reason::Flights(cues) => slow_departure(cues).map_or(stop.at, |sent_at| sent_at.max(reel.now())),
+            _ => stop.at,
+        };
+        reel.run(departure, pacing, &mut routine);
+
+        match &stop.reason {
+            Reason::Change => {
+                reel.changes.push(reel.length());
+                // Whatever follows immediately gives it time enough.
+                let next = stops.get(index + 1).map_or(take.ends_at(), |next| next.at);
+                if next.ms_since(stop.at) > TOGETHER_MS {
+                    reel.stand((rest_ms - pacing.screen_ms(stop.at, next)).max(0.0));
+                }
+            }
+            Reason::Slides(slides) => {
+                let span = reel.length()..reel.length() + SLIDE_MS;
+                reel.slides.extend(slides.iter().map(|slide| (span.clone(), slide.clone())));
+                reel.stand(SLIDE_MS);
+            }
+            Reason::Flights(cues) => reel.fly(cues, hop_ms),
+            Reason::Callout => {
+                reel.stand(reel.callouts.last().map_or(0.0, |last| last + READING_MS.1 - reel.length()).max(0.0));
+                reel.callouts.push(reel.length());
+                reel.changes.push(reel.length());
+                reel.stand(READING_MS.0);
+            }
+        }
+    }
+
+    reel.run(take.ends_at(), pacing, &mut routine);
+    reel.stand(REST_MS.0);
+    // Of the changes that are seen as one, the last is worth stepping to.
+    reel.changes = reel.changes.chunk_by(|a, b| b - a < TOGETHER_MS as f64).map(|run| run[run.len() - 1]).collect();
     reel
 }
 
-/// Returns when the frame was sent that arrives at the time `at`, if it has been on its way for longer than a rest.
-fn slow_departure(take: &Take, at: Time) -> Option<Time> {
-    let arrives = |event: &&Event| matches!(&event.kind, EventKind::Sent(frame) if frame.arrives_at == at);
-    take.events().take_while(|event| ms_between(event.at, at) > REST_MS).find(arrives).map(|event| event.at)
+/// Returns when the last of `cues` was sent, if they have been on their wires for longer than a rest since.
+fn slow_departure(cues: &[Cue]) -> Option<Time> {
+    let Cue { at, flight, .. } = &cues[0];
+    let sent_at = cues.iter().map(|cue| cue.flight.transfer.sent_at).max()?;
+    (*at < flight.transfer.arrives_at && ms_between(sent_at, *at) > REST_MS.0).then_some(sent_at)
 }
 
-fn beats(take: &Take, stills: &[Rc<Still>], busy: &[usize], flights: &[(Time, Time)]) -> Vec<Beat> {
-    let all = take.ending.progress.evidence.facts();
-    let mut beats: Vec<Beat> = Vec::new();
-    for index in 1..stills.len() {
-        let before = &stills[index - 1];
-        let after = &stills[index];
-        let facts = &all[..after.facts];
-        let news = &facts[before.facts.min(after.facts)..];
-        let mut phases = Change { plan: &take.plan, earlier: &stills[..index], after, busy, facts, news }.phases();
-        let has_callout = callouts(&after.picture) > callouts(&before.picture);
-
-        if let Some(beat) =
-            beats.last_mut().filter(|beat| after.at.ms_since(beat.at) <= TOGETHER_MS && flights.is_empty())
-            && beat.absorb(&mut phases)
-        {
-            beat.after = after.clone();
-            beat.has_callout |= has_callout;
-            continue;
-        }
-
-        let has_scene = after.picture.rows.iter().any(|row| matches!(row.body, Body::Scene(_)));
-        let changes_scene =
-            has_scene && news.iter().any(|it| !it.field("key").is_none() || !it.field("state").is_none());
-        let is_flight = flights.iter().any(|(sent, arrives)| [*sent, *arrives].contains(&after.at));
-        let is_visible =
-            !phases.is_empty() || has_callout || outline(&before.picture, busy) != outline(&after.picture, busy);
-        if is_visible || changes_scene || is_flight || index + 1 == stills.len() && take.plan.has_time_axis() {
-            beats.push(Beat { at: after.at, phases, after: after.clone(), has_callout });
-        }
-    }
-    beats
-}
-
-/// Whether the moves of `next` can travel together with those of `phase`, over its picture.
-fn goes_with(phase: &Phase, next: &Phase) -> bool {
-    let is_independent = |it: &Move| phase.moves.iter().all(|other| other.to != it.from && other != it);
-    let has_marker = |phase: &Phase| {
-        phase.moves.iter().any(|it| matches!(&it.load, Load::Record(tile) if tile.kind == TileKind::Marker))
-    };
-    phase.stage == next.stage
-        && has_marker(phase) == has_marker(next)
-        && !matches!(phase.stage, Stage::Message | Stage::Watermark | Stage::Pin | Stage::Acknowledgement)
-        && next.moves.iter().all(is_independent)
-}
-
-/// Returns the words of `picture` without its figures. A counter that runs does not end a wait.
-fn outline(picture: &Picture, busy: &[usize]) -> String {
-    let mut text = String::new();
-    let calm = picture.rows.iter().enumerate().filter(|(index, _)| !busy.contains(index));
-    for (_, row) in calm.filter(|(_, row)| !matches!(row.body, Body::Plot(_) | Body::Bands(_))) {
-        text += &row.party.to_string();
-        text += &row.marks().concat();
-    }
-    text.retain(char::is_alphabetic);
-    text
-}
-
-/// Counts the numbered callouts that are shown.
-fn callouts(picture: &Picture) -> usize {
-    picture.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due && note.number.is_some()).count()
-}
-
-/// Returns `picture` with only its first `count` numbered callouts shown.
-fn with_callouts(picture: &Picture, count: usize) -> Rc<Picture> {
-    let mut picture = picture.clone();
-    for note in picture.rows.iter_mut().flat_map(|row| &mut row.notes) {
-        note.is_due &= note.number.is_some_and(|number| number <= count);
-    }
-    Rc::new(picture)
+fn is_in_overview(flight: &Flight) -> bool {
+    matches!((&flight.from, &flight.to), (Place::Node(_), Place::Node(_)))
 }
 
 fn ms_between(from: Time, to: Time) -> f64 {
@@ -226,33 +193,87 @@ fn ms_between(from: Time, to: Time) -> f64 {
 }
 
 impl Reel {
-    fn hold(&mut self, at: Time, picture: Rc<Picture>, length: f64, moves: Vec<Move>) {
-        self.add_shot((at, at), length, Some(picture), moves);
+    fn starting_at(start: Time) -> Self {
+        let mut clock = Clock::new(start, 1);
+        clock.advance(start, PREMISE_MS);
+        Self {
+            schedule: Schedule::new(clock),
+            callouts: Vec::new(),
+            changes: Vec::new(),
+            reveals: Vec::new(),
+            slides: Vec::new(),
+            awaited: Vec::new(),
+        }
     }
 
-    /// Lets the clock run at `rate` times real time, or more slowly if that would take less than `least_ms`.
-    fn wait(&mut self, from: Time, to: Time, rate: f64, least_ms: f64) {
-        self.add_shot((from, to), (ms_between(from, to) / rate).max(least_ms), None, Vec::new());
+    /// Returns the cluster's time at the end of what is scheduled so far.
+    fn now(&self) -> Time {
+        self.schedule.clock.end().0
     }
 
-    fn add_shot(&mut self, (from, to): (Time, Time), length: f64, held: Option<Rc<Picture>>, moves: Vec<Move>) {
-        let pace = match (ms_between(from, to) / length).round() as u32 {
-            0 => Pace::SlowMotion,
-            1 => Pace::RealTime,
-            rate => Pace::FastForward(rate),
+    fn stand(&mut self, ms: f64) {
+        self.schedule.clock.advance(self.now(), ms);
+    }
+
+    /// Lets the clock run until `to`. If nothing is awaited meanwhile, a `routine` record may travel halfway.
+    fn run(&mut self, to: Time, pacing: &Pacing, routine: &mut Routine<'_>) {
+        let from = self.now();
+        if to <= from {
+            return;
+        }
+        let mut ms = pacing.screen_ms(from, to);
+
+        let can_follow = routine.left > 0 && pacing.kind(from) == Some(WaitKind::Busy) && ms >= LONG_HOP_MS;
+        let second_half = Time(from.0.midpoint(to.0))..to;
+        if let Some(cue) = routine.records.iter().find(|cue| can_follow && second_half.contains(&cue.at)) {
+            let before_ms = ms * ms_between(from, cue.at) / ms_between(from, to);
+            self.schedule.clock.advance(cue.at, before_ms);
+            self.fly(
+                &[Cue::at(cue.at, Flight { is_pulse: false, ..cue.flight.clone() })],
+                HOP_MS.midpoint(LONG_HOP_MS),
+            );
+            routine.left -= 1;
+            ms -= before_ms;
+        }
+        self.schedule.clock.advance(to, ms);
+    }
+
+    fn fly(&mut self, cues: &[Cue], hop_ms: f64) {
+        let Cue { at, flight, .. } = &cues[0];
+        let ms = match flight.transfer.content {
+            Content::Crown => LONG_HOP_MS,
+            // Its label must be read.
+            Content::Hop | Content::Partition | Content::Message { .. } => hop_ms.midpoint(LONG_HOP_MS),
+            _ => hop_ms,
         };
-        self.shots.push(Shot { start: self.length(), length, from, to, pace, held, moves });
+        let start = self.length();
+        self.schedule.clock.advance(*at, ms.max(ms_between(self.now(), *at).min(WAIT_MS.0)));
+
+        let span = start..self.length();
+        for cue in cues {
+            self.schedule.add_flight(cue.flight.clone(), span.clone());
+            self.reveals.extend(cue.reveals.is_some().then(|| (span.clone(), cue.clone())));
+        }
     }
 
-    /// Shows the new callouts of `still` one after the other.
-    fn add_callouts(&mut self, still: &Still) {
-        for shown in self.callouts.len()..callouts(&still.picture) {
-            let unread_ms = self.callouts.last().map_or(0.0, |last| last + READING_MS.1 - self.length());
-            if unread_ms > 0.0 {
-                self.hold(still.at, with_callouts(&still.picture, shown), unread_ms, Vec::new());
+    /// Adds each pulse whose wire is free, unless an action comes before it has faded.
+    fn add_pulses(&mut self, pulses: Vec<Cue>, take: &Take) {
+        let faults = take.events().filter(|event| event.kind.is_action() || event.kind == EventKind::Stopped);
+        let faults: Vec<Time> = faults.map(|event| event.at).collect();
+        let mut fading: Vec<(f64, Flight)> = Vec::new();
+        for Cue { at, flight, .. } in pulses {
+            let start = self.screen(at);
+            let end = start + HOP_MS;
+            fading.retain(|(end, _)| *end + REST_MS.0 > start);
+
+            let is_free = fading.iter().all(|(_, other)| (&other.from, &other.to) != (&flight.from, &flight.to));
+            let is_calm = || !faults.iter().any(|fault| (flight.transfer.sent_at..=self.time(end)).contains(fault));
+            // The overview must not draw the eye away from whatever holds the clock.
+            let distracts = is_in_overview(&flight) && ms_between(at, self.time(end)) < HOP_MS / 2.0;
+            if is_free && !distracts && end <= self.length() && is_calm() {
+                fading.push((end, flight.clone()));
+                self.schedule.add_flight(flight, start..end);
             }
-            self.callouts.push(self.length());
-            self.hold(still.at, with_callouts(&still.picture, shown + 1), READING_MS.0, Vec::new());
         }
     }
 }

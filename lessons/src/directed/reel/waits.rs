@@ -1,172 +1,150 @@
-//! The things that go on while the clock runs: time-outs, heartbeats, and the records that have no column.
+//! The stretches in which a step's clock runs. A wait names the deadline that ends it, shows something going on, or is cut.
 
-use lab_picture::motion::{HOP_MS, Timer};
-use lab_protocol::wire::api::ApiKey;
+use lab_picture::{
+    activity::Content,
+    frame::{Countdown, Timer},
+    place::Place,
+};
 use lab_runtime::{
     machine::Time,
-    trace::{EventKind, FrameFacts},
-    view::ClusterView,
+    trace::{Event, EventKind, GroupEvent, PipelineEvent},
+    view::{ClusterView, Deadline, DeadlineKind},
 };
-use lab_sim::goal::Fact;
+use lab_sim::sim::timeline;
 
-use super::{Countdown, Load, Move, Reel, Shot};
+use super::{Cue, samples::Sample, stops::TOGETHER_MS};
 use crate::directed::{
     Take,
     picture::{Body, Picture},
-    places::{self, CONTROLLER, HEAD, OVERVIEW, within},
+    places,
 };
 
-/// A wait that takes more screen time gets a ring, even if no time-out ends it.
-const LONG_WAIT_MS: f64 = 1300.0;
-/// A time-out is not drawn while a response or a heartbeat would not have arrived anyway.
-const USUAL_MS: u64 = 50;
-const FAULTS: [&str; 4] = ["Killed", "Paused", "LinkCut", "LinkSlowed"];
+/// A shorter gap between two stops is not a wait, and a shorter time-out gets no countdown.
+const SHORTEST_MS: u64 = 700;
+/// The most time between a deadline and the change that it causes.
+const EFFECT_MS: u64 = 300;
+const MAX_COUNTDOWNS: usize = 2;
 
-/// A time-out that expires during the step.
-pub(super) struct Timeout {
-    /// The node or client that it is about.
-    name: String,
-    /// The words before the time that is left. `NAME` stands for that name.
-    text: &'static str,
-    from: Time,
-    to: Time,
+pub(super) struct Wait {
+    pub from: Time,
+    pub to: Time,
+    pub kind: WaitKind,
 }
 
-impl Timeout {
-    /// Returns the time-out that `fact` reports, from the `earlier` fact on which made it run out.
-    fn of(fact: &Fact, earlier: &[Fact]) -> Option<Self> {
-        let says = |field: &str, words: &str| fact.field(field).to_string().contains(words);
-        let fault = || earlier.iter().rfind(|it| FAULTS.contains(&it.name));
-        let has_restarted = || {
-            fault().is_some_and(|fault| {
-                earlier
-                    .iter()
-                    .any(|it| it.name == "Started" && it.event > fault.event && it.field("node") == fault.field("node"))
-            })
-        };
-        let (field, text, start) = match fact.name {
-            "Fenced" if fact.field("silent_ms").as_int() > Some(0) => {
-                ("broker", "The session of broker NAME expires", None)
-            }
-            "MemberLeft" if says("why", "session timed out") && has_restarted() => {
-                ("member", "Its previous session expires", None)
-            }
-            "MemberLeft" if says("why", "session timed out") => ("member", "Its session expires", None),
-            "MemberLeft" if says("why", "max.poll.interval.ms") => {
-                ("member", "The poll interval ends", Some(("Delivered", "reader")))
-            }
-            // A client closes the connection of a request that has timed out (`NetworkClient.handleTimedOutRequests`).
-            "ProduceErr" if says("code", "NETWORK_EXCEPTION") && fault()?.name != "Killed" => {
-                ("producer", "The request times out", Some(("BatchSent", "producer")))
-            }
-            _ => return None,
-        };
-        let name = fact.field(field);
-        let start = match start {
-            Some((event, field)) => earlier.iter().rfind(|it| it.name == event && it.field(field) == name)?,
-            None => fault()?,
-        };
-        Some(Self { name: name.to_string(), text, from: start.at, to: fact.at })
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum WaitKind {
+    /// A countdown runs.
+    Named,
+    /// Records flow or figures change.
+    Busy,
+    Idle,
+}
+
+/// Returns the waits between the instants `stops`, and the deadlines that deserve a countdown.
+pub(super) fn find(take: &Take, samples: &[Sample], stops: &[Time], pulses: &[Cue]) -> (Vec<Wait>, Vec<Deadline>) {
+    let mut replay = timeline::beginning_with(take.premise.world.clone(), take.ending.world.actions().to_vec());
+    let mut gaps = Vec::new();
+    for &[from, to] in stops.array_windows().filter(|[from, to]| to.ms_since(*from) >= SHORTEST_MS) {
+        replay.seek(Time(to.0 - 1000 * EFFECT_MS));
+        gaps.push((from, to, replay.world().view()));
     }
-}
 
-impl Reel {
-    pub(super) fn add_waits(&mut self, take: &Take) {
-        let evidence = &take.ending.progress.evidence;
-        let facts = evidence.facts();
-        for (index, fact) in facts.iter().enumerate().skip(self.stills[0].facts) {
-            let is_drawn = |it: &Timeout| {
-                fact.name != "ProduceErr" || places::in_rows(&self.stills[0].picture, &it.name).is_some()
-            };
-            self.timeouts.extend(Timeout::of(fact, &facts[..index]).filter(is_drawn));
-            if fact.name == "Processed" || fact.name == "Delivered" && fact.field("processing_ms") == 0_i64.into() {
-                self.launch(fact.at, consumption(&self.still(fact.at).picture, fact));
-            }
-        }
-
-        let mut cuts: Vec<_> = take.plan.opening.view.links.iter().filter(|it| it.cut).map(|it| (it.a, it.b)).collect();
-        for event in take.events() {
-            match &event.kind {
-                EventKind::LinkCut { a, b, .. } => cuts.push((*a, *b)),
-                EventKind::LinksHealed => cuts.clear(),
-                EventKind::Sent(it) if !cuts.contains(&(it.from, it.to)) && !cuts.contains(&(it.to, it.from)) => {
-                    self.launch(event.at, traffic(&self.still(event.at).picture, evidence.view(), it));
-                }
-                _ => {}
-            }
+    let ending = &samples[samples.len() - 1];
+    let events: Vec<&Event> = take.events().filter(|event| !event.kind.is_background()).collect();
+    let ends_gap =
+        |deadline: &Deadline| gaps.iter().any(|(_, to, view)| (view.at..=to.plus_ms(1)).contains(&deadline.at));
+    let views = samples.iter().map(|sample| &sample.view).chain(gaps.iter().map(|(.., view)| view));
+    let mut awaited = Vec::new();
+    for deadline in views.flat_map(ClusterView::deadlines).filter(|it| it.at.ms_since(it.since) >= SHORTEST_MS) {
+        if expires(&events, &deadline)
+            && !awaited.contains(&deadline)
+            && matters(&deadline, ending, ends_gap(&deadline))
+        {
+            awaited.push(deadline);
         }
     }
 
-    /// Adds a routine move, if the clock runs until it lands and its wire is free.
-    fn launch(&mut self, at: Time, it: Option<Move>) {
-        let Some(it) = it else { return };
-        let start = self.screen(at);
-        let runs = [start, start + HOP_MS].iter().all(|screen| self.shot(*screen).0.held.is_none());
-        let previous = self.routine.iter().rfind(|(_, other)| other.from == it.from && other.to == it.to);
-        if runs && previous.is_none_or(|(earlier, _)| earlier + HOP_MS <= start) {
-            self.routine.push((start, it));
-        }
-    }
-
-    pub(super) fn countdown(&self, shot: &Shot, now: Time) -> Option<Countdown> {
-        let picture = &self.still(now).picture;
-        let timer = |from: Time, to: Time, is_overdue| Timer {
-            left_ms: to.ms_since(now),
-            length_ms: to.ms_since(from),
-            is_overdue,
+    let wait = |(from, to, last_view): (Time, Time, ClusterView)| {
+        let [first, last] =
+            [from.plus_ms(TOGETHER_MS), last_view.at].map(|at| samples.partition_point(|it| it.at <= at) - 1);
+        let mut views = samples[first + 1..last + 1].iter().map(|sample| &sample.view).chain([&last_view]);
+        let records = pulses.iter().filter(|cue| cue.flight.transfer.content != Content::Heartbeat);
+        let kind = match () {
+            () if views.any(|view| !countdowns(&awaited, &ending.picture, view).is_empty()) => WaitKind::Named,
+            () if samples[first].picture != samples[last].picture => WaitKind::Busy,
+            () if records.filter(|cue| (from..last_view.at).contains(&cue.at)).count() > 2 => WaitKind::Busy,
+            () => WaitKind::Idle,
         };
-
-        let running = self.timeouts.iter().find(|it| now.ms_since(it.from) >= USUAL_MS && it.to.ms_since(now) > 0);
-        if let Some(Timeout { name, text, from, to }) = running {
-            let text = format!("{} in {} s", text.replace("NAME", name), to.ms_since(now).div_ceil(1000));
-            return Some(Countdown { place: Some(places::of(picture, name)), text, timer: timer(*from, *to, true) });
-        }
-
-        let has_time_axis = picture.rows.iter().any(|row| matches!(row.body, Body::Plot(_) | Body::Bands(_)));
-        let is_waiting = shot.held.is_none() && shot.length > LONG_WAIT_MS && now.ms_since(shot.from) > USUAL_MS;
-        (is_waiting && !has_time_axis).then(|| Countdown {
-            place: None,
-            text: format!("Time passes: {} s", now.ms_since(shot.from) / 1000),
-            timer: timer(shot.from, shot.to, false),
-        })
-    }
-}
-
-/// Returns a record on its way from a partition's pile to the member that processes it.
-fn consumption(picture: &Picture, fact: &Fact) -> Option<Move> {
-    let name = format!("{}-{}", fact.field("topic"), fact.field("partition"));
-    let member = format!("consumer:{}", fact.field("reader"));
-    let row = picture.rows.iter().find(|row| match &row.body {
-        Body::Group(group) => group.queues.iter().any(|it| it.name == name && it.reader.part == member),
-        _ => false,
-    })?;
-    let key = Some(fact.field("key")).filter(|key| !key.is_none()).map(|key| key.to_string());
-    Some(Move::new(Load::Routine(key), within(&row.id, &name), within(&row.id, &member)))
-}
-
-/// Returns `frame` as a heartbeat between two rows, or as records in the overview.
-fn traffic(picture: &Picture, view: &ClusterView, frame: &FrameFacts) -> Option<Move> {
-    let name = |id| {
-        let client = view.clients.iter().map(|it| it.who()).find(|it| it.id == id);
-        client.map_or_else(|| id.to_string(), |it| it.name.to_owned())
+        Wait { from, to, kind }
     };
-    match (ApiKey::from_code(frame.api_key)?, frame.response) {
-        (ApiKey::BrokerHeartbeat, false) => {
-            let to = places::in_rows(picture, CONTROLLER).filter(|place| !place.starts_with("controller:"))?;
-            Some(Move::new(Load::Heartbeat, places::in_rows(picture, &name(frame.from))?, to))
+    (gaps.into_iter().map(wait).collect(), awaited)
+}
+
+/// Whether `deadline` runs out with an effect. Most are renewed in time, and a periodic check often finds nothing to do.
+fn expires(events: &[&Event], deadline: &Deadline) -> bool {
+    let later = events[events.partition_point(|event| event.at.plus_ms(1) < deadline.at)..].iter();
+    let due = later.take_while(|event| event.at.ms_since(deadline.at) <= TOGETHER_MS);
+    due.filter(|event| event.node == deadline.holder).any(|Event { kind, .. }| match deadline.kind {
+        DeadlineKind::BrokerSession => {
+            matches!(kind, EventKind::BrokerFenced { broker, .. } if *broker == deadline.subject)
         }
-        (ApiKey::Heartbeat | ApiKey::ConsumerGroupHeartbeat, false) => {
-            let from = places::in_rows(picture, &name(frame.from)).filter(|place| place.starts_with("group:"))?;
-            let to = within(from.split('/').next()?, &HEAD);
-            Some(Move::new(Load::Heartbeat, from, to))
+        DeadlineKind::MemberSession => matches!(kind, EventKind::MemberLeft { .. }),
+        DeadlineKind::ReplicaLag => matches!(kind, EventKind::IsrShrinkAsked { .. }),
+        DeadlineKind::Election => matches!(kind, EventKind::RaftRole { .. }),
+        DeadlineKind::Transaction => matches!(kind, EventKind::Transaction(_)),
+        DeadlineKind::AcquisitionLock => matches!(kind, EventKind::Group(GroupEvent::Settled { .. })),
+        DeadlineKind::Delivery => matches!(kind, EventKind::BatchFailed { .. }),
+        DeadlineKind::Request => matches!(kind, EventKind::BatchRetried { .. } | EventKind::BatchFailed { .. }),
+        DeadlineKind::Rebalance => matches!(kind, EventKind::GenerationBegan { .. }),
+        DeadlineKind::Linger => matches!(kind, EventKind::BatchSent { .. }),
+        DeadlineKind::RetentionCheck => matches!(kind, EventKind::RetentionApplied { .. }),
+        DeadlineKind::PollInterval | DeadlineKind::AutoCommit => matches!(kind, EventKind::Sent(_)),
+        DeadlineKind::RetryBackoff => {
+            matches!(
+                kind,
+                EventKind::Sent(_) | EventKind::RecordsRead { .. } | EventKind::Pipeline(PipelineEvent::Failed { .. })
+            )
         }
-        (ApiKey::Produce, false) | (ApiKey::Fetch | ApiKey::ShareFetch, true) => {
-            let payload = frame.payloads.iter().find(|it| it.count > 0 && !it.name.topic.starts_with("__"))?;
-            let is_replication = frame.response && view.node(frame.to).is_some();
-            let key = payload.records.first().and_then(|record| record.key.clone());
-            let [from, to] = [frame.from, frame.to].map(|id| within(OVERVIEW, &name(id)));
-            (!is_replication).then(|| Move::new(Load::Routine(key), from, to))
-        }
-        _ => None,
+    })
+}
+
+/// Whether an expiring `deadline` concerns a step that ends with `ending`. It `ends_wait` if the picture changes with it.
+fn matters(deadline: &Deadline, ending: &Sample, ends_wait: bool) -> bool {
+    let has_row = || matches!(place(deadline, &ending.picture, &ending.view), Place::Row(..));
+    let has_commit =
+        |body: &Body| matches!(body, Body::Log(log) if log.pins.iter().any(|pin| pin.part == "committed-offset"));
+    match deadline.kind {
+        // These recur, and so also coincide with changes that they have not caused.
+        DeadlineKind::AutoCommit => ends_wait && ending.picture.rows.iter().any(|row| has_commit(&row.body)),
+        DeadlineKind::Request | DeadlineKind::Linger => has_row(),
+        _ => ends_wait || has_row(),
     }
+}
+
+fn place(deadline: &Deadline, picture: &Picture, view: &ClusterView) -> Place {
+    // A request's time-out is a setting of its sender, whichever broker is silent.
+    places::of(picture, view, if deadline.kind == DeadlineKind::Request { deadline.holder } else { deadline.subject })
+}
+
+/// Returns the countdowns for `picture`, which is drawn from `view`: those of the `awaited` deadlines that the view holds.
+pub(super) fn countdowns(awaited: &[Deadline], picture: &Picture, view: &ClusterView) -> Vec<Countdown> {
+    use DeadlineKind::{BrokerSession, Election, MemberSession, ReplicaLag};
+
+    let mut shown: Vec<Countdown> = Vec::new();
+    for deadline in view.deadlines().into_iter().filter(|deadline| awaited.contains(deadline)) {
+        let timer = Timer::of(view, &deadline);
+        let place = place(&deadline, picture, view);
+        // A session runs from the last heartbeat, but a countdown before the fault would give that fault away.
+        let is_shown =
+            timer.is_overdue || !matches!(deadline.kind, BrokerSession | MemberSession | ReplicaLag | Election);
+        // The overview has space for one label.
+        let collides = |other: &Countdown| match (&other.place, &place) {
+            (Place::Row(a, _), Place::Row(b, _)) => a == b,
+            (a, b) => !matches!(a, Place::Row(..)) && !matches!(b, Place::Row(..)),
+        };
+        if is_shown && timer.left_ms > 0 && shown.len() < MAX_COUNTDOWNS && !shown.iter().any(collides) {
+            shown.push(Countdown { place, deadline, timer });
+        }
+    }
+    shown
 }

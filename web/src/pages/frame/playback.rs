@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
+use lab_picture::motion::MAX_DELAY_MS;
 use lab_runtime::machine::Time;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -42,7 +43,7 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
     html! {
         <section class="ls-playback" aria-label="Timeline">
             if snapshot.no_rewind.is_some() {
-                <span class="ls-live">{ "Live cluster: these are real processes." }</span>
+                <span class="ls-live">{ "Live cluster: these are real processes." }{ snapshot.is_animated.then(delay_notice) }</span>
                 { pace_label(snapshot) }
             } else {
                 { button("Previous event", "prev", "ls-step", |lab| lab.step(Step::Previous)) }
@@ -58,6 +59,10 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
             }
         </section>
     }
+}
+
+fn delay_notice() -> String {
+    format!(" The page shows them up to {} s late.", MAX_DELAY_MS / 1000)
 }
 
 /// Returns the simulated time. In slow motion, only its milliseconds change.
@@ -84,12 +89,12 @@ pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
 
 /// Draws the slider. It measures screen time, so that an election has as much of it as a long wait.
 fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
-    let motion = &snapshot.motion;
+    let playhead = &snapshot.playhead;
     let start = lab.lesson().map_or(snapshot.from, |lesson| lesson.begins_at).min(snapshot.now);
-    let first = motion.screen(start);
-    let last = motion.screen(snapshot.head).max(motion.playhead.screen).max(first + 1.0);
+    let first = playhead.screen_of(start);
+    let last = playhead.screen_of(snapshot.head).max(playhead.screen).max(first + 1.0);
     let percent = |screen: f64| format!("{:.1}%", 100.0 * (screen - first) / (last - first));
-    let place = |at: Time| percent(motion.screen(at));
+    let place = |at: Time| percent(playhead.screen_of(at));
 
     let marks: Html = lab.history(|history| {
         let recent = history.all().iter().rev().take_while(|event| event.at >= start.max(snapshot.acts_from));
@@ -112,10 +117,10 @@ fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
     let oninput =
         move |event: InputEvent| lab.scrub(event.target_unchecked_into::<HtmlInputElement>().value_as_number());
     html! {
-        <div class="ls-slider" style={format!("--at:{}", percent(motion.playhead.screen))}>
+        <div class="ls-slider" style={format!("--at:{}", percent(playhead.screen))}>
             { marks }<>{ for numbers }</>
             <input type="range" aria-label="Time" aria-valuetext={pace::seconds(snapshot.now)} step="any" {oninput}
-                min={first.to_string()} max={last.to_string()} value={motion.playhead.screen.to_string()} />
+                min={first.to_string()} max={last.to_string()} value={playhead.screen.to_string()} />
         </div>
     }
 }

@@ -3,7 +3,10 @@
 use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::motion::Gauge;
+use lab_picture::{
+    activity::Channel::{Acknowledge, FromController, Handover, Replicate, ToController, Write},
+    frame::{Focus, Timers},
+};
 use lab_runtime::view::{Action, ClusterView, PartitionView, ProcessState};
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -25,7 +28,7 @@ use crate::{
         },
     },
     views::{
-        motion::pace_label,
+        motion::{pace_label, use_focus, use_revision},
         widgets::{health::HealthLine, mirror},
     },
 };
@@ -65,10 +68,12 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let name = TopicPartition::new("orders", 0);
     let headlines = model::headlines(view);
     let described = headlines.iter().find(|it| it.partition.name == name).map(|it| it.partition.clone());
-    let mut partition = described.unwrap_or_else(|| PartitionView { leader: -1, ..PartitionView::default() });
-    let film = snapshot.motion.film.borrow();
-    let frame = film.frame(snapshot.motion.playhead);
-    partition.leader = frame.shown(&name, &Gauge::Leader, partition.leader.into()).from as i32;
+    let partition = described.unwrap_or_else(|| PartitionView { leader: -1, ..PartitionView::default() });
+    let film = snapshot.playhead.film.borrow();
+    let revision = use_revision();
+    let channels = vec![Write, Replicate, Acknowledge, ToController, FromController, Handover];
+    use_focus(Focus { channels: Some(channels), partitions: Some(vec![name.clone()]) });
+
     lab.history(|history| {
         let mut failover = followed.borrow_mut();
         match failover.as_mut() {
@@ -109,7 +114,13 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
     let toggle = Callback::from(move |_: MouseEvent| lab.toggle());
     let (label, glyph) = if snapshot.playing { ("Pause", "pause") } else { ("Play", "play") };
     let failover = followed.borrow();
-    let stage = Stage { view, frame, partition: &partition, failover: failover.as_ref() };
+    let stage = Stage {
+        view,
+        history: film.history(view.at),
+        timers: Timers::of(view),
+        partition: &partition,
+        failover: failover.as_ref(),
+    };
     html! {
         <div class="ui-page hm-narration">
             <div class="hide">
@@ -117,7 +128,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                 { mirror::brokers(view, &headlines, &[]) }
                 { mirror::partitions(&headlines, false) }
             </div>
-            { stage.draw(snapshot, &onact) }
+            { stage.draw(snapshot, revision, &onact) }
             <div class="hm-steps" aria-live="polite">{ steps(&stage) }</div>
             <div class="hm-action">
                 { main_button(&stage, &memory, &onact, &main_ref) }

@@ -4,8 +4,12 @@ use std::rc::Rc;
 
 use lab_common::id::NodeId;
 use lab_lessons::directed::picture::{Axis, Body, Log, Party, Picture, Row, Tile, TileKind, Tone};
-use lab_picture::motion::{Frame, Reading, Way};
-use lab_runtime::view::{Action, ClusterView, PartitionView, ProcessState, RecordView};
+use lab_picture::{
+    activity::{Channel, History},
+    frame::Timers,
+    place::Place,
+};
+use lab_runtime::view::{Action, ClusterView, DeadlineKind, PartitionView, ProcessState, RecordView};
 use yew::prelude::*;
 
 use super::failover::{self, Failover, Outcome};
@@ -18,7 +22,7 @@ use crate::{
     },
     views::{
         directed::{Handle, PictureView},
-        motion::{Motion, Wire, places, ring},
+        motion::{Layer, Routing, Wire, ring},
     },
 };
 
@@ -28,14 +32,15 @@ const EARLIER_COLUMNS: i64 = 3;
 
 pub(super) struct Stage<'a> {
     pub view: &'a ClusterView,
-    pub frame: Frame<'a>,
+    pub history: History<'a>,
+    pub timers: Timers<'a>,
     pub partition: &'a PartitionView,
     pub failover: Option<&'a Failover>,
 }
 
 impl Stage<'_> {
     /// Renders the picture. `onact` is called with the action of a broker's own button.
-    pub(super) fn draw(&self, snapshot: &Rc<Snapshot>, onact: &Callback<Action>) -> Html {
+    pub(super) fn draw(&self, snapshot: &Snapshot, revision: u64, onact: &Callback<Action>) -> Html {
         let brokers = self.brokers();
         let first = self.first_offset();
         let axis = Axis { first, subject: first, end: first + COLUMNS };
@@ -45,31 +50,34 @@ impl Stage<'_> {
         let leader = NodeId(self.partition.leader);
         let is_available = self.is_running(leader);
         let sending = match failover::pending(self.view, &self.partition.name) {
-            waiting if waiting > 0 && !is_available => format!("{} waiting", count(waiting as usize, "order")),
+            waiting if waiting > 0 && (!is_available || self.failover.is_some()) => {
+                format!("{} waiting", count(waiting as usize, "order"))
+            }
             _ => "Sends orders".to_owned(),
         };
-        let scroll = self
-            .newest()
-            .filter(|_| self.failover.is_none() && first > 0)
-            .map_or(0.0, |it| (it.to as f64 - it.position()).min(1.0));
-        let place = |id: &NodeId| format!("{} {}", places::replica(&self.partition.name, *id), places::node(*id));
+        let is_scrolling = self.failover.is_none() && first > 0;
+        let scroll =
+            if is_scrolling { snapshot.frame.scroll(&self.partition.name, leader, self.newest()) } else { 0.0 };
+        let place = |id: &NodeId| format!("{} {}", Place::Replica(self.partition.name.clone(), *id), Place::Node(*id));
         let handles =
             Vec::from_iter(brokers.iter().map(|id| Handle { place: Some(place(id)), scroll, ..Handle::default() }));
         let producer = self.view.producers().next().map(|it| it.id);
         let controller = self.view.active_controller().map(|it| it.id);
+        let routing = Routing::Map { wires: self.wires(producer, controller), onpress: None };
+        let frame = if snapshot.playhead.is_settled { Rc::default() } else { snapshot.frame.clone() };
         let class = classes!("hm-stage", (leader.0 < 0).then_some("is-leaderless"));
         html! {
             <div {class}>
-                <div class="hm-party hm-producer" data-place={producer.map(places::node)}><Glyph name="producer" /><b>{ "Producer" }</b><small>{ sending }</small></div>
+                <div class="hm-party hm-producer" data-place={producer.map(|id| Place::Producer(id).to_string())}><Glyph name="producer" /><b>{ "Producer" }</b><small>{ sending }</small></div>
                 <PictureView {picture} {extremes} {handles}>
-                    <i class="hm-board" data-place={places::BOARD} />
+                    <i class="hm-board" data-place={Place::Board.to_string()} />
                     <div>{ for brokers.iter().map(|broker| self.switch(*broker, onact)) }</div>
                     { self.crash(first) }
                     <div class="hm-columns hm-result">{ self.failover.and_then(|it| it.outcome).map(|it| result(it, first)) }</div>
                 </PictureView>
                 <div class="hm-beats" aria-hidden="true">{ for brokers.iter().map(|broker| self.heartbeats(*broker)) }</div>
-                <div class="hm-party hm-controller" data-place={controller.map(places::controller)}><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
-                <Motion snapshot={snapshot.clone()} wires={self.wires(producer, controller)} />
+                <div class="hm-party hm-controller" data-place={controller.map(|id| Place::Controller(id).to_string())}><Glyph name="hex" /><b>{ "Controller" }</b>{ self.controller_status() }</div>
+                <Layer {frame} {routing} {revision} view={snapshot.view.clone()} />
             </div>
         }
     }
@@ -77,23 +85,20 @@ impl Stage<'_> {
     fn wires(&self, producer: Option<NodeId>, controller: Option<NodeId>) -> Rc<[Wire]> {
         let name = &self.partition.name;
         let leader = NodeId(self.partition.leader);
-        let mut wires = Vec::from_iter(producer.and_then(|id| Wire::of_producer(self.view, &self.frame, id, name)));
+        let mut wires = Vec::from_iter(producer.and_then(|id| Wire::of_producer(self.view, self.history, id, name)));
         for broker in self.brokers() {
-            wires.extend(controller.map(|id| Wire::new(self.view, Way::ToController, broker, id)));
+            wires.extend(controller.map(|id| Wire::new(self.view, Channel::ToController, None, broker, id)));
             if broker != leader && !self.is_down(broker) {
-                wires.push(Wire::new(self.view, Way::Replicate(name.clone()), leader, broker));
+                wires.push(Wire::new(self.view, Channel::Replicate, Some(name), leader, broker));
             }
         }
         wires.into()
     }
 
-    /// Returns the end of a broker's log, without the records that are still on their way to it.
-    fn log_end(&self, broker: NodeId) -> Option<Reading> {
-        Some(self.frame.log_end(broker, self.view.replica(broker, &self.partition.name)?))
-    }
-
-    fn newest(&self) -> Option<Reading> {
-        self.partition.replicas.iter().filter_map(|id| self.log_end(*id)).max_by_key(|end| (end.to, end.from))
+    /// Returns the end of the longest replica.
+    fn newest(&self) -> i64 {
+        let logs = self.partition.replicas.iter().filter_map(|id| self.view.replica(*id, &self.partition.name));
+        logs.map(|log| log.log_end_offset).max().unwrap_or_default()
     }
 
     /// Returns the brokers that have a replica, in the order of their rows.
@@ -119,7 +124,7 @@ impl Stage<'_> {
 
     /// Returns the offset of the first column. The columns follow the newest records, and stand still after the crash.
     fn first_offset(&self) -> i64 {
-        let newest = self.newest().map_or(0, |end| end.to) + 1;
+        let newest = self.newest() + 1;
         self.failover.map_or(newest - COLUMNS, |failover| failover.end_offset - EARLIER_COLUMNS).max(0)
     }
 
@@ -138,16 +143,10 @@ impl Stage<'_> {
             value: record.value.clone(),
             kind: TileKind::Record,
         };
-        let end_offset = self.log_end(broker).map_or(0, |end| end.to);
         let log = self.view.replica(broker, &self.partition.name).map(|log| Log {
             start_offset: log.log_start_offset,
-            end_offset,
-            tiles: log
-                .tail
-                .iter()
-                .filter(|it| (axis.first..axis.end.min(end_offset)).contains(&it.offset))
-                .map(tile)
-                .collect(),
+            end_offset: log.log_end_offset,
+            tiles: log.tail.iter().filter(|it| (axis.first..axis.end).contains(&it.offset)).map(tile).collect(),
             ..Log::default()
         });
         let id = format!("broker:{broker}");
@@ -203,7 +202,7 @@ impl Stage<'_> {
     }
 
     fn session(&self, broker: NodeId) -> Html {
-        let timer = self.frame.broker_session(self.view, broker);
+        let timer = self.timers.get(DeadlineKind::BrokerSession, broker);
         timer.map_or_else(|| html! { <Glyph name="timer" /> }, |timer| ring(timer, "Broker session"))
     }
 

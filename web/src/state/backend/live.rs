@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use gloo::timers::callback::Interval;
+
 use lab_common::{id::EventId, sorted::SortedMap};
 use lab_runtime::{
     live::{Assembly, ClientMessage, LiveRequest, add_clients},
@@ -25,13 +25,10 @@ use socket::open;
 
 /// The maximum number of events retained from a live cluster.
 const MAX_EVENTS: usize = 20_000;
-/// How long the diagram shows a request or response travelling between two nodes. The real transfer takes only
-/// microseconds, which is too fast to see.
+/// The time for which `lab.view()` lists a request or response as in flight. The real transfer takes only microseconds.
 const SHOWN_MS: u64 = 800;
 /// The maximum number of a live cluster's requests and responses that the page tracks as travelling between nodes.
 const MAX_IN_FLIGHT: usize = 200;
-/// How often the diagram is redrawn while it shows requests and responses travelling between nodes.
-const REDRAW_MS: u32 = 80;
 /// The maximum number of Kafka requests and responses whose raw bytes the page caches after fetching them from the
 /// server.
 const MAX_CACHED_FRAMES: usize = 100;
@@ -81,7 +78,6 @@ type ActionCallback = Box<dyn FnOnce(Result<(), String>)>;
 /// each update from the server in `shared`.
 pub struct Live {
     shared: Rc<RefCell<Shared>>,
-    _redraw: Interval,
 }
 
 impl Live {
@@ -90,16 +86,7 @@ impl Live {
     /// render.
     pub fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
         let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
-        let redraw = {
-            let (shared, changed) = (Rc::clone(&shared), Rc::clone(&changed));
-            Interval::new(REDRAW_MS, move || {
-                let land = shared.borrow_mut().expire_in_flight();
-                if land {
-                    changed();
-                }
-            })
-        };
-        let live = Self { shared: Rc::clone(&shared), _redraw: redraw };
+        let live = Self { shared: Rc::clone(&shared) };
         spawn_local(async move {
             if let Err(error) = open(Rc::clone(&shared), Rc::clone(&changed)).await {
                 shared.borrow_mut().state.error = Some(error);
@@ -143,9 +130,14 @@ impl Live {
         view.at = shared.now();
         // The page stores the events, so it supplies their count.
         view.events = (shared.forgotten + shared.events.len()) as u64;
-        view.in_flight = shared.flying.iter().cloned().collect();
+        view.in_flight = shared.flying.iter().filter(|frame| frame.facts.arrives_at > view.at).cloned().collect();
         add_clients(&mut view);
         view
+    }
+
+    /// Returns the server's time at its latest update.
+    pub fn reported_at(&self) -> Option<Time> {
+        self.shared.borrow().clock.map(|(at, _)| at)
     }
 
     pub fn now(&self) -> Time {
@@ -236,15 +228,6 @@ impl Shared {
         let socket = self.socket.as_ref().ok_or("not connected to a cluster")?;
         socket.send_with_str(&text).map_err(|_| "the connection to the cluster is closed".to_string())?;
         Ok(self.next_id)
-    }
-
-    /// Removes the network messages whose animation has ended. Returns whether the page needs a redraw, which it does
-    /// if any message was being animated. Routine traffic such as heartbeats does not count.
-    fn expire_in_flight(&mut self) -> bool {
-        let now = self.now();
-        let flew = self.flying.iter().any(|frame| !frame.facts.background);
-        self.flying.retain(|frame| frame.facts.arrives_at > now);
-        flew
     }
 }
 

@@ -4,15 +4,14 @@
 mod bench;
 pub(crate) mod grading;
 mod live;
-pub(crate) mod playback;
 mod sim;
 mod worker;
 
 use bytes::Bytes;
-use lab_common::id::{EventId, NodeId};
+use lab_common::id::EventId;
 use lab_runtime::{
     machine::Time,
-    trace::{Event, FrameFacts},
+    trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
 use lab_sim::{
@@ -275,21 +274,6 @@ impl Backend {
             Self::Sim(sim) => sim.step(step, background),
             Self::Live(_) => None,
         }
-    }
-
-    /// Returns (send time, arrival time) of the next simulated network message to arrive. Only messages that are in
-    /// flight and pass the filter `is_shown` count. Returns `None` if there is none, or on a real cluster.
-    pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
-        match self {
-            Self::Sim(sim) => sim.flight(is_shown),
-            Self::Live(_) => None,
-        }
-    }
-
-    /// Returns the broker IDs in the simulation's scenario, or an empty list for a real cluster. This is cheaper than
-    /// building a `ClusterView`.
-    pub(crate) fn brokers(&self) -> Vec<NodeId> {
-        self.world().map(|world| world.scenario().brokers.clone()).unwrap_or_default()
     }
 
     pub fn branches(&self) -> Vec<Branch> {

@@ -5,7 +5,7 @@ use lab_client::tool::is_inspection;
 use lab_common::id::EventId;
 use lab_runtime::{
     machine::Time,
-    trace::{Event, EventKind, FrameFacts},
+    trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
 use lab_sim::{
@@ -34,9 +34,6 @@ const OPENING_STEPS: usize = 200_000;
 const MAX_REPLAY_STEPS: usize = 2_000_000;
 /// The number of simulator steps to replay between two observations. They cause far fewer events than the history keeps.
 const OBSERVED_STEPS: usize = 2000;
-/// How many recent events are searched to rebuild the cache of messages in flight. An older message has either arrived
-/// or been stalled for a long time.
-const LOOK_BACK_EVENTS: usize = 600;
 /// The maximum length, in characters, of the action text (such as `kill 1`) in a branch's name. A branch is an
 /// alternative history of the simulation, named after its first action.
 const MAX_ACTION_CHARS: usize = 60;
@@ -44,21 +41,10 @@ const MAX_ACTION_CHARS: usize = 60;
 pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
-    flying: InFlightCache,
+
     /// The saved playback position, if opening the simulation hit the step limit before reaching it. The page must then
     /// play on to this time.
     unreached: Option<Time>,
-}
-
-/// A cache of the simulated network messages that have been sent but have not arrived, so that each event is scanned
-/// only once. The page queries it hundreds of times per animation frame.
-#[derive(Default)]
-struct InFlightCache {
-    /// Where the last scan for in-flight messages stopped, as (timeline branch index, number of events scanned,
-    /// simulated time).
-    seen: (usize, usize, Time),
-    /// The network messages that have been sent but have not arrived, each with its send time.
-    frames: Vec<(Time, FrameFacts)>,
 }
 
 /// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
@@ -128,18 +114,18 @@ impl Sim {
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
-        Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
+        Ok(Self { timeline, original: None, unreached })
     }
 
     /// Creates a simulation that begins with `world`, and in which the actions of `later` are still to come.
     pub(crate) fn beginning_with(world: &World, later: &World) -> Self {
         let timeline = sim::timeline::beginning_with(world.clone(), later.actions().to_vec());
-        Self { timeline, original: None, flying: InFlightCache::default(), unreached: None }
+        Self { timeline, original: None, unreached: None }
     }
 
     /// Returns a copy with the same branches.
     pub(crate) fn copy(&self) -> Self {
-        Self { timeline: self.timeline.clone(), original: None, flying: InFlightCache::default(), unreached: None }
+        Self { timeline: self.timeline.clone(), original: None, unreached: None }
     }
 
     /// Returns the saved playback position if opening the session ran out of steps before getting there. The caller
@@ -286,25 +272,6 @@ impl Sim {
             Step::NextInteresting => self.timeline.next_event(sim::interesting, LOOK_AHEAD_MS),
             Step::PreviousInteresting => self.timeline.previous_event(sim::interesting),
         }
-    }
-
-    pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
-        let (now, events) = (self.now(), self.timeline.world().events());
-        let (branch, seen, at) = self.flying.seen;
-        let goes_on = branch == self.timeline.current_branch() && seen <= events.len() && at <= now;
-        if !goes_on {
-            self.flying.frames.clear();
-        }
-        let from = if goes_on { seen } else { events.len().saturating_sub(LOOK_BACK_EVENTS) };
-        let sent = events.since(from).filter_map(|event| match &event.kind {
-            EventKind::Sent(frame) if frame.arrives_at > now => Some((event.at, (**frame).clone())),
-            _ => None,
-        });
-        self.flying.frames.extend(sent);
-        self.flying.frames.retain(|(_, frame)| frame.arrives_at > now);
-        self.flying.seen = (self.timeline.current_branch(), events.len(), now);
-        let shown = self.flying.frames.iter().filter(|(_, frame)| is_shown(frame));
-        shown.map(|(sent, frame)| (*sent, frame.arrives_at)).min_by_key(|(_, arrives)| *arrives)
     }
 
     pub fn branches(&self, label: &dyn Fn(&Action) -> Option<String>) -> Vec<Branch> {

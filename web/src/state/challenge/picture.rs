@@ -101,7 +101,7 @@ fn exchange(explanation: &Explanation) -> Option<Vec<Row>> {
         let mut texts: [String; 3] = Default::default();
         texts[place] = label;
         let tone = if is_fault(event) || event.kind == EventKind::Rejected { Tone::Bad } else { Tone::Plain };
-        Hop { at: Time::from_ms(index as u64), heading, texts, is_lost: false, tone }
+        Hop { event: index as u64, at: Time::from_ms(index as u64), heading, texts, is_lost: false, tone }
     };
     let hops: Vec<Hop> = explanation.columns(round.events.len(), MAX_MESSAGES).into_iter().map(hop).collect();
     if hops.is_empty() {
@@ -173,7 +173,7 @@ impl<'a> Window<'a> {
         let committed = explanation.committed(crash.unwrap_or(self.events().len())).filter(|it| OFFSETS.contains(it));
         let pin = |offset| {
             let text = format!("Committed {offset}{}", if crash.is_some() { " at the crash" } else { "" });
-            Pin { part: "committed", offset, text, is_past: crash.is_some(), slide: 0.0 }
+            Pin { id: 0, part: "committed", offset, text, is_past: crash.is_some(), slide: 0.0 }
         };
         let last = records.iter().filter_map(|record| self.offset(record.at.as_ref())).max();
         let log = Log {

@@ -88,7 +88,7 @@ impl Lab {
 
     /// Pauses the clip at the screen time `screen` of its film.
     pub(crate) fn scrub_in_clip(&self, screen: f64) {
-        let to = self.projection().film.borrow().clock().time(screen);
+        let to = self.read(|state| state.timeline.player.playhead.clone()).film.borrow().clock().time(screen);
         if self.read(|state| to < state.backend.head()) { self.scrub(screen) } else { self.seek_in_clip(to) }
     }
 

@@ -21,17 +21,10 @@ use super::{
 use crate::state::{
     backend::{Backend, Session, Sim, Step},
     memory::Memory,
-    model::subject::Subject,
 };
 
 impl Lab {
     // Playback.
-
-    /// Sets the lesson diagram that is on screen, so that playback slows down while it shows a message in flight. With
-    /// `None`, the film sets the pace.
-    pub(crate) fn pace_for(&self, scene: Option<Subject>) {
-        self.0.state.borrow_mut().playback.set_scene(scene);
-    }
 
     /// Runs `line` as a Kafka CLI tool command, or sends it as input to the running tool. Simulated time advances until
     /// the tool finishes, even if playback was paused.
@@ -51,7 +44,7 @@ impl Lab {
         }
         self.change(|state| {
             state.playback.press(playing, state.backend.now());
-            state.timeline.projector.freeze();
+            state.timeline.player.freeze();
         });
     }
 

@@ -11,15 +11,14 @@ use super::{
 };
 use crate::state::backend::Backend;
 
-/// The wall-clock time for which the first messages travel undisturbed, and the most that the rest may take.
-const OPENING_MS: f64 = 2500.0;
-const REST_MS: f64 = 8000.0;
+/// The most screen time in which the clock runs through a demonstration. Its decisions hold the clock as usual.
+const RUNNING_MS: u64 = 6000;
 const MAX_CHANGES: usize = 4;
 
 pub(super) struct Demonstration {
     from: Time,
     to: Time,
-    played_ms: f64,
+
     changes: Changes,
     is_over: bool,
 }
@@ -95,23 +94,22 @@ impl Course {
         perform(backend, &reveal)?;
         let mut changes = Changes::since(from, about);
         changes.observe(&backend.events_since(seen));
-        self.demonstration = Some(Demonstration { from, to: backend.now(), played_ms: 0.0, changes, is_over: false });
+        self.demonstration = Some(Demonstration { from, to: backend.now(), changes, is_over: false });
         if has_motion {
             backend.seek(from);
         }
         Ok(true)
     }
 
-    /// Keeps a demonstration that has played for another `elapsed_ms` on schedule, so that a long one takes seconds.
-    /// Returns whether it has just reached its end.
-    pub(super) fn pace_demonstration(&mut self, backend: &mut Backend, elapsed_ms: f64) -> bool {
-        let Some(it) = self.demonstration.as_mut().filter(|it| !it.is_over) else { return false };
-        it.played_ms += elapsed_ms;
-        let share = ((it.played_ms - OPENING_MS) / REST_MS).clamp(0.0, 1.0);
-        let due = Time(it.from.0 + ((it.to.0 - it.from.0) as f64 * share) as u64);
-        if backend.now() < due {
-            backend.run_until(due);
-        }
+    /// Returns the multiple of real time at which a demonstration is playing, so that a long one takes seconds.
+    pub(super) fn demonstration_rate(&self) -> Option<u32> {
+        let it = self.demonstration.as_ref().filter(|it| !it.is_over)?;
+        Some(it.to.ms_since(it.from).div_ceil(RUNNING_MS).max(1) as u32)
+    }
+
+    /// Keeps a demonstration from playing beyond its end. Returns whether it has just reached that.
+    pub(super) fn stop_at_outcome(&self, backend: &mut Backend) -> bool {
+        let Some(it) = self.demonstration.as_ref().filter(|it| !it.is_over) else { return false };
         if backend.now() > it.to {
             backend.seek(it.to);
         }

@@ -1,20 +1,43 @@
 //! The work of one animation frame: advancing the cluster, and deciding how much of the page to draw again.
 
-use lab_picture::motion::{PaceLabel, Source};
+use std::rc::Rc;
+
+use lab_picture::{
+    activity::Mark,
+    frame::{Frame, Pace, PaceLabel},
+    motion::Source,
+};
 use lab_runtime::{machine::Time, trace::Event, view::ClusterView};
 
-use super::{Lab, State, course::Course, projector::Projector, run_until};
-use crate::state::model;
+use super::{CourseView, Lab, State, course::Course, run_until};
+use crate::{base::pace, state::model};
 
-/// With more replicas, building and drawing the cluster's view takes longer than an animation frame.
+/// The wall-clock time between two snapshots while nothing departs or arrives. Countdowns show tenths of a second.
+const INTERVAL_MS: f64 = 100.0;
+/// With more replicas, building and drawing the cluster's view takes so long that the interval is doubled.
 const MANY_REPLICAS: usize = 60;
-/// The time between two snapshots of such a cluster. In between, only what travels is drawn again.
-const LARGE_INTERVAL_MS: f64 = 200.0;
 
+/// The state of drawing between two snapshots, when only the flights and wires move.
 #[derive(Default)]
 pub(super) struct Redraws {
     /// The wall-clock time that is left until the next snapshot.
     wait_ms: f64,
+    is_large: bool,
+    /// The frame of the latest snapshot, and the latest one since.
+    published: Rc<Frame>,
+    latest: Option<Rc<Frame>>,
+}
+
+impl Redraws {
+    /// Whether `frame` is true over the latest snapshot's view: the same things travel, and no log has to be drawn again.
+    fn fits_snapshot(&self, frame: &Frame) -> bool {
+        let [now, then] = [frame, &self.published].map(|frame| frame.slides.iter().map(|(shift, _)| shift));
+        let moves_log = now.clone().any(|shift| matches!(shift.mark, Mark::LogEnd(_) | Mark::Committed));
+        self.wait_ms > 0.0
+            && (self.is_large || !moves_log)
+            && now.eq(then)
+            && frame.travelling().eq(self.published.travelling())
+    }
 }
 
 impl Lab {
@@ -30,13 +53,25 @@ impl Lab {
         }
 
         let result = self.0.state.borrow_mut().advance(elapsed_ms);
-        if self.read(|state| state.redraws.wait_ms > 0.0 && state.is_animated()) {
+        let frame = self.read(|state| state.timeline.player.playhead.frame());
+        if self.read(|state| state.is_animated() && state.redraws.fits_snapshot(&frame)) {
+            self.0.state.borrow_mut().redraws.latest = Some(Rc::new(frame));
             let redraw = self.0.listeners.motion.borrow().clone();
             redraw.emit(());
         } else {
             self.publish();
         }
         result.unwrap_or_else(|why| self.notify_error(why));
+    }
+
+    /// Returns the film's frame, if that has moved on since the latest snapshot.
+    pub(crate) fn frame_since_snapshot(&self) -> Option<Rc<Frame>> {
+        self.read(|state| state.redraws.latest.clone())
+    }
+
+    /// Sets the callback for the animation frames between two snapshots.
+    pub(crate) fn on_motion(&self, redraw: yew::Callback<()>) {
+        self.0.listeners.motion.replace(redraw);
     }
 }
 
@@ -45,61 +80,65 @@ impl State {
         self.backend.seed().is_none()
     }
 
-    pub(super) fn is_animated(&self) -> bool {
-        let is_moving = || {
-            let projection = self.timeline.projector.projection();
-            projection.film.borrow().frame(projection.playhead).is_moving()
-        };
-        let has_map = self.course.as_ref().is_none_or(|course| course.director.is_none());
-        self.playback.is_playing() || self.is_real() && has_map && !self.holds_view() && is_moving()
+    /// Whether the page shows a real cluster late, so that its picture can move. A directed step draws the present.
+    pub(super) fn is_delayed(&self) -> bool {
+        let is_directed = self.course.as_ref().is_some_and(|course| course.director.is_some());
+        self.is_real() && self.timeline.player.has_picture() && !is_directed && !self.holds_view()
     }
 
-    /// Begins another film if the cluster is of another kind now, or a lesson's step has another speed.
+    pub(super) fn is_animated(&self) -> bool {
+        self.playback.is_playing() || self.is_delayed()
+    }
+
+    /// Begins another film if the cluster is of another kind now, or a lesson plays at another rate.
     pub(super) fn choose_film(&mut self) {
-        let source = if self.is_real() { Source::Real } else { Source::Simulated { rate: self.step_speed() as u32 } };
-        if source != self.timeline.projector.source() {
-            self.timeline.projector = Projector::new(source);
+        let course = self.course.as_ref().filter(|_| self.what_if.is_none());
+        let rate = course.map_or(1, |course| course.demonstration_rate().unwrap_or(course.scene_step().speed));
+        let source = if self.is_real() { Source::Real } else { Source::Simulated { rate } };
+        if source != self.timeline.player.source() {
+            self.timeline.player.restart(source);
         }
     }
 
-    /// Brings the playhead to `view`, for a snapshot. Returns the film's pace there.
-    pub(super) fn follow_film(&mut self, view: &ClusterView) -> Option<PaceLabel> {
+    /// Brings the playhead to `view`, and returns the frame for its snapshot.
+    pub(super) fn follow_film(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
+        if !self.is_real() {
+            self.timeline.player.follow(view.at, self.playback.is_playing() && !self.playback.is_fast_forwarding());
+        }
+        let follows_take = self.course.as_ref().and_then(Course::take_pace).is_some();
+        let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_take) {
+            Some(step) => step.position.frame.clone(),
+            None if self.is_real() && !self.is_delayed() => Rc::default(),
+            None => Rc::new(self.timeline.player.playhead.frame()),
+        };
+
         let replicas = model::brokers(view).flat_map(|(_, broker)| &broker.replicas);
         let is_large = replicas.filter(|it| !model::is_internal_topic(&it.name.topic)).count() > MANY_REPLICAS;
-        let can_wait = is_large && self.course.is_none() && !self.playback.has_scene();
-        self.redraws.wait_ms = if can_wait { LARGE_INTERVAL_MS } else { 0.0 };
+        let wait_ms = match () {
+            () if self.is_real() || is_large && self.course.is_none() => 2.0 * INTERVAL_MS,
+            // A lesson observes its goals with each snapshot, and background frames are drawn from the view.
+            () if self.course.is_some() || self.timeline.shows_background() => 0.0,
+            () => INTERVAL_MS,
+        };
+        self.redraws = Redraws { wait_ms, is_large, published: frame.clone(), latest: None };
+        frame
+    }
 
-        let is_skipping = self.playback.is_fast_forwarding();
-        let is_playing = self.playback.is_playing() && !is_skipping;
-        let mut has_jumped = false;
-        if self.is_real() && !self.holds_view() {
-            self.timeline.projector.follow_real(view.at, Some(view));
-        } else {
-            if !is_playing {
-                self.timeline.projector.thaw_if_outrun(view);
+    /// Returns the label that says how the time of `frame` relates to the cluster's.
+    pub(super) fn pace_label(&self, frame: &Frame) -> Option<PaceLabel> {
+        let speed = self.playback.speed();
+        Some(match self.course.as_ref().and_then(Course::take_pace) {
+            Some(pace) => pace?.label(speed),
+            None if self.is_delayed() => {
+                let text = format!("{} behind", pace::tenths(self.backend.now().ms_since(frame.time) + 50));
+                PaceLabel { text, ..frame.pace.label(1.0) }
             }
-            has_jumped = self.timeline.projector.follow(view.at, is_playing);
-        }
-
-        let projection = self.timeline.projector.projection();
-        let is_demonstration = self.course.as_ref().is_some_and(|course| course.demonstration.is_some());
-        match () {
-            () if let Some(pace) = self.course.as_ref().and_then(Course::take_pace) => {
-                pace.map(|pace| pace.label(self.playback.speed()))
+            None if self.is_real() => Pace::RealTime.label(1.0),
+            None if self.playback.is_fast_forwarding() => {
+                PaceLabel { text: "Fast-forward".into(), is_fast: true, is_slow: false }
             }
-            () if self.playback.has_scene() => None,
-            () if is_skipping || has_jumped && is_playing && is_demonstration => {
-                Some(PaceLabel { text: "Fast-forward".into(), is_fast: true, is_slow: false })
-            }
-            () => Some(
-                projection
-                    .film
-                    .borrow()
-                    .frame(projection.playhead)
-                    .pace()
-                    .label(self.playback.waiting_speed(&self.backend, 1.0)),
-            ),
-        }
+            None => frame.pace.label(speed),
+        })
     }
 
     /// Extends the film towards `end` without moving the playhead, because the slider needs its length.
@@ -107,7 +146,7 @@ impl State {
         let now = self.backend.now();
         if now < end && !self.playback.is_fast_forwarding() {
             self.backend.run_until(end);
-            self.timeline.projector.feed(&self.backend, &|_| false);
+            self.timeline.player.feed(&self.backend, &|_| false);
             self.backend.seek(now);
         }
     }
@@ -115,7 +154,7 @@ impl State {
     fn advance(&mut self, elapsed_ms: f64) -> Result<(), String> {
         self.redraws.wait_ms -= elapsed_ms;
         if self.is_real() && !self.playback.is_playing() {
-            self.timeline.projector.follow_real(self.backend.now(), None);
+            self.timeline.player.feed(&self.backend, &|_| false);
             return Ok(());
         }
         self.play_frame(elapsed_ms)
@@ -132,13 +171,8 @@ impl State {
         }
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
-        let step_speed = self.step_speed();
-        if self.playback.has_scene() {
-            self.playback.advance(&mut self.backend, elapsed_ms, step_speed);
-        } else {
-            let is_hidden = |event: &Event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event));
-            self.timeline.projector.advance(&mut self.backend, elapsed_ms * self.playback.speed(), &is_hidden);
-        }
+        let is_hidden = |event: &Event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event));
+        self.timeline.player.advance(&mut self.backend, elapsed_ms, self.playback.speed(), &is_hidden);
         self.playback.follow_end(&mut self.backend);
         if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
             self.playback.pause();
@@ -146,7 +180,7 @@ impl State {
         if let Some(course) = self.course.as_mut().filter(|course| course.demonstration.is_some()) {
             // An idle cluster is part of some outcomes.
             self.playback.note_activity(self.backend.now());
-            if course.pace_demonstration(&mut self.backend, elapsed_ms * self.playback.speed()) {
+            if course.stop_at_outcome(&mut self.backend) {
                 self.playback.pause();
             }
             return result;

@@ -20,7 +20,7 @@ mod moves;
 mod mystery;
 mod narration;
 mod open;
-mod projector;
+mod player;
 mod question;
 mod quiz;
 mod replay;
@@ -38,7 +38,7 @@ use std::{cell::RefCell, rc::Rc};
 use bytes::Bytes;
 use lab_common::id::EventId;
 use lab_lessons::{Entry, Scene};
-use lab_picture::motion::PaceLabel;
+use lab_picture::frame::{Frame, PaceLabel};
 use lab_runtime::{
     machine::Time,
     trace::Event,
@@ -74,7 +74,7 @@ pub(crate) use self::{
     monitor::DASHBOARD_SECONDS,
     moves::{MoveReply, Verdict},
     narration::{Aside, Callout, Narration},
-    projector::Projection,
+    player::Playhead,
     quiz::{QuizStage, QuizView},
     steps::StepPhase,
 };
@@ -100,14 +100,13 @@ pub struct Snapshot {
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    pub(crate) motion: Projection,
-    /// The film's pace, or `None` while a scene with a layout of its own sets the pace.
+    pub(crate) playhead: Playhead,
+    /// The motion at the instant of `view`, from the film or from a directed step's reel.
+    pub(crate) frame: Rc<Frame>,
+    /// The picture's pace, or `None` before and after a directed step plays.
     pub pace: Option<PaceLabel>,
-    /// Whether the page needs animation frames: while a simulation plays, or while anything moves on a real cluster.
+    /// Whether the page needs animation frames: while a simulation plays, or while a real cluster's picture is shown.
     pub is_animated: bool,
-    /// The playback speed between messages, as simulated time divided by real time. Playback is slower while a message
-    /// is in flight in the lesson's diagram.
-    pub waiting_speed: f64,
     /// The run (0 or 1) that the learner is watching, of the two that a lesson's summary compares. `None` while the
     /// learner's own cluster is shown.
     pub watching: Option<usize>,
@@ -215,12 +214,15 @@ impl State {
         if let Some(autosave) = &mut self.autosave {
             autosave.save(&self.backend, &self.playback, is_sandbox);
         }
-        self.follow_quiz(view)
+
+        let view = self.follow_quiz(view);
+        self.is_delayed().then(|| self.timeline.player.delayed_view()).flatten().unwrap_or(view)
     }
 
     fn snapshot(&mut self) -> Snapshot {
         let view = Rc::new(self.update());
-        let (now, playing) = (self.backend.now(), self.playback.is_playing());
+        let now = if self.is_delayed() { view.at } else { self.backend.now() };
+        let playing = self.playback.is_playing();
         let typed = self.requests.command(&self.backend);
         let interview = self.interview.as_ref().map(|interview| Rc::new(interview.view(self.course.as_ref())));
         let course =
@@ -228,7 +230,7 @@ impl State {
         let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
         let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
         let branches = self.branches(&view);
-        let pace = self.follow_film(&view);
+        let frame = self.follow_film(&view, course.as_deref());
         let history = self.timeline.history();
         Snapshot {
             view,
@@ -238,10 +240,10 @@ impl State {
             acts_from,
             playing,
             speed: self.playback.speed(),
-            motion: self.timeline.projector.projection(),
-            pace,
+            playhead: self.timeline.player.playhead.clone(),
+            pace: self.pace_label(&frame),
+            frame,
             is_animated: self.is_animated(),
-            waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
             watching: self.what_if.as_ref().map(WhatIf::run),
             background: self.timeline.shows_background(),
             history_version: history.version,
@@ -296,9 +298,9 @@ impl State {
         if in_the_past {
             self.timeline.invalidate();
         }
-        self.playback.draw_attention(self.backend.now());
+
         self.timeline.note_jump();
-        self.timeline.projector.note_real(&self.backend, action);
+        self.timeline.player.note_real(&self.backend, action);
         self.requests.note(&self.backend, action);
         Ok(())
     }
@@ -312,13 +314,6 @@ impl State {
             self.playback.press(has_motion, self.backend.now());
         }
         Ok(())
-    }
-
-    /// Returns the factor by which the current lesson step speeds up playback. Returns 1 outside a lesson, and while
-    /// the learner is watching one of the two runs that the lesson's summary compares.
-    fn step_speed(&self) -> f64 {
-        let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
-        f64::from(step.map_or(1, |step| step.speed))
     }
 
     /// Runs the lesson step's queued commands, such as `kill 1`, until a `wait` or `until` blocks. Stops with an error
@@ -344,7 +339,7 @@ impl State {
     /// the current step is completed or needs the learner, unless fast-forwarding. While paused, also saves the learner's position in the
     /// lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
-        let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
+        let is_flying = self.timeline.player.playhead.frame().travelling().next().is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
         course.observe(&self.backend, view, self.playback.is_playing());
         let is_complete = course.complete_step(&self.backend, self.playback.is_playing(), is_flying);
@@ -478,11 +473,6 @@ impl Lab {
     /// fails, shows its error as a notification.
     fn try_change(&self, change: impl FnOnce(&mut State) -> Result<(), String>) {
         self.change(change).unwrap_or_else(|why| self.notify_error(why));
-    }
-
-    /// Publishes a new snapshot so that the page re-renders. Used for a live cluster, whose clock advances by itself.
-    pub(crate) fn redraw(&self) {
-        self.publish();
     }
 
     // Queries.

@@ -2,14 +2,10 @@
 
 use lab_common::id::{EventId, TopicPartition};
 use lab_lessons::Part;
-use lab_picture::{
-    Order,
-    narrative::{Narrative, Step},
-    rows::Tone,
-};
+use lab_picture::{Order, narrative::Step, rows::Tone};
 use lab_runtime::machine::Time;
 
-use super::{Lab, Snapshot, projector::LATE_MS};
+use super::{Lab, Snapshot};
 
 /// A numbered sentence on a part of the picture.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,18 +46,10 @@ impl Lab {
         if snapshot.mystery.as_ref().is_some_and(|it| it.named.is_none()) || snapshot.shows_only_metrics() {
             return Narration::default();
         }
-        let film = snapshot.motion.film.borrow();
-        let frame = film.frame(snapshot.motion.playhead);
+        let film = snapshot.playhead.film.borrow();
         let since = snapshot.acts_from.max(snapshot.from);
 
-        // A result is reported once the picture has shown it.
-        let undecided = frame.undecided_since().unwrap_or(Time::MAX);
-        let late_ms = if snapshot.live.is_some() { LATE_MS } else { 0 };
         let mut narratives = self.narratives(|narratives| narratives.at(&snapshot.view, since, focus));
-        for Narrative { steps } in &mut narratives {
-            let early = steps.iter().position(|step| step.at.plus_ms(late_ms) >= undecided && step.tone == Tone::Good);
-            steps.truncate(early.unwrap_or(steps.len()));
-        }
         narratives.retain(|narrative| !narrative.steps.is_empty());
         let hidden_at = snapshot.mystery.as_ref().map(|mystery| mystery.at);
         let is_staged = |step: &Step| {
@@ -71,8 +59,8 @@ impl Lab {
             opening.text = opening.text.replacen("You ", "The lab ", 1);
         }
 
-        let journey = frame.journey().map(|(journey, _)| (journey.at, Aside::Journey));
-        let ballots = frame.ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
+        let journey = film.journey(snapshot.view.at).map(|(journey, _)| (journey.at, Aside::Journey));
+        let ballots = film.history(snapshot.view.at).ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
         let rival =
             narratives.iter().nth_back(1).and_then(|narrative| narrative.steps.last()).map_or(since, |step| step.at);
         let aside = journey.into_iter().chain(ballots).filter(|(at, _)| *at >= rival).max_by_key(|(at, _)| *at);

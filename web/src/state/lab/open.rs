@@ -23,9 +23,10 @@ use crate::{
 pub(super) const SEED: u64 = 0x7F3A;
 
 /// The definition of the simulated cluster on the home page: the `sandbox` preset with slower traffic. All four record
-/// keys of producer P1 hash to `orders-0`, the partition that the page shows.
-const HOME_SCENARIO: &str = "sandbox,quiet,opens=8000,\
-    traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
+/// keys of producer P1 hash to `orders-0`, the partition that the page shows. Its records are so far apart that each is
+/// followed to its acknowledgement.
+const HOME_SCENARIO: &str = "sandbox,quiet,opens=14000,\
+    traffic orders every=2500 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
     traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";
 
 /// A seed for which broker 1 leads the partition shown on the home page.

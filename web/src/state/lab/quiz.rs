@@ -241,7 +241,7 @@ impl State {
             self.timeline.note_other_run();
         }
         self.playback.press(false, self.backend.now());
-        self.timeline.projector.thaw();
+        self.timeline.player.thaw();
     }
 
     fn pose_question(&mut self) -> Result<(), String> {

@@ -1,17 +1,11 @@
 //! Playback: whether simulated time advances, how fast, and when it pauses by itself.
 
-use lab_runtime::{
-    machine::Time,
-    trace::{Event, EventKind},
-};
+use lab_runtime::{machine::Time, trace::Event};
 
 use super::run_until::{RunOutcome, RunTarget};
 use crate::{
     base::pace,
-    state::{
-        backend::{Backend, playback::Pace},
-        model::{self, subject::Subject},
-    },
+    state::{backend::Backend, model},
 };
 
 /// The most simulated time that passes to let a Kafka CLI tool finish, when the user runs one while playback is paused.
@@ -22,9 +16,6 @@ const TOOL_WAIT_PLAYING_MS: u64 = 100;
 pub(super) struct Playback {
     playing: bool,
     speed: f64,
-    /// The simulated time until which playback stays in slow motion, so that the user can follow the effects of an
-    /// action or of a notable event such as an election.
-    attention_until: Time,
     /// The time of the last press of Play or the last event, ignoring background traffic such as heartbeats. Playback
     /// pauses itself `IDLE_MS` after this, unless the cluster has pending work.
     busy_at: Time,
@@ -33,8 +24,6 @@ pub(super) struct Playback {
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
     target: Option<RunTarget>,
-    /// The lesson diagram on screen, if any. Playback slows down while that diagram shows a network message in flight.
-    scene: Option<Subject>,
     /// The time at which an embedded clip ends.
     end: Option<Time>,
 }
@@ -44,12 +33,12 @@ impl Playback {
         Self {
             playing: false,
             speed: 1.0,
-            attention_until: Time::ZERO,
+
             busy_at: Time::ZERO,
             idle_at: None,
             for_tool: false,
             target: None,
-            scene: None,
+
             end: None,
         }
     }
@@ -79,7 +68,6 @@ impl Playback {
     pub fn press(&mut self, playing: bool, now: Time) {
         (self.playing, self.for_tool, self.target) = (playing, false, None);
         self.note_activity(now);
-        self.draw_attention(now);
     }
 
     /// Resumes playback of a simulation. For a live cluster, which runs by itself, playback stays off.
@@ -158,55 +146,9 @@ impl Playback {
         self.speed = pace::SPEEDS[at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1)];
     }
 
-    pub fn set_scene(&mut self, scene: Option<Subject>) {
-        self.scene = scene;
-    }
-
-    /// Slows playback for `ATTENTION_MS` of simulated time after `at`, so that the user can follow the effects of an
-    /// action or a notable event.
-    pub fn draw_attention(&mut self, at: Time) {
-        self.attention_until = at.plus_ms(pace::ATTENTION_MS);
-    }
-
-    /// Returns the playback speed while no message is in flight, as a multiple of real time. This is the user's speed
-    /// setting times the lesson step's `step_speed`, or 1 for a live cluster.
-    pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
-        if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
-    }
-
-    /// Returns the (send time, arrival time) of the next in-flight network message that the lesson's diagram animates
-    /// in slow motion. Returns `None` if there is no such message, or if no lesson diagram is on screen.
-    pub fn scene_flight(&self, backend: &mut Backend) -> Option<(Time, Time)> {
-        let (scene, brokers) = (self.scene.as_ref()?, backend.brokers());
-        backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
-    }
-
-    /// Whether a scene with a layout of its own sets the pace. Otherwise the film does.
-    pub fn has_scene(&self) -> bool {
-        self.scene.is_some()
-    }
-
-    /// Advances such a scene by one animation frame, which took `elapsed_ms` of wall-clock time. Time slows down while a
-    /// visible message is in flight. `step_speed` is the lesson step's speed multiplier.
-    pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64) {
-        let Some(scene) = self.scene.as_ref().filter(|_| self.end.is_none()) else {
-            let pace = Pace::of_clip(self.speed, self.attention_until);
-            return pace.advance(backend, elapsed_ms, &|frame| !frame.background);
-        };
-        let pace = Pace::of_scene(self.waiting_speed(backend, step_speed), scene.hop_ms());
-        let brokers = backend.brokers();
-        pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
-    }
-
-    /// Adjusts playback after an animation frame, during which the events in `new` occurred. Slows playback down after
-    /// a notable event. Pauses it if the cluster is idle, or if it was started only to let a CLI tool run and that tool
-    /// has finished.
+    /// Pauses after an animation frame with the `new` events if the cluster is idle, or if playback was started only to
+    /// let a CLI tool run and that tool has finished.
     pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
-        // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
-        let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
-        if let Some(event) = new.iter().rev().find(notable) {
-            self.draw_attention(event.at);
-        }
         if self.for_tool && !is_tool_running(backend) {
             (self.playing, self.for_tool) = (false, false);
         }

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use lab_picture::motion::Source;
 use lab_runtime::{machine::Time, trace::Event};
 
-use super::{monitor::Monitor, projector::Projector};
+use super::{monitor::Monitor, player::Player};
 use crate::state::{
     backend::{Backend, Step},
     history::EventHistory,
@@ -27,7 +27,7 @@ const MAX_EVENTS_PER_INSTANT: usize = 200;
 pub(super) struct Timeline {
     start: Time,
     history: EventHistory,
-    pub projector: Projector,
+    pub player: Player,
     /// The samples of the displayed branch. The dashboard adds to them while it renders.
     pub monitor: RefCell<Monitor>,
     /// Whether background traffic, such as heartbeats, is visible.
@@ -40,11 +40,7 @@ impl Timeline {
         Self {
             start: opening(backend),
             history: EventHistory::default(),
-            projector: Projector::new(if backend.seed().is_some() {
-                Source::Simulated { rate: 1 }
-            } else {
-                Source::Real
-            }),
+            player: Player::new(if backend.seed().is_some() { Source::Simulated { rate: 1 } } else { Source::Real }),
             monitor: RefCell::default(),
             background: false,
             jumps: 0,
@@ -84,7 +80,7 @@ impl Timeline {
             new.retain(|event| !is_hidden(event));
             self.history.extend(new, count, self.background);
         }
-        self.projector.feed(backend, &is_hidden);
+        self.player.feed(backend, &is_hidden);
         self.start = self.start.min(backend.now());
     }
 
@@ -92,7 +88,7 @@ impl Timeline {
     pub fn invalidate(&mut self) {
         self.history.clear();
         self.monitor.take();
-        self.projector = Projector::new(self.projector.source());
+        self.player.restart(self.player.source());
     }
 
     pub fn note_jump(&mut self) {

@@ -273,7 +273,7 @@ impl Reader<'_> {
         };
         Member {
             name: self.name_of(member),
-            node: lab_picture::motion::member_node(self.view, member),
+            node: lab_picture::activity::member_node(self.view, member),
             session_ends: member.session_ends,
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
             is_application: consumer.is_some_and(|c| self.is_application(c)),

@@ -56,10 +56,11 @@ impl Health {
         partitions.retain(|partition| !is_internal(partition));
         partitions.order_by_key(|partition| Some(&partition.name) != focus);
         let cluster = Cluster { view, partitions };
-        let checks: [Check<'_>; 19] = [
+        let checks: [Check<'_>; 20] = [
             (Cluster::lost_majority, why::LOST_MAJORITY),
             (Cluster::unavailable, why::UNAVAILABLE),
             (Cluster::stale_report, why::STALE_REPORT),
+            (Cluster::taking_over, why::UNAVAILABLE),
             (Cluster::wrong_address, why::WRONG_ADDRESS),
             (Cluster::full_disk, why::FULL_DISK),
             (Cluster::under_min_isr, why::UNDER_MIN_ISR),
@@ -226,6 +227,16 @@ impl Cluster<'_> {
         let next = if first.isr.iter().any(|id| self.runs(*id)) { "Election" } else { "Fencing" };
         let countdown = fenced_in_ms(self.view, leader).map(|ms| (next, ms));
         Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    /// An election takes effect once it is committed, and the elected broker has fetched it (KIP-631).
+    fn taking_over(&self) -> Option<Health> {
+        let is_unaware =
+            |it: &PartitionView| self.view.replica(NodeId(it.leader), &it.name).is_some_and(|log| !log.is_leader);
+        let (first, others) = self.affected(is_unaware)?;
+        let symptom = format!("{} {} changing leader", names(first, others), if others == 0 { "is" } else { "are" });
+        let cause = format!("broker {} has not learned of its election yet", first.leader);
+        Some(Health::new(Level::Outage, symptom, cause).about(first))
     }
 
     fn stale_report(&self) -> Option<Health> {

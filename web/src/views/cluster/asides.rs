@@ -1,6 +1,9 @@
 //! The strip's other contents: the learner's record, the votes of an election, the faulty links, and the key to the marks.
 
-use lab_picture::motion::{Ballot, Journey, Stage};
+use lab_picture::{
+    activity::Ballot,
+    motion::{Journey, Stage},
+};
 use lab_runtime::{
     trace::Names,
     view::{ClusterView, LinkView},
@@ -13,11 +16,13 @@ use crate::state::lab::{Aside, Snapshot};
 const MAX_EPOCHS: usize = 3;
 
 pub(super) fn draw(aside: Aside, snapshot: &Snapshot) -> Html {
-    let film = snapshot.motion.film.borrow();
-    let frame = film.frame(snapshot.motion.playhead);
+    let film = snapshot.playhead.film.borrow();
+    let now = snapshot.view.at;
     let (label, content) = match aside {
-        Aside::Journey => ("Your record", frame.journey().map(|(it, stages)| journey(it, &stages)).unwrap_or_default()),
-        Aside::Ballots => ("Votes", ballots(frame.ballots())),
+        Aside::Journey => {
+            ("Your record", film.journey(now).map(|(it, stages)| journey(it, &stages)).unwrap_or_default())
+        }
+        Aside::Ballots => ("Votes", ballots(film.history(now).ballots())),
     };
     html! { <div class="mp-aside" role="group" aria-label={label} tabindex="0">{ content }</div> }
 }

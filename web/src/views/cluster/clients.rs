@@ -5,6 +5,7 @@ use lab_lessons::directed::{
     marks,
     picture::{Body, Party, Row, Shelf, Tile, TileKind, Tone},
 };
+use lab_picture::place::Place;
 use lab_runtime::{
     trace::{EventKind, PipelineEvent},
     view::{Action, ApplicationView, ConsumerView, ExternalView, ProcessState, RemoteStorageFault, RemoteStorageView},
@@ -15,10 +16,7 @@ use super::{Cx, buttons::ProcessButtons, groups::consumer_buttons};
 use crate::{
     base::icon::Glyph,
     state::model::{self, application, health::count, tiered},
-    views::{
-        directed::{Handle, tone_class, who},
-        motion::places,
-    },
+    views::directed::{Handle, tone_class, who},
 };
 
 /// More cards of one kind are folded into a count.
@@ -54,7 +52,7 @@ impl Cx<'_> {
             // External clients on different hosts can have the same name.
             let key = node.map_or_else(|| label.clone(), |id| id.to_string());
             html! {
-                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={party.part.clone()} data-place={node.map(places::node)}>
+                <div {key} {class} role="group" aria-label={label.clone()} data-node={node.map(|id| id.to_string())} data-part={party.part.clone()} data-place={node.map(|id| Place::Node(id).to_string())}>
                     <div class="dr-head"><div data-word={party.part.starts_with("consumer").then_some("consumer")}>{ who(&party) }</div>{ buttons }</div>
                     { for lines.into_iter().map(|line| html! { <small>{ line }</small> }) }
                 </div>
@@ -74,8 +72,7 @@ impl Cx<'_> {
         let card = |consumer: &ConsumerView| {
             let label = format!("Consumer {}", consumer.name);
             let lag: i64 = consumer.positions.iter().map(|it| (it.high_watermark - it.position).max(0)).sum();
-            let read = consumer.read.saturating_sub(self.frame.undelivered(consumer.id));
-            let state = (format!("{read} read, lag {lag}"), Tone::Plain);
+            let state = (format!("{} read, lag {lag}", consumer.read), Tone::Plain);
             let isolation = consumer.reads_committed.then(|| "read_committed".to_owned());
             Card {
                 node: Some(consumer.id),
@@ -101,7 +98,7 @@ impl Cx<'_> {
         html! {
             <>
                 { self.deck("Consumers", alone.iter().map(card).collect(), another.unwrap_or_default()) }
-                if has_others { <p class="mp-others" data-place={places::OTHER_CONSUMERS}>{ "Your consumers appear here." }</p> }
+                if has_others { <p class="mp-others" data-place={Place::OtherConsumers.to_string()}>{ "Your consumers appear here." }</p> }
             </>
         }
     }

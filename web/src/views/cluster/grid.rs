@@ -2,6 +2,7 @@
 
 use lab_common::id::TopicPartition;
 use lab_lessons::Scene;
+use lab_picture::place::Place;
 use lab_runtime::view::{Headline, NodeView};
 use yew::prelude::*;
 
@@ -17,7 +18,7 @@ use crate::{
         model::{self, rack::Rack},
         ui::Selection,
     },
-    views::{directed::tone_class, motion::places},
+    views::directed::tone_class,
 };
 
 impl Cx<'_> {
@@ -53,7 +54,7 @@ impl Cx<'_> {
             let (topic, index) = part.name.as_deref()?.split('@').next()?.rsplit_once('-')?;
             Some(TopicPartition::new(topic, index.parse().ok()?))
         });
-        let own = self.frame.journey().map(|(journey, _)| journey.partition.clone());
+        let own = self.film.journey(self.view.at).map(|(journey, _)| journey.partition.clone());
         [self.props.partition.clone()].into_iter().chain(own).chain(reported).collect()
     }
 
@@ -139,7 +140,7 @@ impl Cx<'_> {
         html! {
             <div key={id.0} {class} role="group" aria-label={party.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
                 data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()}>
-                <div class="mp-head" data-place={places::node(id)}>
+                <div class="mp-head" data-place={Place::Node(id).to_string()}>
                     { self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }
                 </div>
                 { self.heartbeats(node) }

@@ -8,11 +8,8 @@ use lab_lessons::{
         picture::{Party, Tone},
     },
 };
-use lab_picture::{
-    Order,
-    motion::{Gauge, Reading, Timer},
-};
-use lab_runtime::view::{Action, ConsumerView, GroupType, ProcessState};
+use lab_picture::{Order, place::Place};
+use lab_runtime::view::{Action, ConsumerView, DeadlineKind, GroupType, ProcessState};
 use yew::prelude::*;
 
 use super::{Cx, Section, buttons::ProcessButtons, edit::SlowConsumer};
@@ -24,7 +21,7 @@ use crate::{
     },
     views::{
         directed::{FULL_PILE, tone_class, who},
-        motion::{places, ring},
+        motion::ring,
         widgets::group::{count, epoch, labelled, list, member_description, status},
     },
 };
@@ -82,8 +79,7 @@ impl Cx<'_> {
                 </div>
             </section>
         };
-        // Scripts and screen readers get the group as it is, not as far as the picture has come.
-        labelled(self.actual_groups.iter().find(|it| it.id == group.id).unwrap_or(group), section)
+        labelled(group, section)
     }
 
     fn member(&self, member: &Member) -> Html {
@@ -105,22 +101,15 @@ impl Cx<'_> {
             tone,
         };
 
-        let session = member.session_ends.and_then(|ends| self.frame.member_session(member.node, ends));
-        let session = session.map(|it| {
-            ring(
-                Timer { is_overdue: it.is_overdue || tone != Tone::Plain, ..it },
-                "Session, which each heartbeat renews",
-            )
-        });
+        let session = self.timers.get(DeadlineKind::MemberSession, member.node);
+        let session = session.map(|timer| ring(timer, "Session, which each heartbeat renews"));
         // The lab does not control an external client, and an application's buttons are on its own card.
         let own = consumer.filter(|_| !member.is_application);
-        let mut actual = self.actual_groups.iter().flat_map(|group| &group.members);
-        let actual = actual.find(|it| it.node == member.node && it.name == member.name).unwrap_or(member);
 
         let class = classes!("cl-member", "dr-part", tone_class(tone), self.emphasis(&party.part));
         html! {
-            <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(actual)}
-                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&actual.shares)} data-part={party.part.clone()} data-place={places::node(member.node)}>
+            <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(member)}
+                data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)} data-part={party.part.clone()} data-place={Place::Node(member.node).to_string()}>
                 <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(consumer_buttons) }</div>
                 { self.lines(&member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
                 if !state.is_empty() { <small>{ state }</small> }
@@ -170,7 +159,7 @@ impl Cx<'_> {
             let owner = owner.map_or_else(|| "No consumer".to_owned(), |member| format!("Read by {}", member.name));
             let owner = if self.groups.len() > 1 { format!("{owner} in {}", group.id) } else { owner };
             html! {
-                <div class="dr-queue" data-part={format!("partition:{}", it.partition)} data-place={places::partition(&it.partition)} onclick={self.on_open(&it.partition)}>
+                <div class="dr-queue" data-part={format!("partition:{}", it.partition)} data-place={Place::Partition(it.partition.clone()).to_string()} onclick={self.on_open(&it.partition)}>
                     <b>{ it.partition.to_string() }</b>
                     <small>{ format!("{owner}: {}", offsets(it)) }</small>
                     <span class="dr-pile"><i style={format!("width:{}%", 100 * it.lag().unwrap_or_default() / full)} /></span>
@@ -183,21 +172,14 @@ impl Cx<'_> {
 
     /// Returns the position and the committed offset in `partition` of the first group that reads it, or else of a consumer
     /// without a group. An unknown offset is -1.
-    pub(super) fn group_offsets(&self, partition: &TopicPartition) -> Option<[Reading; 2]> {
-        let readings = |reader: NodeId, position: i64, group: &str, committed: i64| {
-            [(Gauge::Position(reader), position), (Gauge::Committed(group.into()), committed)]
-                .map(|(gauge, offset)| self.frame.shown(partition, &gauge, offset))
-        };
+    pub(super) fn group_offsets(&self, partition: &TopicPartition) -> Option<[i64; 2]> {
         let of_group = self.groups.iter().find_map(|group| {
             let it = progress(group).find(|it| it.partition == *partition)?;
-            let owner = group.members.iter().find(|member| member.shares.contains(it));
-            Some(readings(owner.map_or(NodeId(-1), |member| member.node), it.position, &group.id, it.committed))
+            Some([it.position, it.committed])
         });
         of_group.or_else(|| {
             let mut alone = self.view.consumers().filter(|it| it.group_id.is_none());
-            alone.find_map(|it| {
-                Some(readings(it.id, it.positions.iter().find(|it| it.name == *partition)?.position, "", -1))
-            })
+            alone.find_map(|it| Some([it.positions.iter().find(|it| it.name == *partition)?.position, -1]))
         })
     }
 
@@ -221,7 +203,7 @@ impl Cx<'_> {
         };
         html! {
             <div key={consumer.id.0} class={classes!("cl-member", "dr-part", "is-absent", self.emphasis(&part))} style={order(Some(consumer.id))}
-                data-place={places::node(consumer.id)} data-node={consumer.id.to_string()} data-part={part.clone()}>
+                data-place={Place::Node(consumer.id).to_string()} data-node={consumer.id.to_string()} data-part={part.clone()}>
                 <div class="dr-head">{ who(&party) }{ consumer_buttons(consumer) }</div><small>{ "not running" }</small>
             </div>
         }

@@ -14,7 +14,9 @@ use lab_lessons::{
 };
 use lab_picture::{
     Order,
-    motion::{Gauge, Reading},
+    activity::Mark,
+    place::Place,
+    replica::{self, Standing},
 };
 use lab_runtime::{
     trace::EventKind,
@@ -22,16 +24,13 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{Cx, Section, cell::Standing, nodes::buttons, reassign::MoveButton};
+use super::{Cx, Section, nodes::buttons, reassign::MoveButton};
 use crate::{
     state::{
         model::{self, RecordId, group::Group, share::Delivery},
         ui::{Selection, UiAction},
     },
-    views::{
-        directed::{Handle, PictureView},
-        motion::places,
-    },
+    views::directed::{Handle, PictureView},
 };
 
 /// The most logs that a scene draws.
@@ -64,23 +63,23 @@ impl Cx<'_> {
         if self.layout.board_px < WIDE_PX { 5 } else { 8 }
     }
 
-    /// Returns the end of the longest replica of `partition`, as far as its records have arrived.
-    fn longest(&self, partition: &TopicPartition) -> Option<Reading> {
-        let ends = model::brokers(self.view)
-            .filter_map(|(node, broker)| Some(self.frame.log_end(node.id, broker.replica(partition)?)));
-        ends.max_by_key(|end| (end.to, end.from))
+    /// Returns the end of the longest replica of `partition`.
+    fn longest(&self, partition: &TopicPartition) -> i64 {
+        let logs = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(partition));
+        logs.map(|log| log.log_end_offset).max().unwrap_or_default()
     }
 
     /// Returns the number of columns that the rows of `partition` have yet to scroll after a record's arrival.
     fn scroll(&self, partition: &TopicPartition, axis: Axis) -> f64 {
-        let end = self.longest(partition).filter(|end| axis.first > 0 && axis.end == end.to + 1);
-        end.map_or(0.0, |end| (end.to as f64 - end.position()).clamp(0.0, 1.0))
+        let end = self.longest(partition);
+        let leader = self.leader_log(partition).filter(|_| axis.first > 0 && axis.end == end + 1);
+        leader.map_or(0.0, |log| self.frame.scroll(partition, NodeId(log.leader), end))
     }
 
     /// Returns the columns of the newest records in any replica of `partition`. On the map, the last is the next one's slot.
     fn axis(&self, partition: &TopicPartition) -> Axis {
         let has_slot = self.lesson.is_none() && super::is_map(self.props.scene);
-        let end = (self.longest(partition).map_or(0, |end| end.to) + i64::from(has_slot)).max(self.columns() as i64);
+        let end = (self.longest(partition) + i64::from(has_slot)).max(self.columns() as i64);
         let mut first = end - self.columns() as i64;
         // The evidence for an answer is about the records that went wrong, which later ones must not displace.
         if self.callouts.iter().any(|callout| callout.at.is_none()) {
@@ -102,7 +101,7 @@ impl Cx<'_> {
         let row = |(index, id): (usize, &NodeId)| {
             let node = self.view.node(*id);
             let replica = self.view.replica(*id, &partition.name);
-            let standing = self.standing(open, *id);
+            let standing = Standing::of(self.view, open, *id);
             let condition = node.and_then(|node| self.condition(node)).filter(|_| standing != Standing::StaleLeader);
             let (state, tone) = condition.unwrap_or_else(|| role(open, *id, standing));
             let party = Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone };
@@ -113,7 +112,7 @@ impl Cx<'_> {
             let own = node.filter(|_| !has_cards);
             let handle = Handle {
                 node: own.map(|node| node.id),
-                place: Some(format!("{} {}", places::replica(&partition.name, *id), places::node(*id))),
+                place: Some(format!("{} {}", Place::Replica(partition.name.clone(), *id), Place::Node(*id))),
                 scroll: self.scroll(&partition.name, axis),
                 name: own.map(|node| (party.name.clone(), model::broker_description(self.view, node, &self.headlines))),
                 buttons: html! {
@@ -205,7 +204,7 @@ impl Cx<'_> {
             };
             let party = Party { part: format!("partition:{name}"), name: name.to_string(), state, tone };
             let handle = Handle {
-                place: is_last.then(|| places::partition(name)),
+                place: is_last.then(|| Place::Partition(name.clone()).to_string()),
                 scroll: if axes.len() == 1 { self.scroll(name, *axis) } else { 0.0 },
                 records: self.record_buttons(leader, replica, *axis),
                 ..Handle::default()
@@ -232,8 +231,7 @@ impl Cx<'_> {
 
     fn log(&self, headline: &Headline, broker: Option<NodeId>, replica: Option<&ReplicaView>, axis: Axis) -> Log {
         let Some(replica) = replica else { return Log::default() };
-        let holder = broker.unwrap_or(NodeId(headline.partition.leader));
-        let tile = |offset: i64| self.tile(headline, holder, replica, offset);
+        let tile = |offset: i64| replica::tile(self.view, self.history, headline, replica, offset);
         let anomalies = self.marked.anomalies.iter().filter(|it| it.partition == replica.name);
         let anomalies = anomalies.map(|it| Stamp {
             first: it.offset,
@@ -249,7 +247,7 @@ impl Cx<'_> {
         stamps.retain(|stamp| stamp.last >= axis.first && stamp.first < axis.end);
         Log {
             start_offset: replica.log_start_offset,
-            end_offset: self.frame.log_end(holder, replica).to,
+            end_offset: replica.log_end_offset,
             tiles: (axis.first..axis.end).filter_map(tile).collect(),
             pins: self.pins(&replica.name),
             stamps,
@@ -262,28 +260,26 @@ impl Cx<'_> {
     fn pins(&self, partition: &TopicPartition) -> Vec<Pin> {
         let Some(log) = self.leader_log(partition) else { return Vec::new() };
         let pin = |part: &'static str, name: &str, offset: i64| Pin {
+            id: 0,
             part,
             offset,
             text: format!("{name} {offset}"),
             is_past: false,
             slide: 0.0,
         };
-        let sliding = |part: &'static str, name: &str, it: Reading| Pin {
-            slide: it.position() - it.from as f64,
-            ..pin(part, name, it.from)
-        };
         let mut pins = Vec::new();
         match self.props.scene {
             None | Some(Scene::Replication | Scene::Storage) => {
-                let reading = self.frame.shown(partition, &Gauge::HighWatermark, log.high_watermark);
-                pins.push(sliding("high-watermark", "High watermark", reading));
+                let slide =
+                    self.frame.position(partition, &Mark::Committed, log.high_watermark) - log.high_watermark as f64;
+                pins.push(Pin { slide, ..pin("high-watermark", "High watermark", log.high_watermark) });
             }
             Some(Scene::Log) => pins.push(pin("log-start", "Log start", log.log_start_offset)),
             Some(Scene::Group) => {
                 if let Some([position, committed]) = self.group_offsets(partition) {
                     pins.extend([
-                        sliding("position", "Position", position),
-                        sliding("committed-offset", "Committed", committed),
+                        pin("position", "Position", position),
+                        pin("committed-offset", "Committed", committed),
                     ]);
                     pins.retain(|pin| pin.offset >= 0);
                 }
@@ -304,7 +300,7 @@ impl Cx<'_> {
     /// Returns the buttons that describe and select the drawn records of a replica, by offset.
     fn record_buttons(&self, broker: NodeId, replica: Option<&ReplicaView>, axis: Axis) -> Vec<(i64, Html)> {
         let Some(replica) = replica else { return Vec::new() };
-        let end = self.frame.log_end(broker, replica).to;
+        let end = replica.log_end_offset;
         let drawn = replica
             .tail
             .iter()
@@ -369,10 +365,7 @@ impl Cx<'_> {
                 history.until(self.view.at).iter().rev().take(SEARCHED_EVENTS).filter(|it| it.node == consumer.id);
             let reads =
                 own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
-                    EventKind::RecordsRead { partition, from, to } => {
-                        let position = self.frame.shown(partition, &Gauge::Position(consumer.id), i64::MAX).to;
-                        Some((self.leader_log(partition)?, *from..position.min(to + 1)))
-                    }
+                    EventKind::RecordsRead { partition, from, to } => Some((self.leader_log(partition)?, *from..=*to)),
                     _ => None,
                 });
             let tiles =
@@ -393,6 +386,8 @@ fn role(headline: &Headline, broker: NodeId, standing: Standing) -> (String, Ton
     let (state, tone) = match standing {
         Standing::Adding => ("Being added", Tone::Absent),
         Standing::NoLog => ("No log", Tone::Bad),
+        Standing::Elected => ("Elected", Tone::Leader),
+        Standing::Outgoing => ("Outgoing leader", Tone::Plain),
         Standing::Leader => ("Leader", Tone::Leader),
         Standing::StaleLeader => ("Stale leader", Tone::Bad),
         Standing::Removing => ("Being removed", Tone::Plain),

@@ -4,7 +4,6 @@
 //! the `grid` of brokers and partitions, or the sections of a selection or a scene. `views::motion` draws the wires and
 //! what travels on them, and `callouts` tells what happened. The other modules are the parts and their controls.
 
-mod arrival;
 mod asides;
 mod buttons;
 mod callouts;
@@ -34,7 +33,12 @@ use std::rc::Rc;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{Lesson, Part, Scene};
-use lab_picture::motion::Frame;
+use lab_picture::{
+    activity::History,
+    frame::{Frame, Timers},
+    motion::Film,
+    place::Place,
+};
 use lab_runtime::view::{ClusterView, Headline};
 use yew::prelude::*;
 
@@ -63,7 +67,7 @@ use crate::{
     },
     views::{
         directed::NARROW_PX,
-        motion::{Motion, places},
+        motion::{Layer, Routing, use_focus, use_revision, with_frames_in_flight},
         scene::SceneView,
         widgets::{group::use_groups, health::HealthLine, mirror::WholeMirror},
     },
@@ -102,11 +106,13 @@ pub(crate) struct ClusterProps {
 struct Cx<'a> {
     props: &'a ClusterProps,
     view: &'a ClusterView,
-    frame: Frame<'a>,
-    /// The partitions and groups as far as the frame has come.
+    frame: &'a Frame,
+    film: &'a Film,
+    history: History<'a>,
+    timers: Timers<'a>,
     headlines: Vec<Headline>,
     groups: Vec<Group>,
-    actual_groups: Vec<Group>,
+
     callouts: Vec<Callout>,
     shown: Vec<Section>,
     layout: Layout,
@@ -171,19 +177,15 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
     let stage = use_node_ref();
     let (width, _) = use_size(&area);
     let (_, height) = use_size(&stage);
-    let revision = use_mut_ref(|| 0).replace_with(|revision| *revision + 1);
+    let revision = use_revision();
     let lab = use_lab();
     let lesson = lab.lesson();
 
     let snapshot = &props.snapshot;
     let view = &snapshot.view;
-    let film = snapshot.motion.film.borrow();
-    let frame = film.frame(snapshot.motion.playhead);
-    let mut headlines = model::headlines(view);
-    arrival::hold_leaders(&frame, &mut headlines);
-    let actual_groups = use_groups(snapshot);
-    let mut groups = actual_groups.clone();
-    groups.iter_mut().for_each(|group| arrival::hold_group(&frame, group));
+    let film = snapshot.playhead.film.borrow();
+    let headlines = model::headlines(view);
+    let groups = use_groups(snapshot);
 
     let brokers: Vec<NodeId> = model::brokers(view).map(|(node, _)| node.id).collect();
     let open = headlines.iter().find(|it| it.partition.name == props.partition);
@@ -212,10 +214,13 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
     let cx = Cx {
         props,
         view,
-        frame,
+        frame: &snapshot.frame,
+        film: &film,
+        history: film.history(view.at),
+        timers: Timers::of(view),
         headlines,
         groups,
-        actual_groups,
+
         callouts,
         shown,
         layout,
@@ -225,6 +230,11 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
         choose,
         marked,
     };
+    use_focus(cx.focus());
+    let routing = Routing::Map { wires: cx.wires().into(), onpress: cx.on_wire() };
+    // While they move, flights must not take a press that is meant for a button.
+    let choose = (!snapshot.is_animated).then(|| cx.choose.clone());
+
     let class = classes!(
         "dr-picture",
         "cl-picture",
@@ -238,13 +248,13 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
                     { cx.navigation() }
                     { cx.section(&Section::Controllers) }
                     { cx.section(&Section::Producers) }
-                    <div class="mp-board" data-place={places::BOARD}>
+                    <div class="mp-board" data-place={Place::Board.to_string()}>
                         // In an incident, a faulty link is evidence, which no narrative may displace.
                         if cx.lesson.is_some() { { asides::links(view, true) } }
                         <>{ for cx.shown.iter().filter(|it| !sections::AROUND.contains(it)).map(|it| cx.section(it)) }</>
                     </div>
                     { cx.section(&Section::Consumers) }
-                    <Motion snapshot={snapshot.clone()} wires={Rc::from(cx.wires())} {revision} onpress={cx.on_wire()} can_inspect=true />
+                    <Layer frame={with_frames_in_flight(snapshot)} {routing} {revision} view={view.clone()} {choose} />
                     <Badges narration={narration.clone()} {revision} />
                 }
             </div>

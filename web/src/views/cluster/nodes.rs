@@ -3,9 +3,10 @@
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
     marks,
+    place::Place,
     rows::{Chip, Party, Tone},
 };
-use lab_runtime::view::{NodeState, NodeView};
+use lab_runtime::view::{DeadlineKind, NodeState, NodeView};
 use yew::prelude::*;
 
 use super::{Cx, buttons::ProcessButtons, rack::RackGroup};
@@ -17,7 +18,7 @@ use crate::{
     },
     views::{
         directed::{chip, tone_class, who},
-        motion::{places, ring},
+        motion::ring,
     },
 };
 
@@ -67,7 +68,7 @@ impl Cx<'_> {
         let class = classes!("dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
         html! {
             <div key={id.0} {class} role="group" aria-label={party.name.clone()} aria-description={model::broker_description(self.view, node, &self.headlines)}
-                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()} data-place={places::node(id)}>
+                data-node={id.to_string()} data-state={self.view.state_of(node).name()} data-part={party.part.clone()} data-place={Place::Node(id).to_string()}>
                 <div class="dr-head">{ self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }</div>
                 <div class="dr-chips">
                     <>{ for chips.iter().map(|(name, chip)| self.replica_chip(id, name, chip)) }</>
@@ -121,12 +122,15 @@ impl Cx<'_> {
 
     /// Returns the time that is left of a silent broker's session.
     pub(super) fn session_left(&self, node: &NodeView) -> Option<String> {
-        self.frame.broker_session(self.view, node.id).filter(|it| it.is_overdue).map(|it| pace::tenths(it.left_ms))
+        self.timers
+            .get(DeadlineKind::BrokerSession, node.id)
+            .filter(|it| it.is_overdue)
+            .map(|it| pace::tenths(it.left_ms))
     }
 
     pub(super) fn session_ring(&self, broker: NodeId) -> Option<Html> {
-        self.frame
-            .broker_session(self.view, broker)
+        self.timers
+            .get(DeadlineKind::BrokerSession, broker)
             .map(|timer| ring(timer, "Broker session, which each heartbeat renews"))
     }
 
@@ -155,7 +159,7 @@ impl Cx<'_> {
         let onclick = self.on_open(name);
         html! {
             <span key={replica.text.clone()} class="cl-replica" data-replica={self.props.controls.can_edit.then(|| replica.text.clone())} {onclick}
-                data-place={(is_open && self.props.scene.is_none()).then(|| places::replica(name, broker))}>
+                data-place={(is_open && self.props.scene.is_none()).then(|| Place::Replica(name.clone(), broker).to_string())}>
                 { chip(replica, classes!(is_open.then_some("is-open"))) }
             </span>
         }

@@ -1,6 +1,6 @@
 //! The producers' column: each producer with its `acks`, its counts and its waiting records, and the form for a record.
 
-use lab_picture::rows::Tone;
+use lab_picture::{place::Place, rows::Tone};
 use lab_runtime::view::ProducerView;
 use yew::prelude::*;
 
@@ -12,10 +12,7 @@ use super::{
 };
 use crate::{
     state::model::{self, key::KeyStyle},
-    views::{
-        directed::{tone_class, who},
-        motion::places,
-    },
+    views::directed::{tone_class, who},
 };
 
 /// The most waiting records that are drawn beside their count.
@@ -29,7 +26,7 @@ impl Cx<'_> {
         html! {
             <>
                 if let Some(bootstrap) = bootstrap {
-                    <p class="mp-others" data-place={places::OTHER_PRODUCERS}>
+                    <p class="mp-others" data-place={Place::OtherProducers.to_string()}>
                         { "Any Kafka client may connect to " }
                         <code>{ for bootstrap.split_inclusive(',').map(|address| html! { <>{ address }<wbr /></> }) }</code>
                     </p>
@@ -58,7 +55,7 @@ impl Cx<'_> {
 
         let class = classes!("mp-producer", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
         html! {
-            <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={party.part.clone()} data-place={places::node(producer.id)}>
+            <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={party.part.clone()} data-place={Place::Producer(producer.id).to_string()}>
                 <div class="dr-head">
                     <div data-word="producer">{ who(&party) }</div>
                     if !producer.foreign { <ProcessButtons node={producer.id} name={format!("producer {name}")} process={producer.process} /> }
@@ -75,7 +72,6 @@ impl Cx<'_> {
     }
 
     fn counts(&self, producer: &ProducerView) -> Html {
-        let on_the_way = self.frame.undelivered(producer.id).min(producer.acked);
         let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
         let lost = lost.filter(|_| self.lesson.is_none());
@@ -83,7 +79,7 @@ impl Cx<'_> {
         let waiting = waiting.map(|record| html! { <i class={KeyStyle::of(record.key.as_deref()).class} /> });
         html! {
             <div class="mp-counts">
-                <p><b>{ producer.acked - on_the_way }</b>{ if producer.acks == "0" { " sent" } else { " acknowledged" } }</p>
+                <p><b>{ producer.acked }</b>{ if producer.acks == "0" { " sent" } else { " acknowledged" } }</p>
                 <p><b>{ producer.waiting }</b>{ " waiting " }<>{ for waiting }</></p>
                 <p>
                     if let Some(lost) = lost { <span class={classes!((lost > 0).then_some("is-bad"))}><b>{ lost }</b>{ " lost " }</span> }

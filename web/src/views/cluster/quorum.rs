@@ -2,11 +2,12 @@
 
 use lab_picture::{
     marks,
+    place::Place,
     rows::{Party, Tile, Tone},
 };
 use lab_runtime::{
     trace::QuorumRole,
-    view::{ClusterView, ControllerView, NodeView, ProcessState},
+    view::{ClusterView, ControllerView, DeadlineKind, NodeView, ProcessState},
 };
 use yew::prelude::*;
 
@@ -16,7 +17,7 @@ use crate::{
     state::model::{self, key::KeyStyle},
     views::{
         directed::{tile_class, tone_class},
-        motion::{places, ring},
+        motion::ring,
     },
 };
 
@@ -24,12 +25,14 @@ impl Cx<'_> {
     pub(super) fn controllers(&self, has_logs: bool) -> Html {
         let card = |(node, index): (&NodeView, usize)| {
             let party = self.voter(node);
-            let timer =
-                self.frame.election_timer(self.view, node).map(|timer| ring(timer, "Time until it asks for votes"));
+            let timer = self
+                .timers
+                .get(DeadlineKind::Election, node.id)
+                .map(|timer| ring(timer, "Time until it asks for votes"));
             let class = classes!("mp-voter", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
             html! {
                 <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={party.name.clone()}
-                    aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={party.part.clone()} data-place={places::controller(node.id)}>
+                    aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={party.part.clone()} data-place={Place::Controller(node.id).to_string()}>
                     <div class="dr-head">{ self.selectable(node.id, &party, timer) }{ buttons(node, "controller") }</div>
                     if let Some(log) = node.controller.as_ref().filter(|_| has_logs) { { self.metadata_log(node, log) } }
                 </div>
@@ -49,16 +52,13 @@ impl Cx<'_> {
         else {
             return party;
         };
-        let earlier = self.frame.earlier_role(node.id);
-        let (role, epoch) = earlier.unwrap_or((log.role, log.epoch));
-        let votes = if earlier.is_some() { 1 } else { log.votes.len().max(1) };
+        let ControllerView { role, epoch, .. } = *log;
+        let votes = log.votes.len().max(1);
         let dots = "●".repeat(votes) + &"○".repeat(log.voters.len().saturating_sub(votes));
 
         let (state, tone) = match (role, log.voted_for.filter(|it| *it != node.id)) {
             // It becomes active once the first record of its epoch is committed (`KafkaRaftClient.maybeFireLeaderChange`).
-            (QuorumRole::Leader, _) if earlier.is_none() && log.active.is_none() => {
-                (format!("Elected, epoch {epoch}"), Tone::Leader)
-            }
+            (QuorumRole::Leader, _) if log.active.is_none() => (format!("Elected, epoch {epoch}"), Tone::Leader),
             (QuorumRole::Leader, _) => (format!("Active, epoch {epoch}"), Tone::Leader),
             (QuorumRole::Follower, _) => (format!("Standby, epoch {epoch}"), Tone::Plain),
             (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),
@@ -71,12 +71,14 @@ impl Cx<'_> {
     }
 
     fn metadata_log(&self, node: &NodeView, log: &ControllerView) -> Html {
-        let earlier = self.frame.earlier_role(node.id);
-        let epoch = earlier.map_or(log.epoch, |(_, epoch)| epoch);
-        let vote = log.voted_for.filter(|_| earlier.is_none());
-        let vote = vote.map(|it| if it == node.id { ", voted for itself".into() } else { format!(", voted for {it}") });
-        let timer =
-            self.frame.election_timer(self.view, node).map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
+        let epoch = log.epoch;
+        let vote = log
+            .voted_for
+            .map(|it| if it == node.id { ", voted for itself".into() } else { format!(", voted for {it}") });
+        let timer = self
+            .timers
+            .get(DeadlineKind::Election, node.id)
+            .map(|it| format!("Times out in {}", pace::tenths(it.left_ms)));
 
         let tile = |tile: &Tile| {
             html! {

@@ -3,7 +3,8 @@
 use lab_common::id::NodeId;
 use lab_picture::{
     Order,
-    motion::{Gauge, NOBODY, Way},
+    activity::{Channel, Mark, NOBODY},
+    frame::Focus,
 };
 use lab_runtime::view::{Action, GroupType, Headline, ProcessState};
 use yew::prelude::*;
@@ -18,18 +19,50 @@ use crate::{
 const MAX_WIRED: usize = 12;
 
 impl Cx<'_> {
-    pub(super) fn wires(&self) -> Vec<Wire> {
-        let partitions = match () {
+    /// Returns the partitions that have a place on the board.
+    fn placed(&self) -> Vec<&Headline> {
+        match () {
             () if self.layout.is_grid => self.grid_rows(),
             () if self.shown.contains(&Section::Queues) => {
                 self.headlines.iter().filter(|it| !model::is_internal(&it.partition)).collect()
             }
             () if self.shown.contains(&Section::Logs) => self.logged().0,
             () => self.open().into_iter().collect(),
-        };
+        }
+    }
 
+    /// Returns the transfers whose ends the sections draw.
+    pub(super) fn focus(&self) -> Focus {
+        use Section::{Applications, Brokers, Consumers, Controllers, MetadataLogs, Producers, Replicas};
+        let has = |sections: &[Section]| sections.iter().any(|section| self.shown.contains(section));
+        let has_writers = has(&[Producers, Applications]);
+        let has_brokers = has(&[Brokers, Replicas]);
+        let has_replicas = has(&[Replicas]) || self.props.scene.is_none();
+        let has_controllers = has(&[Controllers, MetadataLogs]);
+        let channels: [(bool, &[Channel]); 8] = [
+            (has_writers, &[Channel::Write, Channel::Acknowledge]),
+            (has_writers && has_brokers, &[Channel::EndTransaction, Channel::Marker]),
+            (has_replicas, &[Channel::Replicate, Channel::Handover]),
+            (has(&[Consumers]), &[Channel::Read, Channel::Membership]),
+            (has(&[Consumers]) && has_brokers, &[Channel::Commit]),
+            (has(&[Applications]), &[Channel::External]),
+            (has_controllers, &[Channel::Quorum, Channel::FromController]),
+            (has_controllers && self.has_heartbeats(), &[Channel::ToController]),
+        ];
+
+        let channels =
+            channels.into_iter().filter(|(is_drawn, _)| *is_drawn).flat_map(|(_, channels)| channels).copied();
+        let partitions = self.placed().into_iter().map(|headline| headline.partition.name.clone());
+        Focus { channels: Some(channels.collect()), partitions: Some(partitions.collect()) }
+    }
+
+    fn has_heartbeats(&self) -> bool {
+        self.layout.is_grid || !self.shown.contains(&Section::Brokers)
+    }
+
+    pub(super) fn wires(&self) -> Vec<Wire> {
         let mut wires = self.control_wires();
-        for headline in partitions.into_iter().take(MAX_WIRED) {
+        for headline in self.placed().into_iter().take(MAX_WIRED) {
             let name = &headline.partition.name;
             // An application also knows the leaders of the partitions that it only reads.
             let applications = self.view.applications().map(|it| &it.producer);
@@ -38,7 +71,7 @@ impl Cx<'_> {
                 self.view
                     .producers()
                     .chain(writing)
-                    .filter_map(|it| Wire::of_producer(self.view, &self.frame, it.id, name)),
+                    .filter_map(|it| Wire::of_producer(self.view, self.history, it.id, name)),
             );
             wires.extend(self.read_wires(headline));
 
@@ -48,8 +81,9 @@ impl Cx<'_> {
             followers
                 .retain(|id| *id != leader && self.view.node(*id).is_some_and(|it| it.process != ProcessState::Down));
             followers.order_by_key(|id| std::cmp::Reverse(id.0.abs_diff(leader.0)));
-            wires
-                .extend(followers.into_iter().map(|id| Wire::new(self.view, Way::Replicate(name.clone()), leader, id)));
+            wires.extend(
+                followers.into_iter().map(|id| Wire::new(self.view, Channel::Replicate, Some(name), leader, id)),
+            );
         }
         wires
     }
@@ -57,14 +91,11 @@ impl Cx<'_> {
     fn control_wires(&self) -> Vec<Wire> {
         let voters: Vec<NodeId> = model::controllers(self.view).map(|node| node.id).collect();
         let pairs = voters.iter().enumerate().flat_map(|(index, a)| voters[index + 1..].iter().map(|b| (*a, *b)));
-        let mut wires: Vec<Wire> = pairs.map(|(a, b)| Wire::new(self.view, Way::Quorum, a, b)).collect();
+        let mut wires: Vec<Wire> = pairs.map(|(a, b)| Wire::new(self.view, Channel::Quorum, None, a, b)).collect();
 
-        let has_heartbeats = self.layout.is_grid || !self.shown.contains(&Section::Brokers);
-        let active =
-            self.view.running_controller().filter(|it| has_heartbeats && self.frame.earlier_role(it.id).is_none());
-        if let Some(active) = active {
+        if let Some(active) = self.view.running_controller().filter(|_| self.has_heartbeats()) {
             let mut beats: Vec<Wire> = model::brokers(self.view)
-                .map(|(it, _)| Wire::new(self.view, Way::ToController, it.id, active.id))
+                .map(|(it, _)| Wire::new(self.view, Channel::ToController, None, it.id, active.id))
                 .collect();
             // They share a stretch, which works if any of them does.
             beats.order_by_key(|wire| wire.state == WireState::Working);
@@ -79,11 +110,10 @@ impl Cx<'_> {
             // A consumer may fetch from the closest replica instead of the leader (KIP-392).
             let consumer = self.view.consumers().find(|it| it.id == reader);
             let closest = consumer.and_then(|it| it.read_replicas.iter().find(|(partition, _)| partition == name));
-            let known =
-                self.frame.read(name, &Gauge::Target(reader)).map(|it| if it.is_pending { it.from } else { it.to });
+            let known = self.history.value(name, &Mark::Target(reader));
             let leader = NodeId(known.map_or(headline.partition.leader, |id| id as i32));
             let source = closest.map_or(leader, |(_, broker)| *broker);
-            Wire::new(self.view, Way::Read(name.clone()), source, reader)
+            Wire::new(self.view, Channel::Read, Some(name), source, reader)
         };
 
         let mut wires = Vec::new();
@@ -91,7 +121,7 @@ impl Cx<'_> {
             let owners = group.members.iter().filter(|member| member.shares.iter().any(|it| it.partition == *name));
             let unassigned = group.unread.iter().any(|it| it.partition == *name).then_some(NodeId(NOBODY as i32));
             let readers = owners.map(|member| member.node).chain(unassigned);
-            wires.extend(readers.map(|reader| wire(reader).moved_by(Gauge::Reader(group.id.clone()))));
+            wires.extend(readers.map(|reader| wire(reader).moved_by(Mark::Reader(group.id.clone()), self.history)));
         }
         let others = self.view.consumers().filter(|it| it.group_id.is_none() || it.share.is_some());
         wires.extend(others.filter(|it| it.positions.iter().any(|it| it.name == *name)).map(|it| wire(it.id)));

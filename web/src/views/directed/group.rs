@@ -1,9 +1,7 @@
 //! The row of a group. Its partitions and members keep their places, and wires show the assignment.
 
-use lab_lessons::directed::{
-    picture::{Body, Group, Party, Queue, Row},
-    reel::Load,
-};
+use lab_lessons::directed::picture::{Body, Group, Party, Queue, Row};
+use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 
 use super::{Cx, tone_class, who};
@@ -59,7 +57,7 @@ impl Cx<'_> {
         let class = classes!(class, self.lit(&part), self.noted(&part));
         let width = |lag: i64| format!("width:{}%", 100 * lag / full);
         html! {
-            <div {class} data-part={part} data-place={self.place(&queue.name)}>
+            <div {class} data-part={part} data-place={self.place(Spot::Item(queue.name.clone()))}>
                 <b>{ &queue.name }</b>
                 if let Some(lag) = queue.lag {
                     <span class="dr-pile">
@@ -73,9 +71,10 @@ impl Cx<'_> {
     }
 
     fn is_moving(&self, queue: &Queue) -> bool {
-        self.moves().iter().any(|(it, _)| {
-            matches!(&it.load, Load::Partition(name) if *name == queue.name) && it.to.starts_with(&self.row.id)
-        })
+        let place = self.row.place(Spot::Item(queue.name.clone()));
+        self.flights()
+            .iter()
+            .any(|(it, _)| it.transfer.content == Content::Partition && [&it.from, &it.to].contains(&&place))
     }
 
     fn wires(&self, group: &Group, roster: &[&Party]) -> Html {
@@ -105,7 +104,7 @@ impl Cx<'_> {
         };
         let class = classes!("dr-member", "dr-part", colour(member), state, tone_class(member.tone));
         let class = classes!(class, self.lit(&member.part), self.noted(&member.part));
-        html! { <div {class} data-part={member.part.clone()} data-place={self.place(&member.part)}>{ who(member) }</div> }
+        html! { <div {class} data-part={member.part.clone()} data-place={self.place(Spot::Item(member.part.clone()))}>{ who(member) }</div> }
     }
 }
 

@@ -9,7 +9,7 @@ mod records;
 mod scene;
 mod series;
 
-use std::{fmt::Display, rc::Rc};
+use std::rc::Rc;
 
 use lab_common::id::NodeId;
 use lab_lessons::{
@@ -17,9 +17,11 @@ use lab_lessons::{
     directed::{
         Overview,
         picture::{Body, Party, Picture, Row, Tone},
-        places::{self, HEAD},
-        reel::{Frame, Move},
     },
+};
+use lab_picture::{
+    frame::{Flight, Frame},
+    place::Spot,
 };
 use lab_runtime::machine::Time;
 use yew::prelude::*;
@@ -155,7 +157,7 @@ impl Cx<'_> {
         let index = self.props.picture.rows.iter().position(|it| it.id == row.id);
         let Handle { node, name, place, scroll, buttons, records } =
             index.and_then(|index| self.props.handles.get(index)).cloned().unwrap_or_default();
-        let place = place.or_else(|| self.props.frame.is_some().then(|| row.id.clone()));
+        let place = place.or_else(|| self.place(Spot::Whole));
         let role = name.is_some().then_some("group");
         let (label, description) = name.unzip();
         let has_head = !row.party.name.is_empty() || control.is_some();
@@ -164,7 +166,7 @@ impl Cx<'_> {
                 <div class={classes!("dr-row", kind, tone_class(row.party.tone), self.lit(&row.party.part))} data-part={row.party.part.clone()}
                     {role} aria-label={label} aria-description={description} data-node={node.map(|id| id.to_string())} data-place={place}
                     style={(scroll != 0.0).then(|| format!("--scroll:{:.0}px", scroll * self.geometry.column_width()))}>
-                    <div class="dr-head" hidden={!has_head} data-place={self.place(&HEAD)}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
+                    <div class="dr-head" hidden={!has_head} data-place={self.place(Spot::Head)}>{ party(&row.party, self.glyph()) }{ control }{ buttons }</div>
                     <ul class="hide">{ for row.marks().into_iter().map(|mark| html! { <li>{ filled(&mark) }</li> }) }</ul>
                     { cells }
                     { self.anchors() }
@@ -179,12 +181,12 @@ impl Cx<'_> {
     }
 
     /// Returns the name of a place in this row, if the picture moves.
-    fn place(&self, item: &dyn Display) -> Option<String> {
-        self.props.frame.is_some().then(|| places::within(&self.row.id, item))
+    fn place(&self, spot: Spot) -> Option<String> {
+        self.props.frame.is_some().then(|| self.row.place(spot).to_string())
     }
 
-    fn moves(&self) -> &[(Move, f64)] {
-        self.props.frame.as_ref().map_or(&[], |frame| &frame.moves)
+    fn flights(&self) -> &[(Flight, f64)] {
+        self.props.frame.as_ref().map_or(&[], |frame| &frame.flights)
     }
 
     fn glyph(&self) -> &'static str {

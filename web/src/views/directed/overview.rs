@@ -1,10 +1,7 @@
 //! The cluster in one line above a step's rows, in the order of the Sandbox's map.
 
-use lab_lessons::directed::{
-    Miniature, Overview, marks,
-    picture::Tone,
-    places::{CONTROLLER, OVERVIEW, within},
-};
+use lab_lessons::directed::{Miniature, Overview, marks, picture::Tone, places::CONTROLLER};
+use lab_picture::place::Place;
 use yew::prelude::*;
 
 use super::{geometry::text_width, tone_class};
@@ -49,7 +46,7 @@ pub(super) fn draw(overview: &Overview, width: f64) -> Html {
     let wire = |is_drawn: bool| html! { <i class={classes!((!is_drawn).then_some("is-reserved"))} /> };
     // The hidden list of the cluster's parts has the same for screen readers.
     html! {
-        <div class={classes!("dr-overview", (detail == Detail::Least).then_some("is-least"))} data-place={OVERVIEW} aria-hidden="true">
+        <div class={classes!("dr-overview", (detail == Detail::Least).then_some("is-least"))} data-place={Place::Overview.to_string()} aria-hidden="true">
             { set("", "", &overview.producers) }
             { wire(!overview.producers.is_empty()) }
             { set("is-set", "", &overview.nodes) }
@@ -84,7 +81,7 @@ fn miniature(part: &Miniature, detail: Detail) -> Html {
         html! { <i class={tone_class(*tone)} title={partition.to_string()}>{ has_numbers.then_some(partition.partition) }</i> }
     });
     html! {
-        <span {class} title={name(part, Detail::Full)} data-place={within(OVERVIEW, &part.name)}>
+        <span {class} title={name(part, Detail::Full)} data-place={part.place.to_string()}>
             if has_glyph { <Glyph name={if part.kind == CONTROLLER { "hex" } else { part.kind }} /> }
             { text }
             <span>{ for replicas }</span>

@@ -1,10 +1,7 @@
 //! The rows about parts rather than records: messages between two parties, cards and lines.
 
-use lab_lessons::directed::{
-    picture::{Body, Card, Chip, Heading, Hop, Line, Messages, Tone},
-    places::{INBOX, LEFT, RIGHT, within},
-    reel::Load,
-};
+use lab_lessons::directed::picture::{Body, Card, Chip, Heading, Hop, Line, Messages, Tone};
+use lab_picture::{activity::Content, place::Spot};
 use yew::prelude::*;
 
 use super::{Cx, tone_class, who};
@@ -19,7 +16,10 @@ impl Cx<'_> {
             .map(|hop| (hop, true))
             .chain(all.iter().skip(messages.hops.len()).map(|hop| (hop, false)))
             .collect();
-        let flight = self.moves().iter().find(|(it, _)| it.load == Load::Hop && it.to == self.row.id);
+        let flight = self
+            .flights()
+            .iter()
+            .find(|(it, _)| it.transfer.content == Content::Hop && it.to.spot_in(&self.row.id).is_some());
         let hop = |(index, (hop, is_due)): (usize, &(&Hop, bool))| {
             let heading = match hop.heading {
                 Heading::Right => "is-right",
@@ -27,8 +27,8 @@ impl Cx<'_> {
                 Heading::Nowhere => "is-local",
             };
             let is_latest = index + 1 == messages.hops.len();
-            // A lost message gets half of the way.
-            let covered = flight.filter(|_| is_latest).map(|(_, share)| if hop.is_lost { share / 2.0 } else { *share });
+
+            let covered = flight.filter(|_| is_latest).map(|(_, share)| *share);
             let class = classes!(
                 "dr-hop",
                 covered.map(|_| "is-flying"),
@@ -48,7 +48,7 @@ impl Cx<'_> {
                             if !message.is_empty() { <b>{ filled(message) }</b> }
                             <i>if hop.is_lost && hop.heading == Heading::Right { <Glyph name="fail" /> }</i>
                         </div>
-                        <span data-place={self.place(&INBOX).filter(|_| is_latest)}>{ filled(right) }</span>
+                        <span data-place={self.place(Spot::Inbox).filter(|_| is_latest)}>{ filled(right) }</span>
                     </div>
                     if is_last_of_its_time { { self.notes_of(hop) } }
                 </>
@@ -58,8 +58,8 @@ impl Cx<'_> {
         let quiet = self.props.quiet.iter().find(|(id, _)| *id == self.row.id);
         html! {
             <>
-                <i class={classes!("dr-post", "dr-part", tone_class(self.row.party.tone), self.lit(&self.row.party.part))} data-place={self.place(&LEFT)} />
-                <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} data-place={self.place(&RIGHT)} />
+                <i class={classes!("dr-post", "dr-part", tone_class(self.row.party.tone), self.lit(&self.row.party.part))} data-place={self.place(Spot::Left)} />
+                <i class={classes!("dr-post", "dr-part", "is-other", tone_class(other.tone), self.lit(&other.part))} data-part={other.part.clone()} data-place={self.place(Spot::Right)} />
                 <div class="dr-head is-other">{ who(other) }</div>
                 <small class="dr-earlier">if messages.folded > 0 { { format!("+{} earlier", messages.folded) } }</small>
                 if messages.hops.is_empty() { <small class="dr-quiet"><span>{ filled(quiet.map_or("No messages yet", |(_, text)| text)) }</span></small> }
@@ -80,10 +80,11 @@ impl Cx<'_> {
                 (cards.len() > self.geometry.cards_in_line(cards.len()) && self.is_noted(&card.name))
                     .then_some("is-noted")
             );
-            let chip =
-                |it: &Chip| placed_chip(it, self.lit(&it.part).into(), self.place(&within(&card.name, &it.part)));
+            let chip = |it: &Chip| {
+                placed_chip(it, self.lit(&it.part).into(), self.place(Spot::Chip(card.name.clone(), it.part.clone())))
+            };
             html! {
-                <div {class} data-part={card.party.part.clone()} data-place={self.place(&card.name)}>
+                <div {class} data-part={card.party.part.clone()} data-place={self.place(Spot::Item(card.name.clone()))}>
                     { who(&card.party) }
                     if let Some(percent) = card.gauge { <span class="dr-gauge"><i style={format!("width:{percent}%")} /></span> }
                     if !card.chips.is_empty() { <div class="dr-chips">{ for card.chips.iter().map(chip) }</div> }

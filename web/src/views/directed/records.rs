@@ -1,8 +1,9 @@
 //! The rows that have a column for each record: logs, lanes, tallies and shelves.
 
-use lab_lessons::directed::{
-    picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind},
-    reel::Load,
+use lab_lessons::directed::picture::{Body, Count, Deed, DeedKind, Lane, Log, Pin, Row, Shelf, Tile, TileKind};
+use lab_picture::{
+    activity::Content,
+    place::{Place, Spot},
 };
 use yew::prelude::*;
 
@@ -69,13 +70,13 @@ impl Cx<'_> {
 
     /// Marks the cells between which something travels.
     pub(super) fn anchors(&self) -> Html {
-        let anchor = |place: &String| {
-            let offset = place.strip_prefix(&self.row.id)?.strip_prefix('/')?.parse().ok()?;
+        let anchor = |place: &Place| {
+            let &Spot::Column(offset) = place.spot_in(&self.row.id)? else { return None };
             let column = self.geometry.column(self.row, offset).clamp(-1, self.geometry.columns);
-            Some(html! { <i class="dr-anchor" style={cell(column, 1)} data-place={place.clone()} /> })
+            Some(html! { <i class="dr-anchor" style={cell(column, 1)} data-place={place.to_string()} /> })
         };
         let has_cells = self.row.axis.is_some() || matches!(self.row.body, Body::Shelf(_));
-        self.moves().iter().filter(|_| has_cells).flat_map(|(it, _)| [&it.from, &it.to]).filter_map(anchor).collect()
+        self.flights().iter().filter(|_| has_cells).flat_map(|(it, _)| [&it.from, &it.to]).filter_map(anchor).collect()
     }
 
     pub(super) fn grip(&self) -> Option<Html> {
@@ -246,7 +247,8 @@ impl Cx<'_> {
     /// Whether `tile`, of a producer's shelf, is on its way to a log or has arrived there.
     fn has_left(&self, tile: &Tile) -> bool {
         let is_same = |it: &Tile| it.key == tile.key && it.value == tile.value;
-        let is_flying = self.moves().iter().any(|(it, _)| matches!(&it.load, Load::Record(it) if is_same(it)));
+        let is_flying =
+            self.flights().iter().any(|(it, _)| matches!(&it.transfer.content, Content::Tile(it) if is_same(it)));
         let has_it = |row: &Row| matches!(&row.body, Body::Log(log) if log.tiles.iter().any(is_same));
         self.glyph() == "producer" && (is_flying || self.props.picture.rows.iter().any(has_it))
     }

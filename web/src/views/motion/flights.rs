@@ -1,158 +1,187 @@
 //! The records, messages and crowns that are on their way.
 
-use lab_common::id::{NodeId, TopicPartition};
+use std::rc::Rc;
+
+use lab_common::id::NodeId;
 use lab_picture::{
+    activity::{Channel, Content, Transfer, is_drawn},
+    frame::{BEFORE_CUT, Flight, Frame},
     marks,
-    motion::{Cargo, Flight, Frame, Way},
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     trace::{Names, RecordPreview},
-    view::{ClusterView, FrameView},
+    view::{ClusterView, FrameView, LinkView},
 };
 use yew::prelude::*;
 
-use super::{
-    MotionProps,
-    places::{self, Places},
-    routes::{Route, mix},
-};
+use super::routes::Route;
 use crate::{
     base::icon::Glyph,
     state::{
-        model::{self, key::KeyStyle},
+        lab::Snapshot,
+        model::key::KeyStyle,
         ui::{UiAction, UiDispatcher},
     },
-    views::{directed::tone_class, widgets::flight},
+    views::directed::{tile_class, tone_class},
 };
 
-/// The most things that are drawn at once. Only an unfolded large cluster has more wires.
-const MAX_MOVING: usize = 120;
+/// The most frames of the view that are drawn at once. More would be unreadable.
+const MAX_FRAMES: usize = 24;
 /// The distance from their wire at which messages between controllers keep, so that two can pass each other.
 const PASSING_PX: f64 = 11.0;
+/// The distance from its sender at which a heartbeat flashes.
+const HEARTBEAT_PX: f64 = 12.0;
 
-pub(super) struct Moving {
-    flight: Flight,
-    route: Route,
-    progress: f64,
+pub(super) struct Moving<'a> {
+    pub flight: &'a Flight,
+    pub route: Route,
+    pub share: f64,
 }
 
-/// Returns what is on the picture's wires. A settled picture that can be inspected has the frames that are in flight now.
-pub(super) fn on_wires(places: &Places, frame: &Frame<'_>, props: &MotionProps) -> Vec<Moving> {
-    let snapshot = &props.snapshot;
+/// Returns the snapshot's frame for a map that can be inspected. A settled one has every frame that is on a wire now.
+pub(crate) fn with_frames_in_flight(snapshot: &Snapshot) -> Rc<Frame> {
     let view = &snapshot.view;
-    let is_settled = props.can_inspect && snapshot.motion.is_settled();
-    let is_drawn = |it: &&FrameView| match it.facts.background {
-        _ if snapshot.live.is_some() => false,
-        true => snapshot.background,
-        false => is_settled,
-    };
-    let exact = view.in_flight.iter().filter(is_drawn).take(flight::MAX_FLIGHTS);
-    let exact: Vec<_> = exact.map(|it| (of_frame(view, it), flight::progress(view, it, |share| share))).collect();
+    let is_settled = snapshot.playhead.is_settled;
+    let mut frame = Frame::clone(&snapshot.frame);
+    frame.flights.retain(|_| !is_settled);
 
-    let moving = |(flight, progress): (&Flight, f64)| {
-        let mut route = Route::of(places, &flight.way, flight.from, flight.to)?;
-        if let Way::Write(partition) | Way::Replicate(partition) = &flight.way {
-            route.0.extend(places.log(partition, flight.to).map(|log| log.slot));
-        }
-        Some(Moving { flight: flight.clone(), route, progress })
-    };
-    let all = exact.iter().map(|(flight, progress)| (flight, *progress)).chain(frame.flights());
-    let has_heartbeats = props.wires.iter().any(|wire| wire.way == Way::ToController);
-    all.filter(|(flight, _)| has_heartbeats || flight.cargo != Cargo::Heartbeat)
-        .filter_map(moving)
-        .take(MAX_MOVING)
-        .collect()
+    let is_shown =
+        |it: &&FrameView| snapshot.live.is_none() && if it.facts.background { snapshot.background } else { is_settled };
+    frame.flights.extend(view.in_flight.iter().filter(is_shown).take(MAX_FRAMES).map(|it| in_flight(view, it)));
+    Rc::new(frame)
 }
 
-fn of_frame(view: &ClusterView, frame: &FrameView) -> Flight {
+/// Returns any frame as a flight, with the share of its way that it has covered.
+fn in_flight(view: &ClusterView, frame: &FrameView) -> (Flight, f64) {
     let facts = &frame.facts;
-    let partition = facts.payloads.iter().map(|it| it.name.clone()).find(|it| !model::is_internal_topic(&it.topic));
+    let partition = facts.payloads.iter().map(|payload| payload.name.clone()).find(is_drawn);
     let is_controller = |id: NodeId| view.node(id).is_some_and(|node| node.broker.is_none());
-    let way = match (partition, ApiKey::from_code(facts.api_key), facts.response) {
-        (Some(partition), Some(ApiKey::Produce), false) => Way::Write(partition),
-        (Some(partition), Some(ApiKey::Produce), true) => Way::Acknowledge(partition),
-        (Some(partition), _, true) if view.node(facts.to).is_some() => Way::Replicate(partition),
-        (Some(partition), _, true) => Way::Read(partition),
-        _ if is_controller(facts.from) && is_controller(facts.to) => Way::Quorum,
-        _ if is_controller(facts.from) => Way::FromController,
-        _ if is_controller(facts.to) => Way::ToController,
-        _ => Way::Direct,
+    let channel = match (&partition, ApiKey::from_code(facts.api_key), facts.response) {
+        (Some(_), Some(ApiKey::Produce), false) => Channel::Write,
+        (Some(_), Some(ApiKey::Produce), true) => Channel::Acknowledge,
+        (Some(_), _, true) if view.node(facts.to).is_some() => Channel::Replicate,
+        (Some(_), _, true) => Channel::Read,
+        _ if is_controller(facts.from) && is_controller(facts.to) => Channel::Quorum,
+        _ if is_controller(facts.from) => Channel::FromController,
+        _ if is_controller(facts.to) => Channel::ToController,
+        _ => Channel::Other,
     };
-    let cargo = Cargo::of_frame(facts);
-    Flight {
-        event: frame.event,
-        at: frame.sent_at,
-        from: facts.from,
-        to: facts.to,
-        way,
-        cargo,
-        start: 0.0,
-        end: 0.0,
-        is_lost: false,
-    }
+
+    let ends = (facts.from, facts.to);
+    let blocks = |link: &LinkView| link.cut && ((link.a, link.b) == ends || !link.one_way && (link.b, link.a) == ends);
+    let is_lost = view.links.iter().any(blocks);
+    let [elapsed, whole] = [view.at, facts.arrives_at].map(|time| time.0.saturating_sub(frame.sent_at.0) as f64);
+    let share = (elapsed / whole.max(1.0)).min(if is_lost { BEFORE_CUT } else { 1.0 });
+    (
+        Flight::on_map(Transfer {
+            channel,
+            partition,
+            is_lost,
+            ..Transfer::of_frame(frame.event, frame.sent_at, facts)
+        }),
+        share,
+    )
 }
 
-impl Moving {
-    /// Draws the wire of a message or of the learner's record: solid behind it, and dotted ahead.
+impl Moving<'_> {
+    /// Draws the flight's way: solid behind it, and dotted ahead. A pulse lights all of it up.
     pub(super) fn trail(&self) -> Html {
-        let is_routine = matches!(
-            self.flight.cargo,
-            Cargo::Records { .. } | Cargo::Acknowledgement | Cargo::OffsetCommit | Cargo::Heartbeat
-        );
         let path = AttrValue::from(self.route.path());
-        html! {
-            <g class={classes!("mo-trail", is_routine.then_some("is-routine"))}>
-                <path class="mo-ahead" d={path.clone()} />
-                if !is_routine { <path d={path} stroke-dasharray={format!("{:.0} 9999", self.progress * self.route.length())} /> }
-            </g>
+        match self.flight.transfer.content {
+            Content::Crown | Content::Hop => Html::default(),
+            _ if self.flight.is_pulse => html! { <path class="mo-pulse" d={path} style={self.fading()} /> },
+            _ => html! {
+                <g class="mo-trail">
+                    <path class="mo-ahead" d={path.clone()} />
+                    <path d={path} stroke-dasharray={format!("{:.0} 9999", self.share * self.route.length())} />
+                </g>
+            },
         }
     }
 
-    pub(super) fn draw(&self, view: &ClusterView, choose: Option<&UiDispatcher>) -> Html {
-        let flight = &self.flight;
-        let (class, content) = match &flight.cargo {
-            Cargo::Records { count, offset, preview } => {
-                let record = preview.clone().or_else(|| self.stored(view, (*offset)?)).unwrap_or_default();
+    fn fading(&self) -> Option<String> {
+        self.flight.is_pulse.then(|| format!("opacity:{:.2}", 1.0 - self.share * self.share))
+    }
+
+    pub(super) fn draw(&self, view: Option<&ClusterView>, choose: Option<&UiDispatcher>) -> Html {
+        let transfer = &self.flight.transfer;
+        let Some((class, content)) = self.content(view) else { return Html::default() };
+
+        let (x, mut y) = self.route.at(match transfer.content {
+            Content::Heartbeat => HEARTBEAT_PX / self.route.length(),
+            _ if self.flight.is_pulse => 0.5,
+            _ => self.share,
+        });
+        if transfer.channel == Channel::Quorum && view.is_some() {
+            y += if transfer.sender < transfer.receiver { -PASSING_PX } else { PASSING_PX };
+        }
+
+        let style = format!("--x:{x:.0}px;--y:{y:.0}px;{}", self.fading().unwrap_or_default());
+        let view = view.filter(|_| transfer.channel != Channel::Handover);
+        let title = view.map(|view| format!("From {} to {}", view.name(transfer.sender), view.name(transfer.receiver)));
+        let event = transfer.event;
+        let onclick = choose
+            .filter(|_| title.is_some())
+            .cloned()
+            .map(|it| Callback::from(move |_| it.dispatch(UiAction::Frame(event))));
+        let class = classes!(
+            "mo-flight",
+            class,
+            transfer.is_lost.then_some("is-lost"),
+            transfer.is_encrypted.then_some("is-encrypted")
+        );
+        html! {
+            <span {class} {style} {title} {onclick}>if transfer.is_encrypted { <Glyph name="lock" /> }{ content }</span>
+        }
+    }
+
+    /// Returns the flight's classes and label, unless its row draws it.
+    fn content(&self, view: Option<&ClusterView>) -> Option<(Classes, Html)> {
+        let transfer = &self.flight.transfer;
+        Some(match &transfer.content {
+            Content::Records { count, first } => {
+                let record = first.clone().or_else(|| stored(view?, transfer)).unwrap_or_default();
                 let key = KeyStyle::of(record.key.as_deref());
-                let text = match offset {
+                let text = match transfer.offsets.clone().next() {
                     _ if *count > 1 => format!("×{count}"),
                     Some(offset) => offset.to_string(),
                     None => record.key.as_deref().filter(|it| !it.is_empty()).map_or(key.letter, key_label),
                 };
                 let value = record.value.as_deref().filter(|_| *count == 1).map_or(text.clone(), marks::shortened);
-                let class = classes!("is-record", key.class, (*count > 1).then_some("is-stack"));
+                let class = classes!("is-record", "is-routine", key.class, (*count > 1).then_some("is-stack"));
                 (class, html! { <><span>{ text }</span><b>{ value }</b></> })
             }
-            Cargo::Own(record) => {
+            Content::Own(record) => {
                 let text =
                     Vec::from_iter([&record.key, &record.value].into_iter().flatten().map(|it| marks::shortened(it)));
-                (classes!("is-record", "is-own", KeyStyle::of(record.key.as_deref()).class), text.join(": ").into())
+                let class = classes!("is-record", "is-own", KeyStyle::of(record.key.as_deref()).class);
+                (class, html! { <span>{ text.join(": ") }</span> })
             }
-            Cargo::Acknowledgement => (classes!("is-acknowledgement"), html! { <Glyph name="check" /> }),
-            Cargo::OffsetCommit => (classes!("is-message"), "Commit".into()),
-            Cargo::Heartbeat => (classes!("is-heartbeat"), html! { <Glyph name="heart" /> }),
-            Cargo::Message { text, tone } => (classes!("is-message", tone_class(*tone)), text.clone().into()),
-        };
-
-        let (x, mut y) = self.route.at(self.progress);
-        if flight.way == Way::Quorum {
-            y += if flight.from < flight.to { -PASSING_PX } else { PASSING_PX };
-        }
-        let event = flight.event;
-        let onclick = choose.cloned().map(|choose| Callback::from(move |_| choose.dispatch(UiAction::Frame(event))));
-        html! {
-            <span class={classes!("mo-flight", class, flight.is_lost.then_some("is-lost"))} style={format!("--x:{x:.0}px;--y:{y:.0}px")}
-                title={format!("From {} to {}", view.name(flight.from), view.name(flight.to))} {onclick}>{ content }</span>
-        }
+            Content::Tile(tile) if self.flight.is_pulse => {
+                (classes!("is-record", "is-routine", KeyStyle::of(tile.key.as_deref()).class), Html::default())
+            }
+            Content::Tile(tile) => {
+                let key = KeyStyle::of(tile.key.as_deref());
+                let content = html! { <>if tile.key.is_some() { <i>{ key.letter }</i> }{ &tile.value }</> };
+                (classes!("is-record", "is-tile", key.class, tile_class(tile.kind)), content)
+            }
+            Content::Message { text, tone } => (classes!("is-message", tone_class(*tone)), text.clone().into()),
+            Content::Partition => {
+                (classes!("is-message", "is-leader"), transfer.partition.as_ref()?.to_string().into())
+            }
+            Content::Heartbeat => (classes!("is-heartbeat"), html! { <Glyph name="heart" /> }),
+            Content::Crown => (classes!("is-crown"), html! { <Glyph name="crown" /> }),
+            Content::Hop => return None,
+        })
     }
+}
 
-    /// Returns the record at `offset` in the sender's log.
-    fn stored(&self, view: &ClusterView, offset: i64) -> Option<RecordPreview> {
-        let log = view.replica(self.flight.from, self.flight.way.partition()?)?;
-        let record = log.tail.iter().rfind(|record| record.offset == offset)?;
-        Some(RecordPreview { key: record.key.clone(), value: Some(record.value.clone()) })
-    }
+/// Returns the first record of a response, from its sender's log.
+fn stored(view: &ClusterView, response: &Transfer) -> Option<RecordPreview> {
+    let log = view.replica(response.sender, response.partition.as_ref()?)?;
+    let record = log.tail.iter().find(|record| response.offsets.contains(&record.offset))?;
+    Some(RecordPreview { key: record.key.clone(), value: Some(record.value.clone()) })
 }
 
 /// Returns the label of a record that has no offset yet. A bare number would look like one.
@@ -161,16 +190,23 @@ fn key_label(key: &str) -> String {
     format!("{prefix}{}", marks::shortened(key))
 }
 
-/// Draws each crown that is between a partition's old leader and its new one.
-pub(super) fn crowns(places: &Places, frame: &Frame<'_>) -> Html {
-    let head = |partition: &TopicPartition, broker: i64| {
-        let place = places.get(&places::replica(partition, NodeId(broker as i32)))?;
-        Some((place.left + 16.0, place.top + 12.0))
-    };
-    let crowns = frame.crowns().filter_map(|(partition, it)| {
-        let (x, y) = mix(head(partition, it.from)?, head(partition, it.to)?, it.progress);
-        let lift = 72.0 * it.progress * (1.0 - it.progress);
-        Some(html! { <span class="mo-flight is-crown" style={format!("--x:{x:.0}px;--y:{:.0}px", y - lift)}><Glyph name="crown" /></span> })
-    });
-    crowns.collect()
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::state::backend::Sim;
+
+    #[test]
+    fn a_one_way_cut_stops_messages_in_one_direction() {
+        let mut view = Sim::after("sandbox", &["cut 1 2 --one-way"]).view();
+        let mut frame = view.in_flight[0].clone();
+        view.at = view.at.max(frame.facts.arrives_at);
+
+        let link = &view.links[0];
+        for (ends, expected) in [((link.a, link.b), BEFORE_CUT), ((link.b, link.a), 1.0)] {
+            (frame.facts.from, frame.facts.to) = ends;
+            assert_eq!(in_flight(&view, &frame).1, expected);
+        }
+    }
 }

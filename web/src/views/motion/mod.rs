@@ -1,6 +1,7 @@
-//! The layer of wires and travelling things over a picture. It draws one frame of the film, and has no timer of its own.
+//! The layer of wires and travelling things over every picture. It draws one frame, and has no timer of its own.
 //!
-//! A picture names its parts with `data-place`. `places` measures them, and `routes` lays the wires between them.
+//! A picture names its parts with `data-place`, and `places` measures them. The routes between them come from `routes`
+//! on the map, from `step` between a step's rows, and from a scene itself.
 
 mod flights;
 pub(crate) mod places;
@@ -10,69 +11,144 @@ mod wires;
 
 use std::rc::Rc;
 
-use lab_picture::motion::Timer;
+use lab_lessons::directed::Surroundings;
+use lab_picture::{
+    activity::Channel,
+    frame::{Flight, Focus, Frame, Timer},
+    place::Place,
+};
+use lab_runtime::view::ClusterView;
 use web_sys::Element;
 use yew::prelude::*;
 
-use self::places::Places;
+use self::{flights::Moving, places::Places, step::Sheet, wires::Wires};
 pub(crate) use self::{
+    flights::with_frames_in_flight,
+    routes::Route,
     step::MovingPicture,
     wires::{Wire, WireState},
 };
 use crate::{
     base::{hooks::use_size, pace},
-    state::{
-        context::{use_choose, use_lab},
-        lab::Snapshot,
-    },
+    state::{context::use_lab, lab::Snapshot, ui::UiDispatcher},
 };
 
+/// The kind of picture under a layer, with what its routes depend on.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Routing {
+    Map {
+        wires: Rc<[Wire]>,
+        /// Called with a wire that the user presses. Without it, wires cannot be pressed.
+        onpress: Option<Callback<Wire>>,
+    },
+    Step {
+        rows: Vec<Place>,
+        surroundings: Rc<Surroundings>,
+    },
+    /// The routes that a scene has laid. One frame can take several, as a request with markers for two partitions does.
+    Scene(Vec<(Flight, Route)>),
+}
+
 #[derive(Properties, PartialEq)]
-pub(crate) struct MotionProps {
-    pub snapshot: Rc<Snapshot>,
-    pub wires: Rc<[Wire]>,
+pub(crate) struct LayerProps {
+    pub frame: Rc<Frame>,
+    pub routing: Routing,
     /// A number that changes whenever the picture has been drawn again, so that its parts may have moved.
-    #[prop_or_default]
     pub revision: u64,
-    /// Called with a wire that the user presses. Without it, wires cannot be pressed.
+    /// The view in which to look up names, and the records that a response carries.
     #[prop_or_default]
-    pub onpress: Option<Callback<Wire>>,
-    /// Whether a message opens in the inspector when it is pressed.
+    pub view: Option<Rc<ClusterView>>,
+    /// With this, a message opens in the inspector when it is pressed.
     #[prop_or_default]
-    pub can_inspect: bool,
+    pub choose: Option<UiDispatcher>,
 }
 
 /// Covers its parent, which must be positioned.
 #[component]
-pub(crate) fn Motion(props: &MotionProps) -> Html {
+pub(crate) fn Layer(props: &LayerProps) -> Html {
     let lab = use_lab();
-    let choose = use_choose();
     let layer = use_node_ref();
     let size = use_size(&layer);
-    let places = use_state_eq(Places::default);
-    use_effect_with((props.revision, props.snapshot.motion.playhead, size), {
+    let places = use_state_eq(Rc::<Places>::default);
+    use_effect_with((props.revision, size), {
         let layer = layer.clone();
         let places = places.setter();
-        move |_| layer.cast::<Element>().iter().for_each(|layer| places.set(Places::measure(layer)))
+        move |_| layer.cast::<Element>().iter().for_each(|layer| places.set(Rc::new(Places::measure(layer))))
     });
     let redraw = use_force_update();
     use_effect_with(lab.clone(), |lab| lab.on_motion(Callback::from(move |()| redraw.force_update())));
 
-    let projection = lab.projection();
-    let film = projection.film.borrow();
-    let frame = film.frame(projection.playhead);
-    let wires = props.wires.iter().map(|wire| wire.draw(&places, &frame, props.onpress.as_ref()));
-    let crosses = props.wires.iter().filter_map(|wire| wire.cross(&places, &frame, props.onpress.as_ref()));
-    let flights = flights::on_wires(&places, &frame, props);
-    let choose = props.can_inspect.then_some(&choose);
+    let frame = lab.frame_since_snapshot().unwrap_or_else(|| props.frame.clone());
+    let sheet = Sheet { places: &places, width: size.0 };
+    let mut moving = Vec::new();
+    for (flight, share) in &frame.flights {
+        let routes = match &props.routing {
+            Routing::Map { .. } => Vec::from_iter(Route::of_flight(&places, flight)),
+            Routing::Step { rows, .. } => Vec::from_iter(sheet.route(flight, rows)),
+            Routing::Scene(laid) => {
+                let own = laid.iter().filter(|(of, _)| of == flight).map(|(_, route)| route.clone());
+                own.chain(through_gate(&places, flight)).collect()
+            }
+        };
+        moving.extend(routes.into_iter().map(|route| Moving { flight, route, share: *share }));
+    }
+
+    let (class, areas, wires) = match &props.routing {
+        Routing::Map { wires, onpress } => {
+            let slides = frame.slides.clone();
+            let wires = html! { <Wires wires={wires.clone()} places={Rc::clone(&places)} {slides} onpress={onpress.clone()} /> };
+            ("is-map", Html::default(), wires)
+        }
+        Routing::Step { surroundings, .. } => {
+            let links = || surroundings.links.iter();
+            (
+                "is-step",
+                links().filter_map(|it| sheet.area(it)).collect(),
+                links().filter_map(|it| sheet.wire(it)).collect(),
+            )
+        }
+        Routing::Scene(_) => ("is-scene", Html::default(), Html::default()),
+    };
+    // A scene in a step shares the step's frame, whose own layer has the countdowns.
+    let countdowns = frame.countdowns.iter().filter(|_| matches!(props.routing, Routing::Step { .. }));
+
     // The inspector lists the same messages, and each node's menu its links, for the keyboard and for screen readers.
     html! {
-        <div class={classes!("mo-layer", (!props.snapshot.is_animated).then_some("is-still"))} style={format!("--width:{}px", size.0)} ref={layer} aria-hidden="true">
-            <svg><g>{ for wires }</g><g>{ for flights.iter().map(flights::Moving::trail) }</g><g>{ for crosses }</g></svg>
-            <>{ for flights.iter().map(|flight| flight.draw(&props.snapshot.view, choose)) }</>
-            { flights::crowns(&places, &frame) }
+        <div class={classes!("mo-layer", class, props.choose.is_some().then_some("is-still"))} style={format!("--width:{}px", size.0)} ref={layer} aria-hidden="true">
+            { areas }
+            <svg><g>{ wires }</g><g>{ for moving.iter().map(Moving::trail) }</g></svg>
+            <>{ for moving.iter().map(|it| it.draw(props.view.as_deref(), props.choose.as_ref())) }</>
+            <>{ for countdowns.map(|countdown| sheet.countdown(countdown)) }</>
         </div>
     }
+}
+
+/// Returns the route of a write or a read along its client's security checks, if those are drawn.
+fn through_gate(places: &Places, flight: &Flight) -> Option<Route> {
+    let along =
+        |client| places.get(&Place::Connection(client)).map(|it| Route(vec![(it.left, it.y()), (it.right, it.y())]));
+    match flight.transfer.channel {
+        Channel::Write => along(flight.transfer.sender),
+        Channel::Read => along(flight.transfer.receiver).map(Route::reversed),
+        _ => None,
+    }
+}
+
+/// Reports what the calling picture can draw, so that the film holds the clock for nothing else.
+#[hook]
+pub(crate) fn use_focus(focus: Focus) {
+    let lab = use_lab();
+    use_effect_with((lab, focus), |(lab, focus)| {
+        lab.set_focus(Some(focus.clone()));
+        let lab = lab.clone();
+        move || lab.set_focus(None)
+    });
+}
+
+/// Counts the renders of the calling picture, for [`LayerProps::revision`].
+#[hook]
+pub(crate) fn use_revision() -> u64 {
+    use_mut_ref(|| 0).replace_with(|count| *count + 1)
 }
 
 /// Draws a time-out as a ring that drains. `name` says what ends with it.

@@ -1,40 +1,14 @@
-//! The names of a picture's places, and their measured boxes.
+//! The measured boxes of a picture's places.
 
-use lab_common::id::{NodeId, TopicPartition};
-use lab_lessons::directed::places::{SCENE, within};
+use lab_picture::place::Place;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
-
-/// The area that holds the logs. Wires to clients leave it at its sides.
-pub(crate) const BOARD: &str = "board";
-/// The stand-ins for a real cluster's clients that have no card, for example because they have disconnected.
-pub(crate) const OTHER_PRODUCERS: &str = "other-producers";
-pub(crate) const OTHER_CONSUMERS: &str = "other-consumers";
-
-/// Names a broker or a client.
-pub(crate) fn node(id: NodeId) -> String {
-    format!("node:{id}")
-}
-
-/// Names a controller, which in a combined cluster has a broker's ID.
-pub(crate) fn controller(id: NodeId) -> String {
-    format!("controller:{id}")
-}
-
-pub(crate) fn replica(partition: &TopicPartition, broker: NodeId) -> String {
-    format!("replica:{partition}@{broker}")
-}
-
-/// Names a partition that is drawn without its replicas.
-pub(crate) fn partition(partition: &TopicPartition) -> String {
-    format!("partition:{partition}")
-}
 
 pub(super) type Point = (f64, f64);
 
 /// A box, in pixels from the layer's upper left corner.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Place {
+pub(super) struct Bounds {
     pub left: f64,
     pub top: f64,
     pub right: f64,
@@ -43,7 +17,7 @@ pub(super) struct Place {
     pub slot: Point,
 }
 
-impl Place {
+impl Bounds {
     pub fn x(&self) -> f64 {
         (self.left + self.right) / 2.0
     }
@@ -54,7 +28,11 @@ impl Place {
 }
 
 #[derive(Default, PartialEq)]
-pub(super) struct Places(Vec<(String, Place)>);
+pub(super) struct Places {
+    named: Vec<(String, Bounds)>,
+    /// The cards of the controllers, which a wire between two others must avoid.
+    pub voters: Vec<Bounds>,
+}
 
 impl Places {
     /// Measures the places in the parent of `layer`. An element can have several names, separated by spaces.
@@ -66,7 +44,7 @@ impl Places {
             let rect = element.get_bounding_client_rect();
             let [left, right] = [rect.left(), rect.right()].map(|x| ((x - origin.left()) * scale).round());
             let [top, bottom] = [rect.top(), rect.bottom()].map(|y| ((y - origin.top()) * scale).round());
-            Place { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
+            Bounds { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
         };
 
         let mut places = Vec::new();
@@ -82,28 +60,35 @@ impl Places {
         for element in layer.parent_element().iter().flat_map(|parent| select(parent, ".sc-scene :is(.sc-card, th)")) {
             let part = element.get_attribute("data-topic").map(|it| format!("topic:{it}"));
             let names = part.into_iter().chain(element.get_attribute("data-part"));
-            places.extend(names.map(|name| (within(SCENE, &name), measure(&element))));
+            places.extend(names.map(|name| (Place::Part(name).to_string(), measure(&element))));
         }
-        Self(places)
+        let voters = layer.parent_element().into_iter().flat_map(|parent| select(&parent, ".mp-voter"));
+        Self { named: places, voters: voters.map(|voter| measure(&voter)).collect() }
     }
 
-    pub fn get(&self, name: &str) -> Option<Place> {
-        self.0.iter().find(|(it, _)| it == name).map(|(_, place)| *place)
+    fn all(&self, place: &Place) -> impl DoubleEndedIterator<Item = Bounds> {
+        let name = place.to_string();
+        self.named.iter().filter(move |(it, _)| *it == name).map(|(_, bounds)| *bounds)
     }
 
-    pub fn controllers(&self) -> impl Iterator<Item = Place> {
-        self.0.iter().filter(|(name, _)| name.starts_with("controller:")).map(|(_, place)| *place)
+    pub fn get(&self, place: &Place) -> Option<Bounds> {
+        self.all(place).next()
     }
 
-    /// Returns the last place of a client. For an application, that is its entry in its group if there is one.
-    pub fn consumer(&self, id: NodeId) -> Option<Place> {
-        let name = node(id);
-        self.0.iter().rfind(|(it, _)| *it == name).map(|(_, place)| *place).or_else(|| self.get(OTHER_CONSUMERS))
+    /// Returns the box of `place` on the map, or of the part that stands for it there.
+    pub fn on_map(&self, place: &Place) -> Option<Bounds> {
+        self.get(place).or_else(|| match place {
+            Place::Replica(partition, _) => self.get(&Place::Partition(partition.clone())),
+            // Only a real cluster has the stand-in, and there a card with the same ID can be another program's.
+            Place::Producer(id) => self.get(&Place::OtherProducers).or_else(|| self.get(&Place::Node(*id))),
+            Place::Node(id) => self.get(&Place::Controller(*id)).or_else(|| self.get(&Place::Producer(*id))),
+            _ => None,
+        })
     }
 
-    /// Returns the place of a broker's replica, or else of its partition.
-    pub fn log(&self, name: &TopicPartition, broker: NodeId) -> Option<Place> {
-        self.get(&replica(name, broker)).or_else(|| self.get(&partition(name)))
+    /// Returns the last box of a client. For an application, that is its entry in its group if there is one.
+    pub fn consumer(&self, place: &Place) -> Option<Bounds> {
+        self.all(place).next_back().or_else(|| self.get(&Place::OtherConsumers))
     }
 }
 

@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use lab_common::id::NodeId;
-use lab_picture::motion::Way;
+use lab_picture::{activity::Channel, frame::Flight, place::Place};
 
-use super::places::{self, BOARD, OTHER_PRODUCERS, Place, Places, Point};
+use super::places::{Bounds, Places, Point};
 
 /// The distance between a log and the wires above and below it.
 const CLEARANCE: f64 = 7.0;
@@ -15,37 +15,44 @@ const BUS: f64 = 8.0;
 const LOW_LOG: f64 = 40.0;
 const CURVE_POINTS: u32 = 8;
 
-#[derive(Clone)]
-pub(super) struct Route(pub Vec<Point>);
+#[derive(Clone, PartialEq)]
+pub(crate) struct Route(pub Vec<Point>);
 
 impl Route {
-    /// Returns the wire of `way` between two nodes, if both of its ends are drawn.
-    pub fn of(places: &Places, way: &Way, from: NodeId, to: NodeId) -> Option<Self> {
-        let board = places.get(BOARD)?;
-        let node = |id: NodeId| places.get(&places::node(id));
-        let controller = |id: NodeId| places.get(&places::controller(id));
-        let points = match way {
-            Way::Write(name) => {
-                write(board, node(from).or_else(|| places.get(OTHER_PRODUCERS))?, places.log(name, to)?, from)
+    /// Returns the wire of `channel` between two places of the map, if both are drawn.
+    pub(super) fn of(places: &Places, channel: Channel, from: &Place, to: &Place) -> Option<Self> {
+        let board = places.get(&Place::Board)?;
+        let start = places.on_map(from)?;
+        let end = || places.on_map(to).filter(|end| *end != start);
+        let points = match (channel, from, to) {
+            (Channel::Write, Place::Producer(id), _) => write(board, start, end()?, *id),
+            (Channel::Acknowledge, ..) => return Self::of(places, Channel::Write, to, from).map(Self::reversed),
+            (Channel::Replicate, ..) => replicate(start, places.get(to)?),
+            (Channel::Read, _, Place::Node(NodeId(..0))) => read(board, start, None),
+            (Channel::Read, ..) => read(board, start, Some(places.consumer(to)?)),
+            (Channel::Quorum, ..) => between_voters(start, end()?, &places.voters),
+            (Channel::ToController, ..) => heartbeat(start, end()?, board),
+            (Channel::FromController, ..) => {
+                return Self::of(places, Channel::ToController, to, from).map(Self::reversed);
             }
-            Way::Acknowledge(name) => return Some(Self::of(places, &Way::Write(name.clone()), to, from)?.reversed()),
-            Way::Replicate(name) => replicate(places.log(name, from)?, places.get(&places::replica(name, to))?),
-            Way::Read(name) if to.0 < 0 => read(board, places.log(name, from)?, None),
-            Way::Read(name) => read(board, places.log(name, from)?, Some(places.consumer(to)?)),
-            Way::Quorum => {
-                between_voters(controller(from)?, controller(to).filter(|it| Some(*it) != controller(from))?, places)
-            }
-            Way::ToController => heartbeat(node(from)?, controller(to)?, board),
-            Way::FromController => return Some(Self::of(places, &Way::ToController, to, from)?.reversed()),
-            Way::Direct => {
-                let ends = [from, to].map(|id| node(id).or_else(|| controller(id)));
-                direct(ends[0]?, ends[1].filter(|it| Some(*it) != ends[0])?, board)
-            }
+            (Channel::Handover, ..) => arc(start, end()?),
+            _ => direct(start, end()?, board),
         };
         Some(Self(points))
     }
 
-    fn reversed(mut self) -> Self {
+    /// Returns the way of `flight` on the map. A record goes on from its wire's end into its slot.
+    pub(super) fn of_flight(places: &Places, flight: &Flight) -> Option<Self> {
+        let channel = flight.transfer.channel;
+        let mut route = Self::of(places, channel, &flight.from, &flight.to)?;
+        if matches!(channel, Channel::Write | Channel::Replicate) {
+            let slot = places.on_map(&flight.to)?.slot;
+            route.0.extend([(slot.0, route.at(1.0).1), slot]);
+        }
+        Some(route)
+    }
+
+    pub fn reversed(mut self) -> Self {
         self.0.reverse();
         self
     }
@@ -90,7 +97,7 @@ impl Route {
     }
 }
 
-pub(super) fn mix(a: Point, b: Point, share: f64) -> Point {
+fn mix(a: Point, b: Point, share: f64) -> Point {
     (a.0 + (b.0 - a.0) * share, a.1 + (b.1 - a.1) * share)
 }
 
@@ -106,14 +113,21 @@ fn curve(from: Point, to: Point) -> impl Iterator<Item = Point> {
     })
 }
 
+/// Returns the leap of a crown between the heads of two replicas.
+fn arc(from: Bounds, to: Bounds) -> Vec<Point> {
+    let [from, to] = [from, to].map(|log| (log.left + 16.0, log.top + 12.0));
+    let point = |t: f64| (mix(from, to, t).0, mix(from, to, t).1 - 72.0 * t * (1.0 - t));
+    (0..=CURVE_POINTS).map(|index| point(f64::from(index) / f64::from(CURVE_POINTS))).collect()
+}
+
 /// Returns the point on a card's edge that faces `y`, and the point just outside it.
-fn stub(card: Place, x: f64, y: f64) -> [Point; 2] {
+fn stub(card: Bounds, x: f64, y: f64) -> [Point; 2] {
     let (edge, outwards) = if y < card.top { (card.top, -CLEARANCE) } else { (card.bottom, 3.0) };
     [(x, edge), (x, edge + outwards)]
 }
 
 /// Producers alternate between two lanes, so that one wire can be pressed and cut beside the other.
-fn write(board: Place, producer: Place, log: Place, id: NodeId) -> Vec<Point> {
+fn write(board: Bounds, producer: Bounds, log: Bounds, id: NodeId) -> Vec<Point> {
     let outer = if log.bottom - log.top > LOW_LOG { CLEARANCE + 2.0 } else { CLEARANCE };
     let (x, y) = if id.0 % 2 == 0 { (log.slot.0 - 9.0, log.top - 3.0) } else { (log.slot.0, log.top - outer) };
     let mut points: Vec<Point> = if producer.right <= board.left {
@@ -126,7 +140,7 @@ fn write(board: Place, producer: Place, log: Place, id: NodeId) -> Vec<Point> {
     points
 }
 
-fn replicate(leader: Place, follower: Place) -> Vec<Point> {
+fn replicate(leader: Bounds, follower: Bounds) -> Vec<Point> {
     if leader.left == follower.left && leader.top != follower.top {
         let x = leader.right + 10.0;
         let [from, to] = [leader, follower].map(|log| log.bottom - 14.0);
@@ -137,7 +151,7 @@ fn replicate(leader: Place, follower: Place) -> Vec<Point> {
 }
 
 /// Without a `consumer`, the wire hangs loose at the board's edge.
-fn read(board: Place, log: Place, consumer: Option<Place>) -> Vec<Point> {
+fn read(board: Bounds, log: Bounds, consumer: Option<Bounds>) -> Vec<Point> {
     let y = log.bottom + CLEARANCE;
     let mut points = vec![(log.slot.0, log.bottom), (log.slot.0, y)];
     match consumer {
@@ -153,7 +167,7 @@ fn read(board: Place, log: Place, consumer: Option<Place>) -> Vec<Point> {
     points
 }
 
-fn heartbeat(broker: Place, controller: Place, board: Place) -> Vec<Point> {
+fn heartbeat(broker: Bounds, controller: Bounds, board: Bounds) -> Vec<Point> {
     if controller.top < broker.y() && broker.y() < controller.bottom {
         return vec![(broker.right, broker.y()), (controller.left, broker.y())];
     }
@@ -170,23 +184,21 @@ fn heartbeat(broker: Place, controller: Place, board: Place) -> Vec<Point> {
 }
 
 /// A wire passes over a controller between its ends or, where they stand in a column, beside it.
-fn between_voters(from: Place, to: Place, places: &Places) -> Vec<Point> {
+fn between_voters(from: Bounds, to: Bounds, voters: &[Bounds]) -> Vec<Point> {
     let is_between = |it: f64, a: f64, b: f64| a.min(b) < it && it < a.max(b);
     let gap = (from.x() - to.x()).abs() - (from.right - from.left);
-    let is_row_taken = places.controllers().any(|it| it.top == from.top && is_between(it.x(), from.x(), to.x()));
+    let is_row_taken = voters.iter().any(|it| it.top == from.top && is_between(it.x(), from.x(), to.x()));
     if from.top == to.top && (is_row_taken || gap < 40.0) {
         let y = from.top - CLEARANCE;
         return vec![(from.x(), from.top), (from.x(), y), (to.x(), y), (to.x(), to.top)];
     }
-    if from.left == to.left
-        && places.controllers().any(|it| it.left == from.left && is_between(it.y(), from.y(), to.y()))
-    {
+    if from.left == to.left && voters.iter().any(|it| it.left == from.left && is_between(it.y(), from.y(), to.y())) {
         let x = from.right + 20.0;
         return vec![(from.right, from.y()), (x, from.y()), (x, to.y()), (to.right, to.y())];
     }
 
     // Between two rows, it runs from the side of the upper one to the top of the lower one, which gives its messages space.
-    let end = |it: Place, other: Place| match () {
+    let end = |it: Bounds, other: Bounds| match () {
         () if it.top == other.top || gap < 0.0 => edge(it, other),
         () if it.top > other.top => (it.x(), it.top),
         () => (if it.x() < other.x() { it.right } else { it.left }, it.top + 30.0),
@@ -195,10 +207,10 @@ fn between_voters(from: Place, to: Place, places: &Places) -> Vec<Point> {
 }
 
 /// A client beside or below the logs reaches a broker over the brokers' heads.
-fn direct(from: Place, to: Place, board: Place) -> Vec<Point> {
-    let is_beside = |it: Place| it.left >= board.right || it.right <= board.left;
-    let is_head = |it: Place| !is_beside(it) && (board.top..board.top + 2.0 * LOW_LOG).contains(&it.top);
-    let is_outside = |it: Place, other: Place| {
+fn direct(from: Bounds, to: Bounds, board: Bounds) -> Vec<Point> {
+    let is_beside = |it: Bounds| it.left >= board.right || it.right <= board.left;
+    let is_head = |it: Bounds| !is_beside(it) && (board.top..board.top + 2.0 * LOW_LOG).contains(&it.top);
+    let is_outside = |it: Bounds, other: Bounds| {
         is_beside(it) || it.top >= board.bottom || (is_head(other) && it.top > other.bottom + 2.0 * LOW_LOG)
     };
     if is_outside(to, from) && !is_outside(from, to) {
@@ -215,7 +227,7 @@ fn direct(from: Place, to: Place, board: Place) -> Vec<Point> {
 }
 
 /// Returns the point at which the line between the middles of two boxes leaves the first.
-fn edge(from: Place, to: Place) -> Point {
+fn edge(from: Bounds, to: Bounds) -> Point {
     let sideways = (from.right - from.x()) / (to.x() - from.x()).abs();
     let upwards = (from.bottom - from.y()) / (to.y() - from.y()).abs();
     mix((from.x(), from.y()), (to.x(), to.y()), sideways.min(upwards).min(1.0))

@@ -1,7 +1,9 @@
 //! The lasting wires. An election or a rebalance moves one of a wire's ends.
 
+use std::rc::Rc;
+
 use lab_common::id::{NodeId, TopicPartition};
-use lab_picture::motion::{Frame, Gauge, NOBODY, Way};
+use lab_picture::activity::{Channel, History, Mark, NOBODY, Shift};
 use lab_runtime::{
     trace::Names,
     view::{ClusterView, ProcessState},
@@ -21,18 +23,41 @@ pub(crate) enum WireState {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Wire {
-    pub way: Way,
+    channel: Channel,
+    partition: Option<TopicPartition>,
     pub from: NodeId,
     pub to: NodeId,
-    /// The gauge that moves the end `to`.
-    pub gauge: Option<Gauge>,
+    /// The mark that moves the end `to`, and where that end was until recently.
+    mark: Option<Mark>,
+    former: Option<NodeId>,
     pub state: WireState,
     /// The names of its ends.
     between: String,
 }
 
+#[derive(Properties, PartialEq)]
+pub(super) struct WiresProps {
+    pub wires: Rc<[Wire]>,
+    pub places: Rc<Places>,
+    pub slides: Vec<(Shift, f64)>,
+    pub onpress: Option<Callback<Wire>>,
+}
+
+/// Draws the wires. As a component, they are not drawn again while only flights move.
+#[component]
+pub(super) fn Wires(props: &WiresProps) -> Html {
+    let wires = || props.wires.iter();
+    html! { <><g>{ for wires().map(|wire| wire.draw(props)) }</g><g>{ for wires().filter_map(|wire| wire.cross(props)) }</g></> }
+}
+
 impl Wire {
-    pub(crate) fn new(view: &ClusterView, way: Way, from: NodeId, to: NodeId) -> Self {
+    pub(crate) fn new(
+        view: &ClusterView,
+        channel: Channel,
+        partition: Option<&TopicPartition>,
+        from: NodeId,
+        to: NodeId,
+    ) -> Self {
         let links = || view.links.iter().filter(|link| [(from, to), (to, from)].contains(&(link.a, link.b)));
         let clients = view.clients.iter().map(|client| client.who()).map(|it| (it.id, it.process));
         let mut ends =
@@ -43,56 +68,70 @@ impl Wire {
             () if links().any(|link| link.extra_ms > 0) => WireState::Slow,
             () => WireState::Working,
         };
-        Self { way, from, to, gauge: None, state, between: format!("{} and {}", view.name(from), view.name(to)) }
+        Self {
+            channel,
+            partition: partition.cloned(),
+            from,
+            to,
+            mark: None,
+            former: None,
+            state,
+            between: format!("{} and {}", view.name(from), view.name(to)),
+        }
     }
 
     /// Returns a producer's wire to the broker that it takes for the leader, if it knows `partition`.
     pub(crate) fn of_producer(
         view: &ClusterView,
-        frame: &Frame<'_>,
+        history: History<'_>,
         producer: NodeId,
         partition: &TopicPartition,
     ) -> Option<Self> {
-        let gauge = Gauge::Target(producer);
-        let target = NodeId(frame.read(partition, &gauge)?.to as i32);
-        Some(Self::new(view, Way::Write(partition.clone()), producer, target).moved_by(gauge))
+        let mark = Mark::Target(producer);
+        let target = NodeId(history.value(partition, &mark)? as i32);
+        Some(Self::new(view, Channel::Write, Some(partition), producer, target).moved_by(mark, history))
     }
 
-    pub(crate) fn moved_by(self, gauge: Gauge) -> Self {
-        Self { gauge: Some(gauge), ..self }
+    pub(crate) fn moved_by(self, mark: Mark, history: History<'_>) -> Self {
+        let former = self.partition.as_ref().and_then(|partition| history.former(partition, &mark, self.to));
+        Self { mark: Some(mark), former, ..self }
     }
 
-    fn route(&self, places: &Places, frame: &Frame<'_>) -> Option<Route> {
-        let route = |from: i64, to: i64| Route::of(places, &self.way, NodeId(from as i32), NodeId(to as i32));
-        let [from, to] = [self.from, self.to].map(|id| i64::from(id.0));
-        let Some(partition) = self.way.partition() else { return route(from, to) };
-
-        let pending = |gauge: &Gauge| frame.read(partition, gauge).filter(|it| it.is_pending);
-        // A consumer follows the leader when it learns of it, and a follower with the crown.
-        let source = frame.read(partition, &Gauge::Target(self.to)).or_else(|| pending(&Gauge::Leader));
-        let (before, after, progress) = match (self.gauge.as_ref().and_then(pending), source.filter(|it| it.is_pending))
-        {
-            (Some(end), _) => (route(from, end.from), route(from, end.to), end.progress),
-            (_, Some(leader)) if leader.to == to => return None,
-            (_, Some(leader)) if leader.from == from => (route(leader.from, to), route(leader.to, to), leader.progress),
-            _ => return route(from, to),
-        };
-        match (before, after) {
-            (Some(before), Some(after)) => Some(before.towards(&after, progress)),
-            (before, after) => after.or(before),
-        }
+    fn between(&self, places: &Places, from: NodeId, to: NodeId) -> Option<Route> {
+        let [from, to] = self.channel.ends(self.partition.as_ref(), from, to);
+        Route::of(places, self.channel, &from, &to)
     }
 
-    pub(super) fn draw(&self, places: &Places, frame: &Frame<'_>, onpress: Option<&Callback<Self>>) -> Html {
-        let Some(route) = self.route(places, frame) else { return html! { <g /> } };
-        let former = self.way.partition().zip(self.gauge.as_ref());
-        let former = former.and_then(|(partition, gauge)| frame.former(partition, gauge, self.to.0.into()));
+    /// Returns the wire's route, one of whose ends may still be gliding there.
+    fn route(&self, places: &Places, slides: &[(Shift, f64)]) -> Option<Route> {
+        let route = self.between(places, self.from, self.to)?;
+        let mut own = slides.iter().filter(|(shift, _)| Some(&shift.partition) == self.partition.as_ref());
+        let gliding = own.find_map(|(shift, share)| {
+            let [old, new] = [shift.from, shift.to].map(|id| NodeId(id as i32));
+            let earlier = match &shift.mark {
+                // An assigned partition has been without a reader, even if its previous one never revoked it.
+                Mark::Reader(_) if Some(&shift.mark) == self.mark.as_ref() && new == self.to && shift.to != NOBODY => {
+                    (self.from, NodeId(NOBODY as i32))
+                }
+                mark if Some(mark) == self.mark.as_ref() && new == self.to => (self.from, old),
+                // A consumer follows the leader when it learns of it, and a follower with the crown.
+                Mark::Target(consumer) if *consumer == self.to && new == self.from => (old, self.to),
+                Mark::Leader if self.channel == Channel::Replicate => (old, self.to),
+                _ => return None,
+            };
+            Some(self.between(places, earlier.0, earlier.1)?.towards(&route, *share))
+        });
+        Some(gliding.unwrap_or(route))
+    }
+
+    fn draw(&self, WiresProps { places, slides, onpress, .. }: &WiresProps) -> Html {
+        let Some(route) = self.route(places, slides) else { return html! { <g /> } };
         let is_loose = i64::from(self.to.0) == NOBODY;
-        let kind = match self.way {
-            Way::Write(_) => "is-write",
-            Way::Read(_) if former.is_some() => "is-read is-moved",
-            Way::Read(_) => "is-read",
-            Way::Replicate(_) => "is-copy",
+        let kind = match self.channel {
+            Channel::Write => "is-write",
+            Channel::Read if self.former.is_some() => "is-read is-moved",
+            Channel::Read => "is-read",
+            Channel::Replicate => "is-copy",
             _ => "is-control",
         };
         let state = match self.state {
@@ -104,27 +143,27 @@ impl Wire {
         };
 
         let path = AttrValue::from(route.path());
-        let former = former.and_then(|to| Route::of(places, &self.way, self.from, to));
+        let former = self.former.and_then(|to| self.between(places, self.from, to));
         let (x, y) = route.at(1.0);
-        let press = onpress.filter(|_| !is_loose).map(|onpress| self.target(path.clone(), onpress));
+        let press = onpress.as_ref().filter(|_| !is_loose).map(|onpress| self.target(path.clone(), onpress));
         html! {
             <g class={classes!("mo-wire", kind, state)} data-wire={format!("{}-{}", self.from, self.to)}>
                 if let Some(former) = former { <path class="mo-former" d={former.path()} /> }
                 <path class="mo-line" d={path} />
                 if is_loose { <circle cx={format!("{x:.0}")} cy={format!("{y:.0}")} r="4" /> }
-                else if self.way.partition().is_some() && self.state != WireState::Cut { <path class="mo-arrow" d={route.arrowhead().path()} /> }
+                else if self.partition.is_some() && self.state != WireState::Cut { <path class="mo-arrow" d={route.arrowhead().path()} /> }
                 { press }
             </g>
         }
     }
 
     /// Draws the mark of a cut. It belongs above all wires, so that pressing it never cuts another one.
-    pub(super) fn cross(&self, places: &Places, frame: &Frame<'_>, onpress: Option<&Callback<Self>>) -> Option<Html> {
-        let route = (self.state == WireState::Cut).then(|| self.route(places, frame))??;
+    fn cross(&self, WiresProps { places, slides, onpress, .. }: &WiresProps) -> Option<Html> {
+        let route = (self.state == WireState::Cut).then(|| self.route(places, slides))??;
         let (x, y) = route.at(self.cut_at(&route));
         let path = AttrValue::from(format!("M{x:.0} {y:.0}m-5-5l10 10m0-10l-10 10"));
         Some(
-            html! { <g class="mo-cross"><path d={path.clone()} />{ onpress.map(|onpress| self.target(path, onpress)) }</g> },
+            html! { <g class="mo-cross"><path d={path.clone()} />{ onpress.as_ref().map(|onpress| self.target(path, onpress)) }</g> },
         )
     }
 
@@ -141,9 +180,9 @@ impl Wire {
 
     /// Returns the share of the wire at which a cut is marked: on a stretch that it shares with as few others as possible.
     fn cut_at(&self, route: &Route) -> f64 {
-        match self.way {
-            Way::ToController => 9.0 / route.length(),
-            Way::Replicate(_) | Way::Read(_) => 1.0 - 20.0 / route.length(),
+        match self.channel {
+            Channel::ToController => 9.0 / route.length(),
+            Channel::Replicate | Channel::Read => 1.0 - 20.0 / route.length(),
             _ => 0.5,
         }
     }

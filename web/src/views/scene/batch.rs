@@ -2,17 +2,18 @@
 
 mod fields;
 
+use lab_picture::activity::Channel;
 use lab_runtime::view::ProducerView;
 use yew::prelude::*;
 
 use self::fields::BatchFields;
 use super::{
-    canvas::{Canvas, Card, Line, cargo},
+    canvas::{Canvas, Card, Line},
     context::Cx,
     controls, producers, widgets,
 };
 use crate::{
-    state::model::{health::count, subject::Hop},
+    state::model::health::count,
     views::widgets::geometry::{Rect, Wire, rect},
 };
 
@@ -30,9 +31,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         draw_producer(cx, canvas, view, card);
         let wire = Wire::through(&[(card.center().0, card.bottom()), (card.center().0, top - 2.0)]);
         canvas.wire(&wire, Line::Idle);
-        for flight in cx.flying(Hop::Produce) {
-            let records = cargo(&cx.cargo(flight), flight.payload.count, cx.pick((82.0, 66.0), (28.0, 28.0)));
-            canvas.fly_via(cx, flight, &wire, &[card.center()], Some((card.center().0, top + 60.0)), records);
+        for flight in cx.flying(Channel::Write) {
+            canvas.route(flight, &wire.between(&[card.center()], Some((card.center().0, top + 60.0))));
         }
     }
     let log = cx.log(name);

@@ -1,26 +1,24 @@
-//! The layers of a scene, back to front: cards, wires, marks, and messages in flight.
+//! The layers of a scene, back to front: cards, wires and marks. It also collects the routes of flights.
 
 use lab_common::id::NodeId;
+use lab_picture::frame::Flight;
 use yew::prelude::*;
 
-use super::{context::Cx, flight::Flight};
+use super::context::Cx;
 use crate::{
     base::icon::Glyph,
-    views::widgets::{
-        geometry::{Point, Rect, Wire},
-        log::record::{Chip, Shape},
+    views::{
+        motion::Route,
+        widgets::geometry::{Rect, Wire},
     },
 };
-
-/// The maximum number of individual records drawn for a batch in flight. The rest are shown as `+N`.
-const BATCH_CHIPS: usize = 3;
 
 #[derive(Default)]
 pub(super) struct Canvas {
     cards: Vec<Html>,
     wires: Vec<Html>,
     marks: Vec<Html>,
-    flying: Vec<Html>,
+    pub routes: Vec<(Flight, Route)>,
     /// The ids of the nodes, such as brokers, that have a box in the diagram. Brokers that are not in this list are
     /// described to screen readers in hidden text instead.
     pub nodes: Vec<NodeId>,
@@ -119,42 +117,9 @@ impl Canvas {
         self.mark(cx, &format!("fault:{key}"), Rect::around(wire.at(0.5), (24.0, 24.0)), "sc-fault", content);
     }
 
-    /// Draws the line `wire` and, unless animation is off, the message `content` travelling along it. The message
-    /// passes through the points `before`, follows the line, and goes on to `end`, if given. `flight` says how far it
-    /// has got.
-    pub(super) fn fly_via(
-        &mut self,
-        cx: &Cx<'_>,
-        flight: &Flight,
-        wire: &Wire,
-        before: &[Point],
-        end: Option<Point>,
-        content: Html,
-    ) {
-        if !cx.has_motion {
-            return self.wire(wire, Line::Flowing);
-        }
-        let route = wire.between(before, end);
-        let lead_in = wire.between(before, None).length() - wire.length();
-        let (behind, ahead) = wire.split(route.length() * eased(flight.progress) - lead_in);
-        self.path(&behind, "is-behind");
-        self.path(&ahead, "is-ahead");
-        self.path(&wire.arrowhead(), "is-behind");
-        self.fly_bare(cx, flight, &route, content);
-    }
-
-    /// Draws `content` at the position along `route` that the message `flight` has reached. The route itself is not
-    /// drawn.
-    pub(super) fn fly_bare(&mut self, cx: &Cx<'_>, flight: &Flight, route: &Wire, content: Html) {
-        self.fly_at(cx, flight.progress, route, content);
-    }
-
-    /// Like [`Self::fly_bare`], for something that has covered the share `progress` of its time on `route`.
-    pub(super) fn fly_at(&mut self, cx: &Cx<'_>, progress: f64, route: &Wire, content: Html) {
-        let t = eased(progress);
-        let ((x, y), tilt) = (route.at(t), (-24.0 * t * (1.0 - t)) as i32);
-        let style = format!("translate:{}px {}px;--tilt:{tilt}deg", x as i32, y as i32);
-        self.flying.extend(cx.has_motion.then(|| html! { <div class="sc-flying" {style}>{ content }</div> }));
+    /// Lets `flight` travel along `wire`.
+    pub(super) fn route(&mut self, flight: &Flight, wire: &Wire) {
+        self.routes.push((flight.clone(), Route(wire.points().to_vec())));
     }
 
     pub(super) fn finish(self, width: f64, height: f64) -> Html {
@@ -164,37 +129,7 @@ impl Canvas {
                 <div>{ for self.cards }</div>
                 <svg class="sc-wires" viewBox={view_box} aria-hidden="true">{ for self.wires }</svg>
                 <div class="sc-marks">{ for self.marks }</div>
-                <div class="sc-flights" aria-hidden="true">{ for self.flying }</div>
             </>
         }
     }
-}
-
-/// Returns how far a message has travelled along its path, from 0 to 1, smoothed so that it starts and ends slowly.
-fn eased(progress: f64) -> f64 {
-    let t = progress.clamp(0.0, 1.0);
-    t * t * (3.0 - 2.0 * t)
-}
-
-/// Renders the `count` records that an animated message carries, as tiles. `chips` has a tile for each record whose
-/// contents are known. A single record is drawn `width` by `height` pixels, and a batch as several small tiles.
-pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
-    if let ([chip], ..=1) = (chips, count) {
-        let style = format!("width:{}px;height:{}px", width as i32, height as i32);
-        return html! { <div class="sc-single" {style}>{ chip.inline(Shape::fitting(width, height)) }</div> };
-    }
-    html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
-}
-
-/// Renders a batch of `count` records as a row of small tiles, each showing the initial of its record's key. At most
-/// `limit` tiles are taken from `chips`, and the text `+N` stands for the remaining records.
-pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
-    let more = (count as usize).saturating_sub(chips.len().min(limit));
-    html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }
-}
-
-/// Renders the label for a message in flight that carries no records, such as a JoinGroup request: the icon `glyph`,
-/// followed by `text`.
-pub(super) fn message(glyph: &'static str, text: impl Into<AttrValue>, class: &'static str) -> Html {
-    html! { <span class={classes!("sc-message", class)}><Glyph name={glyph} />{ text.into() }</span> }
 }

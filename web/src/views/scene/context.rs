@@ -7,21 +7,20 @@ use lab_common::{
     sorted::SortedMap,
 };
 use lab_lessons::Part;
+use lab_picture::{
+    activity::{Channel, Content, History},
+    frame::Flight,
+};
 use lab_runtime::{
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
 };
 
-use super::{flight::Flight, gate::Captured};
+use super::gate::Captured;
 use crate::{
     state::{
         lab::Lab,
-        model::{
-            self, RecordId,
-            health::is_cut,
-            key::split_window,
-            subject::{Hop, Subject},
-        },
+        model::{self, RecordId, key::split_window, subject::Subject},
         settings::Theme,
     },
     views::widgets::log::record::Chip,
@@ -32,7 +31,8 @@ pub(super) struct Cx<'a> {
     pub view: &'a ClusterView,
     pub events: &'a [Event],
     pub headlines: Vec<Headline>,
-    pub flights: Vec<Flight>,
+    pub flights: Vec<&'a Flight>,
+    pub history: History<'a>,
     pub width: f64,
     /// The height available to the diagram, in CSS pixels. A diagram that needs more makes the page scroll.
     pub height: f64,
@@ -44,7 +44,7 @@ pub(super) struct Cx<'a> {
     /// nodes of the same kind (broker, consumer and so on).
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
-    pub has_motion: bool,
+
     pub lab: &'a Lab,
     pub theme: Option<Theme>,
     /// The frames in the network capture, which are kept between renders.
@@ -111,9 +111,11 @@ impl<'a> Cx<'a> {
     /// Returns the number of records in Produce requests that are on their way to the partition. The drawn log scrolls
     /// as soon as they are sent, so that there is space for them on arrival.
     pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
-        let arrives = |flight: &&Flight| !flight.is_past && !is_cut(self.view, flight.frame.from, flight.frame.to);
-        let flights = self.flying(Hop::Produce).filter(arrives).filter(|flight| flight.payload.name == *name);
-        flights.map(|flight| i64::from(flight.payload.count)).sum()
+        let writes = self.flying(Channel::Write).map(|flight| &flight.transfer);
+        let arriving = writes.filter(|write| !write.is_lost && write.partition.as_ref() == Some(name));
+        arriving
+            .map(|write| if let Content::Records { count, .. } = write.content { count.into() } else { 1_i64 })
+            .sum()
     }
 
     /// Returns the half-open offset range (start, end) to draw for partition `name`. The range covers the whole log,
@@ -136,51 +138,8 @@ impl<'a> Cx<'a> {
         self.record(name, offset).map(Chip::of).or_else(produced).map(|chip| self.styled(chip))
     }
 
-    /// Returns the animated messages of kind `hop`, such as Produce requests, omitting those whose animation has not
-    /// started yet.
-    pub(super) fn flying(&self, hop: Hop) -> impl Iterator<Item = &Flight> {
-        self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
-    }
-
-    /// Returns a small tile to draw for each record in `flight`, a message that is being animated between two nodes.
-    /// Returns one placeholder tile if the records' contents are unknown.
-    pub(super) fn cargo(&self, flight: &Flight) -> Vec<Chip> {
-        let payload = &flight.payload;
-        let chips: Vec<Chip> = match flight.hop {
-            Hop::Produce => payload.records.iter().map(Chip::preview).collect(),
-            _ => {
-                let tail = self.log(&payload.name).map_or(&[][..], |log| &log.tail);
-                let carried = tail.iter().filter(|record| flight.offsets().contains(&record.offset));
-                carried.take(RecordPreview::PER_BATCH).map(|record| Chip { tag: None, ..Chip::of(record) }).collect()
-            }
-        };
-        if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
-    }
-
-    /// Returns the offset at which the first record of the Produce request `flight` lands in the broker's log. Until
-    /// the record has been appended, this is the log end offset.
-    pub(super) fn destination(&self, flight: &Flight) -> i64 {
-        let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
-        let first = flight.payload.records.first().filter(|_| flight.is_past);
-        let stored = first.and_then(|first| log.tail.iter().rev().find(|record| is_preview_of(first, record)));
-        stored.map_or(log.log_end_offset, |record| record.offset)
-    }
-
-    /// Whether `node` has already received the record at `offset` in partition `name`, but the animation of its
-    /// delivery has not finished yet.
-    pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
-        let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
-        let carries = |flight: &Flight| match flight.hop {
-            Hop::Produce if flight.frame.to == node => {
-                let first = self.destination(flight);
-                (first..first + i64::from(flight.payload.count)).contains(&offset)
-            }
-            Hop::Replicate => flight.frame.to == node && flight.offsets().contains(&offset),
-            Hop::Consume => flight.offsets().contains(&offset) && is_consumer(),
-            _ => false,
-        };
-        self.has_motion
-            && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
+    pub(super) fn flying(&self, channel: Channel) -> impl Iterator<Item = &'a Flight> {
+        self.flights.iter().copied().filter(move |flight| flight.transfer.channel == channel)
     }
 
     /// Returns (partition, offset) for the last `limit` records that `consumer` has received since it started, oldest
@@ -201,8 +160,7 @@ impl<'a> Cx<'a> {
         let fetched = positions.map(|it| (&it.name, (it.position - 2).max(0), it.position - 1));
         let ranges = read.chain(fetched).filter(|(partition, ..)| is_selected(partition));
         let records = ranges.flat_map(|(partition, from, to)| (from..=to).rev().map(move |offset| (partition, offset)));
-        let landed = records.filter(|(partition, offset)| !self.is_arriving(consumer.id, partition, *offset));
-        let mut received: Vec<_> = landed.take(limit).collect();
+        let mut received: Vec<_> = records.take(limit).collect();
         received.reverse();
         received
     }
@@ -211,11 +169,6 @@ impl<'a> Cx<'a> {
     pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
         self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
     }
-}
-
-fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
-    let starts = |whole: &str, start: &Option<String>| whole.starts_with(start.as_deref().unwrap_or_default());
-    starts(record.key.as_deref().unwrap_or_default(), &preview.key) && starts(&record.value, &preview.value)
 }
 
 /// Returns the key and value of each successfully produced record in `events`, by partition and offset. The offsets

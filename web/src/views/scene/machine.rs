@@ -2,17 +2,18 @@
 //! The threads, queues and sockets are a model of Apache Kafka's broker (`SocketServer`, `KafkaRequestHandler`).
 
 use lab_common::id::NodeId;
+use lab_picture::activity::Channel;
 use lab_runtime::view::{NodeView, ReplicaView};
 use yew::prelude::*;
 
 use super::{
-    canvas::{Canvas, Card, Line, cargo},
+    canvas::{Canvas, Card, Line},
     context::Cx,
     controls, widgets,
 };
 use crate::{
     base::icon::Glyph,
-    state::model::{health::count, subject::Hop},
+    state::model::health::count,
     views::widgets::{
         geometry::{Axis, Point, Rect, Wire, rect},
         mirror,
@@ -228,14 +229,12 @@ fn wires(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, broker: NodeId) {
             "Flushed later".into(),
         );
     }
-    let size = cx.pick((52.0, 52.0), (28.0, 28.0));
-    for flight in cx.flights.iter().filter(|it| it.progress >= 0.0 && [it.frame.from, it.frame.to].contains(&broker)) {
-        let records = || cargo(&cx.cargo(flight), flight.payload.count, size);
-        let (route, content) = match flight.hop {
-            Hop::Produce => (Wire::through(&write.concat()), records()),
-            Hop::Consume => (Wire::through(&layout.read_path(flight.frame.encrypted).concat()), records()),
-            _ => (Wire::through(&write[..4].concat()).reversed(), widgets::ack(flight)),
+    for flight in cx.flights.iter().filter(|it| [it.transfer.sender, it.transfer.receiver].contains(&broker)) {
+        let route = match flight.transfer.channel {
+            Channel::Write => Wire::through(&write.concat()),
+            Channel::Read => Wire::through(&layout.read_path(flight.transfer.is_encrypted).concat()),
+            _ => Wire::through(&write[..4].concat()).reversed(),
         };
-        canvas.fly_bare(cx, flight, &route, content);
+        canvas.route(flight, &route);
     }
 }

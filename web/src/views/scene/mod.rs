@@ -1,8 +1,8 @@
 //! The scenes that have a layout of their own, such as an axis of event time. Each is a row of a directed picture, or
 //! stands for the picture of the cluster.
 //!
-//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, `flight`
-//! provides the messages in flight, and `widgets` and `controls` are shared components.
+//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, and
+//! `widgets` and `controls` are shared components. It only lays the routes of flights, which `views::motion` draws.
 //!
 //! # Add a scene
 //!
@@ -12,16 +12,16 @@
 //!    highlight in `lessons/src/scene.rs`.
 //! 2. If the sections of the cluster's picture can draw it, list them in `web/src/views/cluster/sections.rs`.
 //!    Otherwise, write a `draw` function in `web/src/views/scene`. It reads a `Cx` (view, events and size), computes
-//!    rectangles for the wide and the narrow layout, and puts cards, wires and flights on a `Canvas`. It derives
+//!    rectangles for the wide and the narrow layout, and puts cards, wires and routes on a `Canvas`. It derives
 //!    everything from its input, so rewinding and live clusters need no extra code.
-//! 3. List the requests that it draws in `web/src/state/model/subject.rs`, and put its styles in a file of
+//! 3. List the requests that it draws in `core/picture/src/frame/focus.rs`, and put its styles in a file of
 //!    `static/css`, as `gate.css` does.
 //! 4. Give each part a `data-part` attribute. Highlights, links in the text and callouts find it by that.
 
 mod canvas;
 mod context;
 mod controls;
-mod flight;
+
 mod producers;
 mod widgets;
 
@@ -42,18 +42,22 @@ use std::{cell::OnceCell, rc::Rc};
 
 use lab_common::id::NodeId;
 use lab_lessons::{Part, Scene};
+use lab_picture::frame::Focus;
 use yew::prelude::*;
 
 use self::{canvas::Canvas, context::Cx, gate::Captured};
 use crate::{
-    base::hooks::{use_animation_frame, use_size},
+    base::hooks::use_size,
     state::{
         context::{use_lab, use_marked},
         lab::Snapshot,
         model::{self, subject::Subject},
-        settings::{Theme, less_motion},
+        settings::Theme,
     },
-    views::widgets::{geometry, health::HealthLine, mirror},
+    views::{
+        motion::{Layer, Routing, use_focus, use_revision},
+        widgets::{geometry, health::HealthLine, mirror},
+    },
 };
 
 /// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is
@@ -94,25 +98,22 @@ pub(crate) struct SceneViewProps {
 pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let (lab, marked, area) = (use_lab(), use_marked(), use_node_ref());
     let (SceneViewProps { snapshot, subject, .. }, size) = (props, use_size(&area));
-    use_effect_with((lab.clone(), subject.clone()), |(lab, subject)| {
-        lab.pace_for(Some(subject.clone()));
-        let lab = lab.clone();
-        move || lab.pace_for(None)
-    });
+    let focus = Focus::of_scene(subject.scene, &subject.partition);
+    use_focus(focus.clone());
+    let revision = use_revision();
+    let film = snapshot.playhead.film.borrow();
     let captured = use_mut_ref(Captured::default);
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (FULL_SIZE.1 + 2.0 * MARGIN)).max(1.0);
-    let (is_live, mut is_flying, mut note, mut event) = (snapshot.live.is_some(), false, None, None);
+    let (is_live, mut note, mut event) = (snapshot.live.is_some(), None, None);
     let picture = lab.history(|event_history| {
         let (view, events) = (&*snapshot.view, event_history.until(snapshot.now));
-        let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
-        // A paused simulation shows the exact current state, so omit frames that have already arrived.
-        flights.retain(|flight| !flight.is_past || is_live || snapshot.playing);
         let cx = Cx {
             subject,
             view,
             events,
             headlines: model::headlines(view),
-            flights,
+            flights: snapshot.frame.flights.iter().map(|(flight, _)| flight).filter(|it| focus.includes(&it.transfer)).collect(),
+            history: film.history(view.at),
             width: (size.0 / zoom - 2.0 * MARGIN).floor().max(MIN_WIDTH),
             height: (size.1 / zoom - 2.0 * MARGIN).floor(),
             highlights: &props.highlights,
@@ -120,26 +121,23 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
             targets: &props.targets,
             picked: marked.picked.as_ref(),
-            has_motion: !less_motion(),
             lab: &lab,
             theme: props.theme,
             captured: &captured,
             produced: OnceCell::new(),
         };
-        is_flying = !cx.flights.is_empty() && cx.has_motion;
         let mut canvas = Canvas::default();
         let height = draw(&cx, &mut canvas);
         (note, event) = (canvas.note.take(), canvas.event.take());
         let width = cx.width;
         let mirror = (subject.scene != Scene::Dashboard).then(|| html! { <div class="hide">{ mirror::brokers(view, &cx.headlines, &canvas.nodes) }{ mirror::partitions(&cx.headlines, false) }</div> });
+        let routing = Routing::Scene(std::mem::take(&mut canvas.routes));
+        let layer = html! { <Layer frame={snapshot.frame.clone()} {routing} {revision} view={snapshot.view.clone()} /> };
         let style = format!("width:{width}px;height:{height}px;zoom:{zoom:.3}");
-        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
+        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }{ layer }</div></> }
     });
     // The Sandbox has the cluster's health in its bar, without the scene's own sentence.
     let is_sandbox = snapshot.course.is_none() && (is_live || lab.workspace().address.is_some());
-    // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
-    let redraw = use_callback(lab, |_, lab| lab.redraw());
-    use_animation_frame(is_live && is_flying, redraw);
     html! {
         <>
             if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} {event} has_why=true /> }

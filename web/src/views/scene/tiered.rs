@@ -6,6 +6,7 @@ mod segments;
 use lab_common::id::NodeId;
 use lab_lessons::Part;
 use lab_picture::Order;
+use lab_picture::activity::Channel;
 use lab_runtime::view::{
     Action, NodeView, PartitionView, ProcessState, RemoteOperation, RemoteStorageFault, RemoteStorageView, ReplicaView,
 };
@@ -13,13 +14,13 @@ use yew::prelude::*;
 
 use self::axis::SegmentAxis;
 use super::{
-    canvas::{Canvas, Card, Line, cargo, message},
+    canvas::{Canvas, Card, Line},
     context::Cx,
     controls, widgets,
 };
 use crate::{
     base::units::duration,
-    state::model::{health::count, subject::Hop, tiered},
+    state::model::{health::count, tiered},
     views::widgets::{
         geometry::{Rect, Wire, rect},
         mirror,
@@ -200,13 +201,12 @@ fn transfers(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, store: &RemoteSt
         if is_read && is_broken {
             canvas.broken(cx, &format!("read {} {offset} {}", operation.node, operation.since.0), &wire, "x", "");
         } else if !is_broken && operation.kind != RemoteOperation::Delete {
-            let progress =
-                cx.view.at.ms_since(operation.since) as f64 / operation.until.ms_since(operation.since).max(1) as f64;
             let (wire, word) = if is_read { (wire.reversed(), "Remote read") } else { (wire, "Upload") };
             canvas.wire(&wire, Line::Flowing);
             // Indexes are separate objects, which only light up the wire.
             if operation.key.ends_with(".log") {
-                canvas.fly_at(cx, progress, &wire, message("log", word, "is-record"));
+                let part = format!("operation:{} {offset} {}", operation.node, operation.since.0);
+                canvas.mark(cx, &part, Rect::around(wire.at(0.5), (104.0, 24.0)), "tr-operation", word.into());
             }
         }
     }
@@ -219,21 +219,17 @@ fn traffic(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout, leader: NodeId, re
     let out = Wire::through(&[(row.x, y), (x, y), (x, below - 2.0)]);
     let feed = Wire::through(&[(cx.width - x, below), (cx.width - x, y), (row.right() + 2.0, y)]);
     [&out, &feed].into_iter().for_each(|wire| canvas.wire(wire, Line::Idle));
-    for flight in cx.flights.iter().filter(|flight| flight.progress >= 0.0) {
-        let records = cargo(&cx.cargo(flight), flight.payload.count, (26.0, 26.0));
-        match (flight.hop, layout.row(flight.frame.to)) {
-            (Hop::Produce, _) => canvas.fly_bare(cx, flight, &feed, records),
-            (Hop::Consume, _) if reader != Some(flight.frame.to) => {}
-            (Hop::Consume, _) => canvas.fly_bare(
-                cx,
-                flight,
-                &out.between(&[(layout.x(cx, flight.payload.base_offset), y)], None),
-                records,
-            ),
-            // Single records would hide the segments, so only a follower that is behind shows its fetches.
-            (_, Some(to)) if flight.payload.count > 1 => {
-                let x = layout.x(cx, flight.payload.base_offset);
-                canvas.fly_bare(cx, flight, &Wire::through(&[(x, y), (x, to.center().1)]), records);
+    for flight in &cx.flights {
+        let transfer = &flight.transfer;
+        let x = layout.x(cx, transfer.offsets.start);
+        match (transfer.channel, layout.row(transfer.receiver)) {
+            (Channel::Write, _) => canvas.route(flight, &feed),
+            (Channel::Read, _) if reader == Some(transfer.receiver) => {
+                canvas.route(flight, &out.between(&[(x, y)], None))
+            }
+            // The pulses of single records would hide the segments.
+            (Channel::Replicate, Some(to)) if !flight.is_pulse || transfer.offsets.clone().count() > 1 => {
+                canvas.route(flight, &Wire::through(&[(x, y), (x, to.center().1)]));
             }
             _ => {}
         }

@@ -6,17 +6,17 @@ mod partition;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::Order;
-use lab_protocol::wire::api::ApiKey;
+use lab_picture::activity::Channel;
 use lab_runtime::view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView, TransactionView};
 use yew::prelude::*;
 
 use super::{
-    canvas::{Canvas, Card, Line, message},
+    canvas::{Canvas, Card, Line},
     context::Cx,
     controls, producers, widgets,
 };
 use crate::{
-    state::model::{self, health::count, phase_label, subject::Hop},
+    state::model::{self, health::count, phase_label},
     views::widgets::{
         geometry::{Rect, Wire, rect},
         log::record::Shape,
@@ -170,8 +170,8 @@ fn draw_end_request(cx: &Cx<'_>, canvas: &mut Canvas, subject: &Subject<'_>, pro
     );
     let is_lost = subject.stored_in.is_some() && subject.transaction.is_none();
     canvas.wire(&wire, if is_lost { Line::Broken } else { Line::Idle });
-    for flight in cx.flying(Hop::Commit).filter(|flight| flight.frame.api_key == ApiKey::EndTxn.code()) {
-        canvas.fly_via(cx, flight, &wire, &[(x, y)], Some(coordinator.center()), message("mark", "EndTxn", ""));
+    for flight in cx.flying(Channel::EndTransaction) {
+        canvas.route(flight, &wire.between(&[(x, y)], Some(coordinator.center())));
     }
 }
 

@@ -1,14 +1,13 @@
 //! Pieces that several scenes use: titles, logs and a consumer's list.
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     trace::{Event, EventKind},
     view::{ConsumerView, ProcessState, ProducerView, RecordView, ReplicaView},
 };
 use yew::prelude::*;
 
-use super::{canvas::message, context::Cx, flight::Flight};
+use super::context::Cx;
 use crate::{
     base::icon::Glyph,
     state::model::RecordId,
@@ -45,9 +44,7 @@ pub(super) fn log(
     axis: &Axis,
     style: impl Fn(&RecordView, Chip) -> Chip,
 ) -> Html {
-    let is_shown = |record: &&RecordView| {
-        axis.offsets().contains(&record.offset) && !cx.is_arriving(node, &replica.name, record.offset)
-    };
+    let is_shown = |record: &&RecordView| axis.offsets().contains(&record.offset);
     let shown: Vec<&RecordView> = replica.tail.iter().filter(is_shown).collect();
     // Outside a lesson, the leader's records stand for their replicas, which keeps the Sandbox's controls few.
     let can_inspect = replica.is_leader || cx.lab.lesson().is_some();
@@ -125,14 +122,6 @@ pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64
 /// Returns the title of the diagram's producer box: `Producer`, or `Producers` if there are several.
 pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
     if producers.len() > 1 { "Producers" } else { "Producer" }
-}
-
-/// Renders the label of an animated Produce response: `ack` on success, and otherwise the name of the error code.
-pub(super) fn ack(flight: &Flight) -> Html {
-    match flight.payload.error {
-        0 => message("check", "ack", "is-ok"),
-        code => message("alert", ErrorCode::from_code(code).name(), "is-error"),
-    }
 }
 
 /// Renders the records that a consumer has received as a list of tiles, one per record. `records` holds (partition,

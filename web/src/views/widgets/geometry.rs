@@ -111,6 +111,10 @@ impl Wire {
         Self::curve([from, (from.0, middle), (to.0, middle), to])
     }
 
+    pub(crate) fn points(&self) -> &[Point] {
+        &self.0
+    }
+
     pub(crate) fn reversed(&self) -> Self {
         Self(self.0.iter().rev().copied().collect())
     }

@@ -2,7 +2,6 @@
 
 pub(crate) mod chip;
 pub(crate) mod command;
-pub(crate) mod flight;
 pub(crate) mod geometry;
 pub(crate) mod group;
 pub(crate) mod health;

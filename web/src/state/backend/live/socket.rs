@@ -89,7 +89,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
             let now = shared.now();
             for event in &events {
                 if let EventKind::Sent(facts) = &event.kind {
-                    // Start the animation of a late event near the current time, or it would never be visible.
+                    // A late event counts as recent, or it would never be listed.
                     let sent_at = event.at.max(Time(now.0.saturating_sub(SHOWN_MS * 250)));
                     let mut facts = (**facts).clone();
                     facts.arrives_at = sent_at.plus_ms(SHOWN_MS);

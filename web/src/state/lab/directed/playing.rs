@@ -2,23 +2,18 @@
 
 use std::rc::Rc;
 
-use lab_common::id::NodeId;
 use lab_lessons::{
     Lesson,
     directed::{
-        picture::Body,
-        reel::{Frame, Reel},
+        picture::Picture,
+        reel::{PREMISE_MS, Reel},
     },
 };
-use lab_picture::motion::Pace;
+use lab_picture::frame::{Frame, Pace};
 use lab_runtime::machine::Time;
 
 use super::{Course, DirectedView, Lab, Shown, StepPhase};
-use crate::state::{
-    backend::Backend,
-    model::{self, subject::Subject},
-    settings::less_motion,
-};
+use crate::state::{backend::Backend, settings::less_motion};
 
 /// A moment of a step's reel. Its shares are of the reel's length.
 #[derive(Clone, Default, PartialEq)]
@@ -30,15 +25,7 @@ pub(crate) struct Position {
 
 impl Shown {
     fn reel(&self, lesson: &Lesson) -> &Reel {
-        self.reel.get_or_init(|| {
-            let premise = &self.take.premise.progress;
-            let scene = self.premise.rows.iter().find_map(|row| match row.body {
-                Body::Scene(scene) => Some(Subject::new(scene, premise.about(lesson).unwrap_or_default())),
-                _ => None,
-            });
-            let brokers: Vec<NodeId> = model::brokers(premise.evidence.view()).map(|(node, _)| node.id).collect();
-            Reel::new(lesson, &self.take, &|frame| scene.as_ref().is_some_and(|it| it.slows_for(frame, &brokers)))
-        })
+        self.reel.get_or_init(|| Reel::new(lesson, &self.take))
     }
 
     /// Returns the screen time, also if something else has moved the cluster to `now`.
@@ -103,7 +90,7 @@ impl Course {
     /// Returns `None` unless the cluster follows a take, and otherwise the pace while that is under way.
     pub(in super::super) fn take_pace(&self) -> Option<Option<Pace>> {
         let shown = self.shown().filter(|shown| !shown.is_altered && self.back_to.is_none())?;
-        Some(shown.screen.map(|screen| shown.reel(&self.lesson).frame(screen).pace))
+        Some(shown.screen.map(|screen| shown.reel(&self.lesson).pace(screen)))
     }
 
     pub(super) fn moving_view(&self, shown: &Shown) -> DirectedView {
@@ -120,13 +107,18 @@ impl Course {
             position.share = shown.screen_at(lesson, now) / reel.length();
             position.callouts = reel.callouts.iter().map(|screen| screen / reel.length()).collect();
             if let Some(screen) = shown.screen {
-                picture = reel.picture(screen, picture);
-                position.frame = Rc::new(reel.frame(screen));
+                reel.animate(screen, &mut picture);
+                position.frame = Rc::new(reel.frame(screen, &picture, self.progress.evidence.view()));
             }
         }
 
+        // At its first instant, the cluster has already performed the step's action.
+        let is_premise = shown.screen.is_some_and(|screen| screen < PREMISE_MS);
+        if is_premise {
+            picture = Picture::clone(&shown.premise);
+        }
         let mut view = DirectedView { position, ..DirectedView::of(picture, shown.phase, &take.plan, self) };
-        if shown.screen.is_some() && view.picture == *shown.premise {
+        if is_premise {
             view.surroundings =
                 Rc::new(take.plan.surroundings(lesson, &view.picture, take.premise.progress.evidence.view()));
         }

@@ -1,5 +1,6 @@
 //! One client's row: its card, and how far its requests get through the checks.
 
+use lab_picture::place::Place;
 use lab_runtime::{
     trace::{EventKind, SecurityEvent},
     view::{ClientView, ProcessState, SecurityView},
@@ -9,11 +10,8 @@ use yew::prelude::*;
 use super::CHECKS;
 use crate::{
     base::icon::Glyph,
-    state::model::{security, subject::Hop},
-    views::{
-        scene::{context::Cx, controls, widgets},
-        widgets::log::record::Shape,
-    },
+    state::model::security,
+    views::scene::{context::Cx, controls, widgets},
 };
 
 /// The result of one check, and a few words on it.
@@ -58,7 +56,7 @@ pub(super) fn draw(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, ro
                 { controls::process(cx, who.id, &format!("{} {}", kind.to_lowercase(), who.name), who.process) }
             </div>
             { for stops.iter().zip(CHECKS).enumerate().map(|(index, (it, (.., title, _)))| stop(index, title, it)) }
-            <div class="sc-travel" aria-hidden="true">{ flights(cx, client) }</div>
+            <div class="sc-travel" data-place={Place::Connection(who.id).to_string()} />
             if let Some(error) = &error { <p class="sc-error"><Glyph name="alert" /><span>{ error }</span></p> }
         </section>
     }
@@ -137,22 +135,4 @@ fn stops(cx: &Cx<'_>, client: &ClientView, security: &SecurityView, has_error: b
     let reached = if who.process == ProcessState::Down { 0 } else { end.map_or(stops.len(), |index| index + 1) };
     stops[reached..].fill_with(unreached);
     stops
-}
-
-/// Renders the records that travel between the client and the log.
-fn flights(cx: &Cx<'_>, client: &ClientView) -> Html {
-    let id = client.who().id;
-    let flights = cx.flights.iter().filter(|flight| cx.has_motion && flight.progress >= 0.0).filter_map(|flight| {
-        let share = match flight.hop {
-            Hop::Produce if flight.frame.from == id => flight.progress,
-            Hop::Consume if flight.frame.to == id => 1.0 - flight.progress,
-            _ => return None,
-        };
-        let cargo = match cx.cargo(flight).first() {
-            Some(chip) if !flight.frame.encrypted => chip.inline(Shape::Letter),
-            _ => html! { <Glyph name="lock" /> },
-        };
-        Some(html! { <span style={format!("left:{}%", (share * 88.0) as i32)}>{ cargo }</span> })
-    });
-    flights.collect()
 }

@@ -1,22 +1,20 @@
 //! A partition in the transaction scene: its records and markers, and its last stable offset.
 
 use lab_common::id::NodeId;
+use lab_picture::{activity::Channel, replica::committed_to};
 use lab_runtime::view::{InTransaction, PartitionView, ReplicaView};
 use yew::prelude::*;
 
 use super::Subject;
-use crate::{
-    state::model::subject::Hop,
-    views::{
-        scene::{
-            canvas::{Canvas, Card, Line, cargo, message},
-            context::Cx,
-            widgets,
-        },
-        widgets::{
-            geometry::{Axis, Rect, Wire, rect},
-            log::record::Chip,
-        },
+use crate::views::{
+    scene::{
+        canvas::{Canvas, Card, Line},
+        context::Cx,
+        widgets,
+    },
+    widgets::{
+        geometry::{Axis, Rect, Wire, rect},
+        log::record::Chip,
     },
 };
 
@@ -38,10 +36,12 @@ pub(super) fn draw(
     let (status, class) = marker_status(log, ending.is_some(), is_held);
     let led_by = if leader.0 < 0 { "No leader".to_owned() } else { format!("Leader: broker {leader}") };
     let stable = format!("{} {}", cx.pick("Last stable offset", "LSO"), log.last_stable_offset);
+    let headline = cx.headlines.iter().find(|headline| headline.partition.name == *name);
+    let committed = headline.map_or(log.high_watermark, |headline| committed_to(cx.history, headline, log));
     let tiles = widgets::log(cx, leader, log, &axis, |record, chip| {
         let is_lit = chip.is_lit || record.transaction.is_marker() && cx.is_lit("marker");
         // A tag does not fit on a small tile.
-        Chip { is_lit, tag: chip.tag.filter(|_| !cx.is_narrow()), ..chip }.hollow(record.offset >= log.high_watermark)
+        Chip { is_lit, tag: chip.tag.filter(|_| !cx.is_narrow()), ..chip }.hollow(record.offset >= committed)
     });
     let content = html! {
         <>
@@ -55,19 +55,18 @@ pub(super) fn draw(
     canvas.card(cx, card.named(format!("Partition {name}"), format!("{led_by}. {status}. {stable}")), content);
     draw_stable_offset(cx, canvas, log, &axis, area, stable);
     canvas.wire(records, Line::Idle);
-    for flight in cx.flying(Hop::Produce).filter(|flight| flight.payload.name == *name) {
-        let slot = axis.slot(cx.destination(flight)).within(area);
-        let content = cargo(&cx.cargo(flight), flight.payload.count, (slot.w, slot.h));
-        canvas.fly_via(cx, flight, records, &[], Some(slot.center()), content);
+    let slot = Some(axis.slot(log.log_end_offset).within(area).center());
+    for flight in cx.flying(Channel::Write).filter(|flight| flight.transfer.partition.as_ref() == Some(name)) {
+        canvas.route(flight, &records.between(&[], slot));
     }
     match ending {
         Some(_) if is_held => canvas.wire(markers, Line::Broken),
         Some(_) => canvas.wire(markers, Line::Planned),
         None => {}
     }
-    for flight in cx.flying(Hop::Marker).filter(|flight| flight.frame.to == leader && ending.is_some() && !is_held) {
-        let slot = axis.slot(log.log_end_offset).within(area);
-        canvas.fly_via(cx, flight, markers, &[], Some(slot.center()), message("mark", "Marker", ""));
+    for flight in cx.flying(Channel::Marker).filter(|it| it.transfer.receiver == leader && ending.is_some() && !is_held)
+    {
+        canvas.route(flight, &markers.between(&[], slot));
     }
 }
 

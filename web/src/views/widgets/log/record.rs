@@ -80,12 +80,6 @@ impl Chip {
         Self { key: key.map(short), value, ..Self::default() }
     }
 
-    /// Creates a placeholder tile that shows only the record `count`, for a batch that is too large to preview or is
-    /// compressed.
-    pub(crate) fn opaque(count: u32) -> Self {
-        Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
-    }
-
     pub(crate) fn hollow(self, is_hollow: bool) -> Self {
         if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
     }

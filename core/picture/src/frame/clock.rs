@@ -1,0 +1,165 @@
+//! The mapping between the cluster's time and screen time, which playback and the slider share.
+
+use lab_runtime::machine::Time;
+
+/// The screen time for which slow motion is still reported, so that its label does not flicker between two messages.
+const LINGER_MS: f64 = 150.0;
+
+/// The speed of the picture in relation to the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Pace {
+    #[default]
+    RealTime,
+    SlowMotion,
+    FastForward(u32),
+}
+
+impl Pace {
+    fn between(from: Knot, to: Knot) -> Self {
+        match ((to.time.0 - from.time.0) as f64 / 1000.0 / (to.screen - from.screen)).round() as u32 {
+            0 => Self::SlowMotion,
+            1 => Self::RealTime,
+            rate => Self::FastForward(rate),
+        }
+    }
+
+    /// Returns the label beside the clock, when the user plays the picture at `speed`.
+    pub fn label(self, speed: f64) -> PaceLabel {
+        let rate = match self {
+            Self::SlowMotion => 0.0,
+            Self::RealTime => speed,
+            Self::FastForward(rate) => speed * f64::from(rate),
+        };
+        let text = match rate {
+            ..1.0 => "Slow motion".into(),
+            1.0 => "Real time".into(),
+            _ => format!("Fast-forward ×{rate}"),
+        };
+        PaceLabel { text, is_fast: rate > 1.0, is_slow: rate < 1.0 }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PaceLabel {
+    pub text: String,
+    pub is_fast: bool,
+    pub is_slow: bool,
+}
+
+/// A point of the mapping.
+#[derive(Clone, Copy)]
+struct Knot {
+    time: Time,
+    screen: f64,
+    /// Whether something is drawn that needs the clock to get here no sooner.
+    is_held: bool,
+}
+
+/// A monotonic, piecewise linear mapping. An event changes only the part that follows it.
+pub struct Clock {
+    knots: Vec<Knot>,
+    /// The speed after the last knot, as a multiple of real time.
+    rate: u32,
+}
+
+impl Clock {
+    /// Returns a clock that shows the time `start` at the screen time 0.
+    pub fn new(start: Time, rate: u32) -> Self {
+        Self { knots: vec![Knot { time: start, screen: 0.0, is_held: false }], rate: rate.max(1) }
+    }
+
+    /// Returns the screen time of `time`. Where the clock stands still, that is the last one.
+    pub fn screen(&self, time: Time) -> f64 {
+        let time = time.max(self.knots[0].time);
+        let (from, to) = self.segment(self.knots.partition_point(|knot| knot.time <= time));
+        from.screen + (to.screen - from.screen) * (time.0 - from.time.0) as f64 / (to.time.0 - from.time.0) as f64
+    }
+
+    pub fn time(&self, screen: f64) -> Time {
+        let index = self.index_after(screen);
+        let (from, to) = self.segment(index);
+        let length_us = to.time.0 - from.time.0;
+        // The small addition keeps a rounding error from giving the microsecond before.
+        let elapsed_us = (length_us as f64 * (screen - from.screen) / (to.screen - from.screen) + 0.001) as u64;
+        let most_us = if to.is_held { length_us.saturating_sub(1) } else { u64::MAX };
+        Time(from.time.0.saturating_add(elapsed_us.min(most_us)))
+    }
+
+    pub fn pace(&self, screen: f64) -> Pace {
+        let [recent, present] = [screen - LINGER_MS, screen].map(|screen| {
+            let (from, to) = self.segment(self.index_after(screen));
+            Pace::between(from, to)
+        });
+        if recent == Pace::SlowMotion { recent } else { present }
+    }
+
+    /// Returns the cluster's time and the screen time up to which the mapping is planned.
+    pub fn end(&self) -> (Time, f64) {
+        let last = self.knots[self.knots.len() - 1];
+        (last.time, last.screen)
+    }
+
+    /// Continues the mapping to `time`, which it reaches after another `ms` of screen time.
+    pub fn advance(&mut self, time: Time, ms: f64) {
+        let (end, screen) = self.end();
+        assert!(end <= time && ms >= 0.0, "the clock never runs backwards");
+        self.knots.push(Knot { time, screen: screen + ms, is_held: false });
+    }
+
+    /// Continues the mapping until `time`, at `rate` times real time or at its usual speed if that is higher.
+    pub(crate) fn extend(&mut self, time: Time, rate: u32) {
+        let (end, _) = self.end();
+        if time > end {
+            self.advance(time, (time.0 - end.0) as f64 / 1000.0 / f64::from(rate.max(self.rate)));
+        }
+    }
+
+    /// Fixes the mapping up to `now`, and cancels any fast-forward after it.
+    pub(crate) fn stop_hurrying(&mut self, now: Time) {
+        let later = self.split_off(now);
+        self.knots.extend(later.into_iter().filter(|knot| knot.is_held));
+    }
+
+    /// Lets the clock run at its usual speed after `now`.
+    pub(crate) fn release(&mut self, now: Time) {
+        // The playhead may be anywhere within the screen time of this microsecond.
+        self.split_off(Time(now.0 + 1));
+        self.knots.last_mut().into_iter().for_each(|knot| knot.is_held = true);
+    }
+
+    /// Slows the clock from `now` on, so that it reaches `time` no earlier than at `screen`. Returns the added screen time.
+    pub(crate) fn hold(&mut self, now: Time, time: Time, screen: f64) -> f64 {
+        assert!(now < time, "a hold lies in the future");
+        self.stop_hurrying(now);
+        let before = self.screen(time);
+
+        // The knot is needed even if nothing is added, or a later hold would stretch the way to it.
+        let index = self.knots.partition_point(|knot| knot.time < time);
+        if self.knots.get(index).is_none_or(|knot| knot.time > time) {
+            self.knots.insert(index, Knot { time, screen: before, is_held: true });
+        }
+        let (_, end) = self.end();
+        self.knots[index..].iter_mut().for_each(|knot| knot.screen = knot.screen.max(screen));
+        (screen - end).max(0.0)
+    }
+
+    /// Ends the knots with one at `time`, and returns the later ones.
+    fn split_off(&mut self, time: Time) -> Vec<Knot> {
+        let here = Knot { time, screen: self.screen(time), is_held: false };
+        let later = self.knots.split_off(self.knots.partition_point(|knot| knot.time <= time));
+        self.knots.extend((self.end().0 < time).then_some(here));
+        later
+    }
+
+    fn index_after(&self, screen: f64) -> usize {
+        self.knots.partition_point(|knot| knot.screen <= screen).max(1)
+    }
+
+    /// Returns the knots before and at `index`. Beyond the last one, the second is extrapolated.
+    fn segment(&self, index: usize) -> (Knot, Knot) {
+        let from = self.knots[index - 1];
+        let time = from.time.plus_ms(1000 * u64::from(self.rate));
+        let beyond = Knot { time, screen: from.screen + 1000.0, is_held: false };
+        (from, self.knots.get(index).copied().unwrap_or(beyond))
+    }
+}

@@ -1,0 +1,236 @@
+//! Plays the film of the run on screen: it passes on the cluster's events, and keeps the playhead and the cluster together.
+
+use std::{cell::RefCell, rc::Rc};
+
+use lab_picture::{
+    Order,
+    activity::Channel,
+    frame::{Focus, Frame},
+    motion::{Delay, Film, Source},
+    narrative::Narratives,
+};
+use lab_runtime::{
+    machine::Time,
+    trace::Event,
+    view::{Action, ClusterView},
+};
+
+use super::Lab;
+use crate::state::{backend::Backend, settings::less_motion};
+
+/// The most wall-clock time spent simulating in one animation frame. Simulated time that does not fit is not made up
+/// later, so a slow page simply plays more slowly.
+const FRAME_MS: f64 = 12.0;
+
+/// A film at one moment.
+#[derive(Clone)]
+pub(crate) struct Playhead {
+    pub film: Rc<RefCell<Film>>,
+    pub screen: f64,
+    /// Whether the picture has jumped here and stands still, as after a step to the next event.
+    pub is_settled: bool,
+}
+
+impl PartialEq for Playhead {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.film, &other.film) && self.screen == other.screen && self.is_settled == other.is_settled
+    }
+}
+
+impl Playhead {
+    /// Returns the screen time of `time`, by which the slider measures.
+    pub(crate) fn screen_of(&self, time: Time) -> f64 {
+        self.film.borrow().clock().screen(time)
+    }
+
+    pub(super) fn frame(&self) -> Frame {
+        let mut frame = self.film.borrow().frame(self.screen);
+        // In a still picture, a mark between two places would seem to be at a wrong one.
+        if self.is_settled {
+            frame.slides.clear();
+            frame.flights.retain(|(flight, _)| !flight.is_pulse && flight.transfer.channel != Channel::Handover);
+        }
+        if less_motion() {
+            frame.reduce_motion();
+        }
+        frame
+    }
+}
+
+pub(super) struct Player {
+    pub playhead: Playhead,
+    pub narratives: Narratives,
+    /// The cluster's time at the playhead.
+    time: Time,
+    /// The focus of the picture on screen, if there is one.
+    focus: Option<Focus>,
+    delay: Delay,
+    /// The numbers of events and of actions that have been passed on.
+    events: usize,
+    actions: usize,
+    /// Whether the user has stopped the film in mid-motion. Any other pause settles the picture.
+    is_frozen: bool,
+}
+
+impl Player {
+    pub fn new(source: Source) -> Self {
+        Self {
+            playhead: Playhead { film: Rc::new(RefCell::new(Film::new(source))), screen: 0.0, is_settled: false },
+            narratives: Narratives::default(),
+            time: Time::ZERO,
+            focus: None,
+            delay: Delay::default(),
+            events: 0,
+            actions: 0,
+            is_frozen: false,
+        }
+    }
+
+    /// Begins another film for the same picture.
+    pub fn restart(&mut self, source: Source) {
+        let focus = std::mem::replace(self, Self::new(source)).focus;
+        self.set_focus(focus);
+    }
+
+    pub fn source(&self) -> Source {
+        self.playhead.film.borrow().source()
+    }
+
+    pub fn has_picture(&self) -> bool {
+        self.focus.is_some()
+    }
+
+    fn set_focus(&mut self, focus: Option<Focus>) {
+        self.playhead.film.borrow_mut().focus = focus.clone().unwrap_or_default();
+        self.focus = focus;
+    }
+
+    /// Passes on the backend's new actions and events, except the events that must stay hidden.
+    pub fn feed(&mut self, backend: &Backend, is_hidden: &dyn Fn(&Event) -> bool) {
+        let Some(world) = backend.world() else { return self.feed_real(backend) };
+
+        let mut film = self.playhead.film.borrow_mut();
+        let mut events = world.events_since(self.events.min(backend.event_count())).peekable();
+        loop {
+            let action = world.actions().get(self.actions);
+            if let Some(event) = events.next_if(|event| action.is_none_or(|(at, _)| event.at < *at)) {
+                if !is_hidden(event) {
+                    film.observe(event);
+                    self.narratives.observe(event);
+                }
+            } else if let Some((at, action)) = action {
+                film.note(*at, action);
+                self.narratives.note(*at, action);
+                self.actions += 1;
+            } else {
+                break;
+            }
+        }
+        self.events = self.events.max(backend.event_count());
+    }
+
+    /// Takes a real cluster's new events and report, and plays up to its present.
+    fn feed_real(&mut self, backend: &Backend) {
+        let Backend::Live(live) = backend else { return };
+        if let Some(at) = live.reported_at().filter(|at| Some(*at) != self.delay.latest_report()) {
+            self.delay.add_report(ClusterView { at, in_flight: Vec::new(), ..live.view() });
+        }
+        if live.event_count() > self.events {
+            let mut events = live.events_since(self.events);
+            events.order_by_key(|event| event.at);
+            events.iter().for_each(|event| self.narratives.observe(event));
+            self.delay.add_events(events);
+            self.events = live.event_count();
+        }
+
+        let mut film = self.playhead.film.borrow_mut();
+        self.playhead.screen = self.delay.advance(&mut film, live.now());
+        self.time = film.clock().time(self.playhead.screen);
+    }
+
+    /// Returns a real cluster as it was at the playhead.
+    pub fn delayed_view(&self) -> Option<ClusterView> {
+        self.delay.view(self.time)
+    }
+
+    /// Notes an action on a real cluster, which keeps no list of them.
+    pub fn note_real(&self, backend: &Backend, action: &Action) {
+        if self.source() == Source::Real {
+            self.playhead.film.borrow_mut().note(backend.now(), action);
+        }
+    }
+
+    /// Moves the playhead to where something else has taken the simulation.
+    pub fn follow(&mut self, now: Time, is_playing: bool) {
+        let has_jumped = self.time != now;
+        if has_jumped {
+            self.playhead.screen = self.playhead.screen_of(now);
+            self.time = now;
+        }
+
+        self.is_frozen &= !has_jumped && !is_playing;
+        self.playhead.is_settled = !is_playing && !self.is_frozen;
+    }
+
+    /// Settles a paused picture at its next snapshot.
+    pub fn thaw(&mut self) {
+        self.is_frozen = false;
+    }
+
+    pub fn freeze(&mut self) {
+        self.is_frozen = true;
+    }
+
+    /// Plays for `elapsed_ms` at `speed`. The simulation runs one instant at a time, because any event may hold the clock.
+    pub fn advance(&mut self, backend: &mut Backend, elapsed_ms: f64, speed: f64, is_hidden: &dyn Fn(&Event) -> bool) {
+        let film = self.playhead.film.clone();
+        film.borrow_mut().is_sped_up = speed > 1.0;
+        self.feed(backend, is_hidden);
+        self.follow(backend.now(), true);
+        let target = self.playhead.screen + elapsed_ms * speed;
+        let due = || film.borrow().clock().time(target);
+
+        let began_ms = js_sys::Date::now();
+        while backend.now() < due() && backend.halted().is_none() && js_sys::Date::now() - began_ms < FRAME_MS {
+            let next = backend.world().and_then(|world| world.next_at()).unwrap_or(Time::MAX);
+            backend.run_until(next.min(due()));
+            self.feed(backend, is_hidden);
+        }
+
+        self.time = backend.now();
+        self.playhead.screen = if self.time == due() { target } else { self.playhead.screen_of(self.time) };
+    }
+
+    /// Stops the film at the screen time `screen`, or where the simulation ends if that is earlier.
+    fn scrub(&mut self, backend: &mut Backend, screen: f64) {
+        self.playhead.screen = screen;
+        self.time = self.playhead.film.borrow().clock().time(screen);
+        backend.seek(self.time.min(backend.head()));
+        self.freeze();
+    }
+}
+
+impl Lab {
+    /// Sets what the picture on screen can draw, or `None` when that picture goes.
+    pub(crate) fn set_focus(&self, focus: Option<Focus>) {
+        self.0.state.borrow_mut().timeline.player.set_focus(focus);
+    }
+
+    pub(crate) fn narratives<T>(&self, read: impl FnOnce(&Narratives) -> T) -> T {
+        self.read(|state| read(&state.timeline.player.narratives))
+    }
+
+    /// Pauses, and settles the picture.
+    pub(crate) fn rest(&self) {
+        self.change(|state| state.playback.pause());
+    }
+
+    /// Pauses at the screen time `screen`.
+    pub(crate) fn scrub(&self, screen: f64) {
+        self.change(|state| {
+            state.playback.press(false, state.backend.now());
+            state.timeline.player.scrub(&mut state.backend, screen);
+            state.timeline.note_jump();
+        });
+    }
+}
