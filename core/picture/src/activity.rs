@@ -13,7 +13,7 @@ use lab_common::{
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind},
-    view::{ClusterView, ConnectedClient, GroupType, MemberView},
+    view::{ClusterView, ConnectedClient, GroupType, MemberView, ProcessState},
 };
 
 pub use self::{
@@ -100,6 +100,24 @@ impl Activity {
         std::mem::take(&mut self.shifts)
     }
 
+    /// Replaces the stopped processes and the cut links with those in `view`.
+    pub(crate) fn restore_faults(&mut self, view: &ClusterView) {
+        let clients = view.clients.iter().map(|client| client.who()).map(|it| (it.id, it.process));
+        let processes = view.nodes.iter().map(|node| (node.id, node.process)).chain(clients);
+        let stopped = processes.filter(|(_, state)| matches!(state, ProcessState::Down | ProcessState::Paused));
+        self.stopped = stopped.map(|(id, _)| id).collect();
+
+        self.cuts.clear();
+        for link in view.links.iter().filter(|link| link.cut) {
+            self.cut(link.a, link.b, link.one_way);
+        }
+    }
+
+    fn cut(&mut self, a: NodeId, b: NodeId, is_one_way: bool) {
+        self.cuts.insert((a, b));
+        self.cuts.extend((!is_one_way).then_some((b, a)));
+    }
+
     pub fn is_running(&self, node: NodeId) -> bool {
         !self.stopped.contains(&node)
     }
@@ -116,10 +134,7 @@ impl Activity {
                 self.stopped.insert(node);
             }
             EventKind::Started | EventKind::Resumed | EventKind::StopAsked => _ = self.stopped.remove(&node),
-            EventKind::LinkCut { a, b, one_way } => {
-                self.cuts.insert((*a, *b));
-                self.cuts.extend((!one_way).then_some((*b, *a)));
-            }
+            EventKind::LinkCut { a, b, one_way } => self.cut(*a, *b, *one_way),
             EventKind::LinkHealed { a, b } => self.cuts.retain(|cut| ![(*a, *b), (*b, *a)].contains(cut)),
             EventKind::LinksHealed => self.cuts.clear(),
 
@@ -238,7 +253,7 @@ impl Activity {
     }
 }
 
-/// Whether a partition's records and elections move. Those of internal topics would hold the clock for nothing visible.
+/// Whether a partition's records and elections are animated. Those of internal topics would hold the clock for nothing visible.
 pub fn is_drawn(partition: &TopicPartition) -> bool {
     !partition.topic.starts_with("__")
 }

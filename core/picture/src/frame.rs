@@ -32,7 +32,7 @@ pub const SLIDE_MS: f64 = 400.0;
 pub const BEFORE_CUT: f64 = 0.4;
 
 const MAX_SCHEDULED: usize = 20_000;
-/// No flight or slide outlasts this many later ones.
+/// The number of most recently started flights or slides that a frame considers.
 const MAX_OVERLAP: usize = 256;
 
 /// A transfer between two places of a picture.
@@ -43,7 +43,7 @@ pub struct Flight {
     pub to: Place,
     /// A place on its way.
     pub via: Option<Place>,
-    /// Whether it only flashes on its wire. The clock runs on meanwhile, so it has arrived long before it could be seen to.
+    /// Whether the flight only flashes on its wire, without holding the clock.
     pub is_pulse: bool,
 }
 
@@ -104,7 +104,9 @@ impl Frame {
 struct Timed<T> {
     item: T,
     span: Range<f64>,
-    /// The cluster's time from which a fault has made it untrue.
+    /// The cluster's time until which the item stays at the end of its way, even after `span`.
+    stays_until: Time,
+    /// The cluster's time at which an action cancelled the item, or `Time::MAX`.
     cancelled_at: Time,
 }
 
@@ -121,11 +123,17 @@ impl Schedule {
     }
 
     pub fn add_flight(&mut self, flight: Flight, span: Range<f64>) {
-        insert(&mut self.flights, flight, span);
+        insert(&mut self.flights, flight, span, Time::ZERO);
+    }
+
+    /// Adds a flight that is drawn until it has arrived, even if later holds delay its arrival beyond `span`.
+    pub(crate) fn add_flight_until_arrival(&mut self, flight: Flight, span: Range<f64>) {
+        let arrives_at = flight.transfer.arrives_at;
+        insert(&mut self.flights, flight, span, arrives_at);
     }
 
     pub(crate) fn add_slide(&mut self, shift: Shift, span: Range<f64>) {
-        insert(&mut self.slides, shift, span);
+        insert(&mut self.slides, shift, span, Time::ZERO);
     }
 
     /// Ends every flight so far at the cluster's time `at`.
@@ -148,17 +156,18 @@ impl Schedule {
 }
 
 /// Keeps `all` in the order of their starts.
-fn insert<T>(all: &mut Vec<Timed<T>>, item: T, span: Range<f64>) {
+fn insert<T>(all: &mut Vec<Timed<T>>, item: T, span: Range<f64>, stays_until: Time) {
     assert!(span.start < span.end, "whatever moves takes screen time");
     evict(all, MAX_SCHEDULED);
     let index = all.partition_point(|other| other.span.start <= span.start);
-    all.insert(index, Timed { item, span, cancelled_at: Time::MAX });
+    all.insert(index, Timed { item, span, stays_until, cancelled_at: Time::MAX });
 }
 
 fn current<T: Clone>(all: &[Timed<T>], screen: f64, time: Time) -> Vec<(T, f64)> {
     let begun = all.partition_point(|timed| timed.span.start <= screen);
     let recent = all[begun.saturating_sub(MAX_OVERLAP)..begun].iter();
-    let drawn = recent.filter(|timed| screen < timed.span.end && time < timed.cancelled_at);
+    let drawn =
+        recent.filter(|timed| (screen < timed.span.end || time < timed.stays_until) && time < timed.cancelled_at);
     drawn.map(|timed| (timed.item.clone(), progress(&timed.span, screen))).collect()
 }
 
@@ -166,4 +175,20 @@ fn current<T: Clone>(all: &[Timed<T>], screen: f64, time: Time) -> Vec<(T, f64)>
 pub fn progress(span: &Range<f64>, screen: f64) -> f64 {
     let share = ((screen - span.start) / (span.end - span.start)).clamp(0.0, 1.0);
     share * share * (3.0 - 2.0 * share)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_hold_puts_off_a_later_arrival_instead_of_hurrying_to_it() {
+        let at = |ms| Time::ZERO.plus_ms(ms);
+        let mut clock = Clock::new(Time::ZERO, 1);
+        clock.hold(at(0), at(2000), 600.0);
+        clock.hold(at(10), at(12), 2500.0);
+
+        assert_eq!([12, 2000].map(|ms| clock.screen(at(ms))), [2500.0, 4488.0]);
+        assert_eq!(clock.pace(3000.0), Pace::RealTime);
+    }
 }

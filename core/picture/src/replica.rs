@@ -58,7 +58,7 @@ pub fn committed_to(history: History<'_>, headline: &Headline, replica: &Replica
     earlier.max(headline.high_watermark).max(replica.high_watermark)
 }
 
-/// Returns the tile at `offset` of a replica, as it stands to the leader's log and to what is committed.
+/// Returns a replica's tile at `offset`, marked if the record is uncommitted or diverges from the leader's log.
 pub fn tile(
     view: &ClusterView,
     history: History<'_>,

@@ -436,3 +436,35 @@ fn with_less_motion_a_message_stands_midway_and_no_heart_is_drawn() {
     assert!(!flights.is_empty());
     assert!(flights.iter().all(|(it, share)| *share == BEFORE_CUT && it.transfer.content != Content::Heartbeat));
 }
+
+#[test]
+fn the_clock_hurries_only_while_the_engine_holds_a_deadline() {
+    let hurries = |script: &[&str]| {
+        let mut player = Player::open("shop");
+        script.iter().for_each(|line| player.act(line));
+        player.watch(10.0, |_, _| ());
+        player.act("cut 1 2");
+        (0..16).any(|_| {
+            player.film.observe_deadlines(&player.world.view());
+            player.watch(0.5, |frame, _| frame.pace).contains(&Pace::FastForward(10))
+        })
+    };
+
+    assert!(hurries(&[]));
+    // A follower that has every record stays in the ISR (`ReplicaState.isCaughtUp`).
+    assert!(!hurries(&["kill 1001"]));
+}
+
+#[test]
+fn a_film_that_lacks_the_event_of_a_cut_takes_it_from_the_view() {
+    let mut player = Player::open("shop");
+    player.act("cut 1 101");
+    player.film = Film::new(Source::Simulated { rate: 1 });
+    player.film.restore_faults(&player.world.view());
+    player.screen = player.film.clock().screen(player.world.now());
+
+    let flights = player.watch(8.0, |frame, _| frame.flights).concat();
+    let on_link =
+        flights.iter().filter(|(it, _)| (it.transfer.sender, it.transfer.receiver) == (NodeId(1), NodeId(101)));
+    assert_eq!(changes(on_link.map(|(flight, _)| flight.transfer.is_lost).collect()), [true]);
+}

@@ -122,6 +122,7 @@ impl Run {
 
             let frame = self.film.frame(self.screen);
             let view = self.world.view();
+            self.film.observe_deadlines(&view);
             self.check(&frame, &view).map_err(|fault| {
                 format!(
                     "{fault}\n{}\n{}{}",

@@ -111,6 +111,12 @@ fn check_places(flight: &Flight, picture: &Picture, view: &ClusterView) -> Verdi
             )?;
         }
 
+        // A declared hop may have no frame, as a call to `send()` has none. Its party must still be able to act.
+        if is_start && transfer.content == Content::Hop && transfer.sender == transfer.receiver {
+            let sender = places::process(view, &party.part);
+            require(sender.is_none_or(|it| rules::is_running(view, it)), "a stopped party sends it")?;
+        }
+
         match (&row.body, spot, &transfer.content) {
             (Body::Log(log), Spot::Column(offset), Content::Tile(tile)) if is_start => {
                 require(transfer.channel != Channel::Write, "a log produces a record")?;

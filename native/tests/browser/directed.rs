@@ -5,7 +5,7 @@
 //! A lesson fails if anything overlaps, is cut or is out of view, if a button cannot be hit, if a result names a value
 //! that is not in the picture's visible text, or if a goal is not met at the end. On the phone, the page scrolls, and
 //! the picture must fit above the buttons. Each step is also played on a stepped clock: a record must be seen on its
-//! way into a log or lane, and the picture may not stand still for three seconds.
+//! way into a log or lane.
 
 use lab_lessons::{Lesson, course, directed, lessons};
 

@@ -26,7 +26,12 @@ impl Activity {
             (ApiKey::Produce, true) => payloads.map(|it| acknowledgement(on(Channel::Acknowledge), it)).collect(),
             (ApiKey::Fetch, false) if let Some(FrameDetail::Fetch { offsets }) = &frame.detail => {
                 let mut confirmations = Vec::new();
-                for (name, offset) in offsets.iter().filter(|it| self.unconfirmed.remove(&(frame.from, it.0.clone()))) {
+                for (name, offset) in offsets {
+                    let was_unconfirmed = self.unconfirmed.remove(&(frame.from, name.clone()));
+                    if !was_unconfirmed {
+                        continue;
+                    }
+
                     let (channel, content) = match name.topic.as_str() {
                         METADATA_TOPIC => (Channel::Quorum, Content::message("Stored", Tone::Good)),
                         _ => (Channel::Confirm, Content::message(format!("Fetch from {offset}"), Tone::Leader)),

@@ -11,7 +11,7 @@ pub const NOBODY: i64 = -1;
 const MAX_VALUES: usize = 4096;
 /// The cluster's time for which a former wire stays in the picture.
 const FORMER_MS: u64 = 20_000;
-/// The cluster's time for which an election's votes do.
+/// The cluster's time for which an election's votes stay in the picture.
 const BALLOTS_MS: u64 = 60_000;
 /// Votes that are further apart belong to different elections.
 const ELECTION_GAP_MS: u64 = 5000;
@@ -27,7 +27,7 @@ pub enum Mark {
     Leader,
     /// The broker that a client takes for the leader.
     Target(NodeId),
-    /// The member of a group that knows that it has the partition.
+    /// The member of this group that has received the partition in its assignment.
     Reader(String),
 }
 

@@ -2,8 +2,11 @@
 
 use lab_runtime::machine::Time;
 
+use crate::activity::evict;
+
 /// The screen time for which slow motion is still reported, so that its label does not flicker between two messages.
 const LINGER_MS: f64 = 150.0;
+const MAX_KNOTS: usize = 10_000;
 
 /// The speed of the picture in relation to the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -51,7 +54,7 @@ pub struct PaceLabel {
 struct Knot {
     time: Time,
     screen: f64,
-    /// Whether something is drawn that needs the clock to get here no sooner.
+    /// Whether this knot ends a hold, and so is kept when a fast-forward is cancelled.
     is_held: bool,
 }
 
@@ -68,7 +71,7 @@ impl Clock {
         Self { knots: vec![Knot { time: start, screen: 0.0, is_held: false }], rate: rate.max(1) }
     }
 
-    /// Returns the screen time of `time`. Where the clock stands still, that is the last one.
+    /// Returns the screen time of `time`. If the clock stops there, returns the end of that stop.
     pub fn screen(&self, time: Time) -> f64 {
         let time = time.max(self.knots[0].time);
         let (from, to) = self.segment(self.knots.partition_point(|knot| knot.time <= time));
@@ -138,9 +141,19 @@ impl Clock {
         if self.knots.get(index).is_none_or(|knot| knot.time > time) {
             self.knots.insert(index, Knot { time, screen: before, is_held: true });
         }
+
+        // A later arrival is put off too, or the clock would jump to it.
         let (_, end) = self.end();
-        self.knots[index..].iter_mut().for_each(|knot| knot.screen = knot.screen.max(screen));
-        (screen - end).max(0.0)
+        for knot in &mut self.knots[index..] {
+            let rest_ms = (knot.time.0 - time.0) as f64 / 1000.0 / f64::from(self.rate);
+            knot.screen = knot.screen.max(screen + rest_ms);
+        }
+        self.end().1 - end
+    }
+
+    /// Drops the oldest part of a long mapping, for a cluster that cannot be rewound.
+    pub(crate) fn forget_past(&mut self) {
+        evict(&mut self.knots, MAX_KNOTS);
     }
 
     /// Ends the knots with one at `time`, and returns the later ones.

@@ -7,7 +7,7 @@ use crate::{
     activity::{Channel, Transfer, is_drawn},
 };
 
-/// The default is a picture that draws everything.
+/// The channels and partitions that a picture draws. `None` means all.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Focus {
     pub channels: Option<Vec<Channel>>,

@@ -42,7 +42,7 @@ impl Buffer {
         }
     }
 
-    /// Removes the oldest batch, whose first event has its `last` record as the cause.
+    /// Removes and returns the unsent records up to and including `last`.
     fn take_unsent(&mut self, last: EventId) -> Option<Vec<EventId>> {
         let index = self.unsent.iter().position(|it| *it == last)?;
         Some(self.unsent.drain(..=index).collect())

@@ -43,26 +43,37 @@ impl Film {
     }
 
     pub(super) fn send_decisive(&mut self, transfer: Transfer, ms: f64) {
+        self.note_decision();
         if self.has_budget() {
             self.decisions.spent_ms += self.send(transfer, ms);
             self.following.rest(self.screen() + ms);
         }
     }
 
-    /// Whether `transfer` is the first with which a follower outside the ISR fetches committed records.
-    pub(super) fn begins_catching_up(&mut self, transfer: &Transfer) -> bool {
-        let Some(partition) = &transfer.partition else { return false };
-        Some(transfer.offsets.start) < self.activity.latest(partition, &Mark::Committed)
-            && self.decisions.catching_up.insert((transfer.receiver, partition.clone()))
+    /// Shows the first response with which a follower outside the ISR receives committed records. The others are routine.
+    pub(super) fn replicate(&mut self, transfer: Transfer) {
+        let is_behind = |it: &TopicPartition| Some(transfer.offsets.start) < self.activity.latest(it, &Mark::Committed);
+        match transfer.partition.clone().filter(is_behind).map(|partition| (transfer.receiver, partition)) {
+            Some(replica) if !self.decisions.catching_up.contains(&replica) => {
+                self.decisions.catching_up.insert(replica);
+                self.send_decisive(transfer, LONG_HOP_MS);
+            }
+            _ => self.follow(transfer),
+        }
     }
 
     pub(super) fn show_shift(&mut self, event: &Event, shift: Shift) {
         let has_moved = shift.from != NOBODY && shift.to != NOBODY;
+        let is_drawn = self.focus.has_channel(Channel::Handover) && self.focus.has_partition(&shift.partition);
+        if has_moved && matches!(shift.mark, Mark::Leader | Mark::Target(_)) {
+            self.note_decision();
+        }
+
         match shift.mark {
             Mark::LogEnd(_) | Mark::Committed if self.following.is_in(&shift) || self.journeys.is_in(&shift) => {
                 self.slide(shift, SLIDE_MS);
             }
-            Mark::Leader if has_moved && self.focus.has_channel(Channel::Handover) && self.has_budget() => {
+            Mark::Leader if has_moved && is_drawn && self.has_budget() => {
                 let [old, new] = [shift.from, shift.to].map(|id| NodeId(id as i32));
                 let [from, to] = Channel::Handover.ends(Some(&shift.partition), old, new);
                 let crown = Flight::new(Transfer::of_event(event, Channel::Handover, Content::Crown), from, to);
@@ -72,7 +83,7 @@ impl Film {
             }
             Mark::Target(client) if has_moved => {
                 // The records that have waited for the new leader leave once the wire has reached it.
-                let is_drawn = self.focus.has_channel(Channel::Handover) && self.focus.has_partition(&shift.partition);
+
                 if is_drawn && self.activity.producers.contains(&client) && self.has_budget() {
                     self.decisions.spent_ms += self.stand_still();
                     self.following.expected.insert((client, shift.partition.clone()));
@@ -84,11 +95,14 @@ impl Film {
         }
     }
 
-    fn has_budget(&mut self) -> bool {
+    fn note_decision(&mut self) {
         if self.now.ms_since(self.decisions.latest_at) > CALM_MS {
             self.decisions.spent_ms = 0.0;
         }
         self.decisions.latest_at = self.now;
+    }
+
+    fn has_budget(&self) -> bool {
         self.decisions.spent_ms < BUDGET_MS && self.can_hold()
     }
 }

@@ -65,6 +65,7 @@ impl Delay {
         self.observed.extend(self.waiting.drain(..due).filter(|event| !matches!(event.kind, EventKind::Sent(_))));
         let time = film.clock().time(self.screen);
         film.now = film.now.max(time);
+        film.schedule.clock.forget_past();
 
         while self.reports.get(1).is_some_and(|next| next.at <= time) {
             self.reports.pop_front();

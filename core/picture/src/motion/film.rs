@@ -3,6 +3,7 @@
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind},
+    view::ClusterView,
 };
 
 use super::{decisions::Decisions, delay::MAX_HELD_MS, following::Following, journey::Journeys, waits::Waits};
@@ -98,6 +99,11 @@ impl Film {
         }
     }
 
+    /// Takes the standing faults from `view`, because their events have been evicted from a long run's trace.
+    pub fn restore_faults(&mut self, view: &ClusterView) {
+        self.activity.restore_faults(view);
+    }
+
     fn show_transfer(&mut self, transfer: Transfer, is_own: bool) {
         match transfer.channel {
             _ if is_own => self.send_decisive(transfer, LONG_HOP_MS),
@@ -107,7 +113,7 @@ impl Film {
             Channel::Confirm => {}
             Channel::Quorum | Channel::FromController | Channel::Membership => self.send_decision(transfer),
             _ if !self.focus.includes(&transfer) => {}
-            Channel::Replicate if self.begins_catching_up(&transfer) => self.send_decisive(transfer, LONG_HOP_MS),
+            Channel::Replicate => self.replicate(transfer),
             _ => self.follow(transfer),
         }
     }
@@ -143,15 +149,16 @@ impl Film {
     /// Lets `transfer` travel for `ms`, or on a slow link for as long as it takes. Returns the screen time that this adds.
     pub(super) fn send(&mut self, transfer: Transfer, ms: f64) -> f64 {
         let start = self.departure();
-        let mut end = start + ms;
-        let mut added_ms = 0.0;
+
         // A lost frame really stays on its wire, so the clock need not wait for it.
-        if !transfer.is_lost {
-            added_ms = self.hold(transfer.arrives_at, end);
-            end = end.max(self.clock().screen(transfer.arrives_at));
+        if transfer.is_lost {
+            self.schedule.add_flight(Flight::on_map(transfer), start..start + ms);
+            return 0.0;
         }
 
-        self.schedule.add_flight(Flight::on_map(transfer), start..end);
+        let added_ms = self.hold(transfer.arrives_at, start + ms);
+        let end = self.clock().screen(transfer.arrives_at).max(start + ms);
+        self.schedule.add_flight_until_arrival(Flight::on_map(transfer), start..end);
         added_ms
     }
 

@@ -63,7 +63,7 @@ impl Following {
         }
     }
 
-    /// Whether `shift` passes the followed record.
+    /// Whether `shift` moves an offset past the followed record.
     pub fn is_in(&self, shift: &Shift) -> bool {
         let record = self.record.as_ref().filter(|record| record.request.partition.as_ref() == Some(&shift.partition));
         record.and_then(|record| record.offset).is_some_and(|offset| (shift.from..shift.to).contains(&offset))
@@ -72,7 +72,7 @@ impl Following {
 
 impl Followed {
     /// Adds `transfer` to the record's hops if it is one of them, and returns whether it is.
-    fn takes(&mut self, transfer: &Transfer) -> bool {
+    fn try_add(&mut self, transfer: &Transfer) -> bool {
         let is_same_partition = transfer.partition == self.request.partition;
         let has_record = is_same_partition && self.offset.is_some_and(|offset| transfer.offsets.contains(&offset));
         let has_taken = |channel: Channel| self.hops.iter().any(|(taken, _)| *taken == channel);
@@ -111,14 +111,15 @@ impl Film {
         if transfer.channel == Channel::Write {
             let is_expected =
                 transfer.partition.clone().is_some_and(|it| following.expected.remove(&(transfer.sender, it)));
-            let is_sparse = self.now.ms_since(std::mem::replace(&mut following.written_at, self.now)) >= SPARSE_MS;
+            let is_sparse = self.now.ms_since(following.written_at) >= SPARSE_MS;
+            following.written_at = self.now;
             if !is_expected && !is_sparse && screen < following.rests_until {
                 return;
             }
             let clients = vec![transfer.sender];
             following.record =
                 Some(Followed { request: transfer.clone(), offset: None, clients, hops: SortedSet::new() });
-        } else if !following.record.as_mut().is_some_and(|record| record.takes(&transfer)) {
+        } else if !following.record.as_mut().is_some_and(|record| record.try_add(&transfer)) {
             if screen >= following.rests_until.max(following.single_at) + PATIENCE_MS {
                 following.single_at = screen;
                 self.send(transfer, ms);

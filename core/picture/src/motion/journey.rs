@@ -173,15 +173,15 @@ impl Journey {
         (was_stored && self.has(Stage::Acknowledged) || self.has(Stage::Unconfirmed)).then_some(Stage::Lost)
     }
 
-    /// Whether `transfer`, a part of `frame`, carries or acknowledges the record.
-    fn is_in(&mut self, frame: &FrameFacts, transfer: &Transfer) -> bool {
+    /// Looks for the record in `transfer`, a part of `frame`. Returns whether that carries or acknowledges it.
+    fn locate(&mut self, frame: &FrameFacts, transfer: &Transfer) -> bool {
         let Some(partition) = &transfer.partition else { return false };
         if transfer.channel == Channel::Write {
             // A retry that follows a rejection is routine, or each one would hold the clock.
             return frame
                 .payloads
                 .iter()
-                .any(|payload| payload.name == *partition && self.is_written_by(frame, payload))
+                .any(|payload| payload.name == *partition && self.locate_in_request(frame, payload))
                 && self.sent_to.replace(frame.to) != Some(frame.to);
         }
 
@@ -195,8 +195,8 @@ impl Journey {
         }
     }
 
-    /// Whether a Produce request has the record. A request previews only its first records.
-    fn is_written_by(&mut self, frame: &FrameFacts, payload: &Payload) -> bool {
+    /// Notes the record's position in a Produce request, and returns whether it has one. Only the first records have previews.
+    fn locate_in_request(&mut self, frame: &FrameFacts, payload: &Payload) -> bool {
         // With `acks=0`, the producer is done with the record before its request leaves.
         let is_over = self.has_left_producer() && (self.has(Stage::Sent) || self.has(Stage::Failed));
         let index = match self.producer {
@@ -295,7 +295,7 @@ impl Film {
     /// Returns whether `transfer` carries or acknowledges the learner's record, and if so reduces its content to that.
     pub(super) fn recognize_own(&mut self, event: &Event, transfer: &mut Transfer) -> bool {
         let (EventKind::Sent(frame), Some(journey)) = (&event.kind, self.journeys.all.last_mut()) else { return false };
-        if !journey.is_in(frame, transfer) {
+        if !journey.locate(frame, transfer) {
             return false;
         }
 

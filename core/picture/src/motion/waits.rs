@@ -1,12 +1,17 @@
 //! The waits for a time-out after a fault. Each begins in real time, and is then hurried so that it takes seconds.
+//!
+//! A fault only suggests a time-out, which is enough to lay out a stretch that is skipped. While the film plays, the view's
+//! deadlines decide whether that time-out is running.
 
 use lab_common::id::NodeId;
 use lab_runtime::{
     machine::Time,
     trace::{Event, EventKind},
+    view::{ClusterView, DeadlineKind},
 };
 
 use super::{Film, Source};
+use crate::frame::Timer;
 
 /// The cluster's time that passes at the usual speed after a fault or a decisive event, so that its callout can be read.
 const READING_MS: u64 = 2500;
@@ -23,8 +28,15 @@ enum Timeout {
 }
 
 impl Timeout {
-    /// Returns the longest wait with Kafka's defaults, and the rate at which it is hurried. The rest of a longer
-    /// time-out passes in real time.
+    fn kind(self) -> DeadlineKind {
+        match self {
+            Self::BrokerSession => DeadlineKind::BrokerSession,
+            Self::ReplicaLag => DeadlineKind::ReplicaLag,
+            Self::MemberSession => DeadlineKind::MemberSession,
+        }
+    }
+
+    /// Returns the longest wait with Kafka's defaults, and the rate at which it is hurried.
     fn length_and_rate(self) -> (u64, u32) {
         match self {
             Self::BrokerSession => (10_200, 2),
@@ -39,6 +51,8 @@ struct Wait {
     /// The other end of the cut link, if that is the fault.
     peer: Option<NodeId>,
     until: Time,
+    /// Whether the time-out is running. That of a follower, for example, runs only while the follower lacks a record.
+    is_running: bool,
 }
 
 #[derive(Default)]
@@ -50,7 +64,7 @@ pub(super) struct Waits {
 
 impl Waits {
     pub fn is_pending(&self, now: Time) -> bool {
-        self.pending.iter().any(|wait| wait.until > now)
+        self.pending.iter().any(|wait| wait.is_running && wait.until > now)
     }
 }
 
@@ -83,8 +97,10 @@ impl Film {
             EventKind::IsrShrinkAsked { .. } => pending.retain(|it| it.timeout != Timeout::ReplicaLag),
             EventKind::MemberLeft { .. } | EventKind::StaticMemberReturned { .. } => {
                 // Sessions expire in the order in which their members fell silent.
-                if let Some(oldest) = pending.iter().position(|it| it.timeout == Timeout::MemberSession) {
-                    pending.remove(oldest);
+                if let Some(oldest) =
+                    pending.iter_mut().find(|it| it.is_running && it.timeout == Timeout::MemberSession)
+                {
+                    oldest.is_running = false;
                 }
             }
             EventKind::Resumed => pending.retain(|it| it.node != node),
@@ -98,9 +114,36 @@ impl Film {
         self.plan_waits();
     }
 
+    /// Corrects the waits by the deadlines in `view`. A view from before the latest event changes nothing.
+    pub fn observe_deadlines(&mut self, view: &ClusterView) {
+        if view.at < self.now || self.waits.pending.is_empty() {
+            return;
+        }
+
+        let mut overdue = view.deadlines();
+        overdue.retain(|deadline| Timer::of(view, deadline).is_overdue);
+
+        let mut has_changed = false;
+        for wait in &mut self.waits.pending {
+            let deadline = overdue.iter().find(|it| {
+                it.kind == wait.timeout.kind() && it.subject == wait.node && wait.peer.is_none_or(|id| id == it.holder)
+            });
+            let until = deadline.map_or(wait.until, |deadline| deadline.at.max(wait.until));
+            has_changed |= wait.is_running != deadline.is_some() || wait.until != until;
+            wait.is_running = deadline.is_some();
+            wait.until = until;
+        }
+        self.waits.pending.retain(|wait| wait.until > view.at);
+
+        if has_changed {
+            self.now = view.at;
+            self.plan_waits();
+        }
+    }
+
     fn begin_wait(&mut self, timeout: Timeout, node: NodeId, peer: Option<NodeId>) {
         let until = self.now.plus_ms(timeout.length_and_rate().0);
-        self.waits.pending.push(Wait { timeout, node, peer, until });
+        self.waits.pending.push(Wait { timeout, node, peer, until, is_running: true });
     }
 
     /// Hurries the clock through the pending waits. Where several overlap, the least hurried sets the rate.
@@ -119,7 +162,7 @@ impl Film {
 
         clock.extend(self.now.plus_ms(READING_MS), 1);
         for timeout in [Timeout::BrokerSession, Timeout::ReplicaLag, Timeout::MemberSession] {
-            for wait in self.waits.pending.iter().filter(|wait| wait.timeout == timeout) {
+            for wait in self.waits.pending.iter().filter(|wait| wait.is_running && wait.timeout == timeout) {
                 clock.extend(wait.until, timeout.length_and_rate().1);
             }
         }

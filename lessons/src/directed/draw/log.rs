@@ -95,8 +95,7 @@ impl Context<'_> {
         let offset_in = |view: &ClusterView| match kind {
             "committed" => committed_offset(view, name, partition),
             "position" => {
-                let consumer =
-                    view.consumers().find(|it| it.name == name && it.process != super::ProcessState::Down)?;
+                let consumer = view.consumers().find(|it| it.name == name && it.process != ProcessState::Down)?;
                 consumer.positions.iter().find(|it| it.name == *partition).map(|it| it.position).filter(|it| *it >= 0)
             }
             "share-start" => {

@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-/// A shelf that receives more transfers shows routine traffic.
+/// The most arrivals on a shelf that are drawn as flights. With more, all become pulses.
 const MAX_SHELF_TRANSFERS: usize = 14;
 
 /// The owner of the items on a shelf, as the lesson declares it.

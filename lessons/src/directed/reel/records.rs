@@ -1,4 +1,4 @@
-//! The flights of records. Each is the frame that an append, a poll or an insert has taken them from.
+//! The flights of records. Each shows the request or response that delivered a record to an append, a poll or an insert.
 
 use std::ops::RangeInclusive;
 

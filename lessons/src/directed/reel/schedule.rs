@@ -21,7 +21,7 @@ use crate::{
 
 /// In a longer step, only the first flights of each kind travel. A hop is never shortened.
 const MAX_LENGTH_MS: f64 = 36_000.0;
-/// The screen time that a step's hops share, while each can have between a short and a long hop's.
+/// The screen time divided among a step's hops. Each gets between `HOP_MS` and `LONG_HOP_MS`.
 const HOPS_MS: f64 = 8000.0;
 /// The screen time that its waits share.
 const WAITS_MS: f64 = 9000.0;
@@ -32,8 +32,10 @@ const BUSY_MS: f64 = 2500.0;
 const IDLE_MS: f64 = 500.0;
 /// The screen time for which a change stands before the next, and the most that all changes get.
 const REST_MS: (f64, f64) = (200.0, 4000.0);
-/// After a callout, nothing moves for the first time, and no other callout appears for the second.
-const READING_MS: (f64, f64) = (1300.0, 2500.0);
+/// The screen time for which nothing moves after a callout.
+const CALLOUT_PAUSE_MS: f64 = 1300.0;
+/// The minimum screen time between two callouts.
+const CALLOUT_INTERVAL_MS: f64 = 2500.0;
 /// The most routine records that a step follows.
 const MAX_FOLLOWED: usize = 3;
 
@@ -85,7 +87,7 @@ fn keep_first(stops: &mut [Stop], most: usize) {
     }
 }
 
-/// The routine records that a step may follow, and the number that it still may.
+/// The routine records that a step can follow, and how many more it may follow.
 struct Routine<'a> {
     records: Vec<&'a Cue>,
     left: usize,
@@ -162,10 +164,12 @@ fn schedule(take: &Take, stops: &[Stop], pacing: &Pacing, pulses: &[Cue]) -> Ree
             }
             Reason::Flights(cues) => reel.fly(cues, hop_ms),
             Reason::Callout => {
-                reel.stand(reel.callouts.last().map_or(0.0, |last| last + READING_MS.1 - reel.length()).max(0.0));
+                reel.stand(
+                    reel.callouts.last().map_or(0.0, |last| last + CALLOUT_INTERVAL_MS - reel.length()).max(0.0),
+                );
                 reel.callouts.push(reel.length());
                 reel.changes.push(reel.length());
-                reel.stand(READING_MS.0);
+                reel.stand(CALLOUT_PAUSE_MS);
             }
         }
     }

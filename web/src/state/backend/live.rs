@@ -11,6 +11,7 @@ use std::{
 use bytes::Bytes;
 
 use lab_common::{id::EventId, sorted::SortedMap};
+use lab_picture::motion::MAX_DELAY_MS;
 use lab_runtime::{
     live::{Assembly, ClientMessage, LiveRequest, add_clients},
     machine::Time,
@@ -212,11 +213,12 @@ fn request_for(action: &Action) -> Result<LiveRequest, String> {
 }
 
 impl Shared {
-    /// The server's current time, extrapolated from the last update.
+    /// The server's current time, extrapolated from the last update. The limit keeps a jump of the browser's clock from
+    /// putting the picture in the future.
     fn now(&self) -> Time {
         let at = self.view.view().at;
         match self.clock {
-            Some((then, clock_ms)) => at.max(then.plus_ms((js_sys::Date::now() - clock_ms).max(0.0) as u64)),
+            Some((then, clock_ms)) => at.max(then.plus_ms(MAX_DELAY_MS.min((js_sys::Date::now() - clock_ms) as u64))),
             None => at,
         }
     }

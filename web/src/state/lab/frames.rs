@@ -104,6 +104,7 @@ impl State {
     pub(super) fn follow_film(&mut self, view: &ClusterView, course: Option<&CourseView>) -> Rc<Frame> {
         if !self.is_real() {
             self.timeline.player.follow(view.at, self.playback.is_playing() && !self.playback.is_fast_forwarding());
+            self.timeline.player.playhead.film.borrow_mut().observe_deadlines(view);
         }
         let follows_take = self.course.as_ref().and_then(Course::take_pace).is_some();
         let frame = match course.and_then(|course| course.directed.as_ref()).filter(|_| follows_take) {
@@ -115,9 +116,10 @@ impl State {
         let replicas = model::brokers(view).flat_map(|(_, broker)| &broker.replicas);
         let is_large = replicas.filter(|it| !model::is_internal_topic(&it.name.topic)).count() > MANY_REPLICAS;
         let wait_ms = match () {
-            () if self.is_real() || is_large && self.course.is_none() => 2.0 * INTERVAL_MS,
+            () if self.is_real() => 2.0 * INTERVAL_MS,
             // A lesson observes its goals with each snapshot, and background frames are drawn from the view.
             () if self.course.is_some() || self.timeline.shows_background() => 0.0,
+            () if is_large => 2.0 * INTERVAL_MS,
             () => INTERVAL_MS,
         };
         self.redraws = Redraws { wait_ms, is_large, published: frame.clone(), latest: None };

@@ -126,6 +126,10 @@ impl Player {
                 break;
             }
         }
+
+        if self.events < world.events().first() {
+            film.restore_faults(&world.view());
+        }
         self.events = self.events.max(backend.event_count());
     }
 
@@ -160,7 +164,7 @@ impl Player {
         }
     }
 
-    /// Moves the playhead to where something else has taken the simulation.
+    /// Moves the playhead to `now` after a seek, a step or a fast-forward.
     pub fn follow(&mut self, now: Time, is_playing: bool) {
         let has_jumped = self.time != now;
         if has_jumped {

@@ -39,7 +39,8 @@ pub(super) struct Moving<'a> {
     pub share: f64,
 }
 
-/// Returns the snapshot's frame for a map that can be inspected. A settled one has every frame that is on a wire now.
+/// Returns the snapshot's frame for a map that can be inspected. When the picture is settled, its flights are the
+/// view's in-flight requests and responses.
 pub(crate) fn with_frames_in_flight(snapshot: &Snapshot) -> Rc<Frame> {
     let view = &snapshot.view;
     let is_settled = snapshot.playhead.is_settled;
