@@ -91,6 +91,8 @@ impl Moving<'_> {
         let path = AttrValue::from(self.route.path());
         match self.flight.transfer.content {
             Content::Crown | Content::Hop => Html::default(),
+            // A line from a member to its group's heading would cross the assignments, and look like one.
+            Content::Heartbeat if self.flight.transfer.channel == Channel::Membership => Html::default(),
             _ if self.flight.is_pulse => html! { <path class="mo-pulse" d={path} style={self.fading()} /> },
             _ => html! {
                 <g class="mo-trail">

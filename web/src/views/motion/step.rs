@@ -164,7 +164,10 @@ impl Sheet<'_> {
     /// Draws a countdown on an edge of its part, or else over the overview, where it covers nothing of the subject.
     pub fn countdown(&self, countdown: &Countdown) -> Html {
         let (x, y) = match (&countdown.place, self.places.get(&countdown.place)) {
-            (Place::Row(_, Spot::Left | Spot::Right), Some(part)) => (part.x(), part.bottom - 16.0),
+            // It stays below the party's name, even in a card of one line.
+            (Place::Row(_, Spot::Left | Spot::Right), Some(part)) => {
+                (part.x(), (part.bottom - 16.0).max(part.top + 44.0))
+            }
             (Place::Row(..), Some(part)) => (part.x(), part.top - 4.0),
             (_, Some(part)) if part.x() < self.width / 2.0 => (part.right + COUNTDOWN_PX / 2.0, part.y()),
             (_, Some(part)) => (part.left - COUNTDOWN_PX / 2.0, part.y()),
