@@ -452,7 +452,7 @@ fn the_clock_hurries_only_while_the_engine_holds_a_deadline() {
 
     assert!(hurries(&[]));
     // A follower that has every record stays in the ISR (`ReplicaState.isCaughtUp`).
-    assert!(!hurries(&["kill 1001"]));
+    assert!(!hurries(&["kill 1001", "kill 1002"]));
 }
 
 #[test]

@@ -7,6 +7,7 @@ use lab_picture::{
     activity::{Channel, Content, Transfer, is_drawn},
     frame::{BEFORE_CUT, Flight, Frame},
     marks,
+    place::Place,
 };
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
@@ -89,10 +90,11 @@ impl Moving<'_> {
     /// Draws the flight's way: solid behind it, and dotted ahead. A pulse lights all of it up.
     pub(super) fn trail(&self) -> Html {
         let path = AttrValue::from(self.route.path());
+        let is_within_row = matches!(&self.flight.from, Place::Row(row, _) if self.flight.to.spot_in(row).is_some());
         match self.flight.transfer.content {
             Content::Crown | Content::Hop => Html::default(),
-            // A line from a member to its group's heading would cross the assignments, and look like one.
-            Content::Heartbeat if self.flight.transfer.channel == Channel::Membership => Html::default(),
+            // A group's row has its own wires. Another line would cross its figures, and look like an assignment.
+            _ if self.flight.is_pulse && is_within_row => Html::default(),
             _ if self.flight.is_pulse => html! { <path class="mo-pulse" d={path} style={self.fading()} /> },
             _ => html! {
                 <g class="mo-trail">
