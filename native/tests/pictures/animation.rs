@@ -24,7 +24,7 @@ async fn record_the_map() {
     crop_to_stage(&page).await;
 
     let mut film = Film::default();
-    film.record(&page, 3500).await;
+    film.record(&page, 6300).await;
     page.find("button", "Kill broker 1").await.focus().await;
     film.record(&page, 500).await;
     page.press("Enter").await;
@@ -33,7 +33,7 @@ async fn record_the_map() {
         assert!(film.frames.len() < 600, "the failover did not end");
         film.add(&page, FRAME_MS).await;
     }
-    film.record(&page, 4200).await;
+    film.record(&page, 9100).await;
     page.close().await;
 
     film.write(File::create(&file).expect("the file is created")).expect("the animation is written");
