@@ -495,7 +495,11 @@ mod tests {
     #[test]
     fn the_countdown_ends_at_the_election() {
         let (_, left_ms) = after("sandbox", &["kill 1"], 0).countdown.expect("a countdown");
-        assert_eq!(after("sandbox", &["kill 1"], left_ms - 5).level, Level::Outage);
-        assert_eq!(after("sandbox", &["kill 1"], left_ms + 5).level, Level::Degraded);
+        let [before, elected, led] =
+            [left_ms - 5, left_ms + 5, left_ms + 50].map(|ms| after("sandbox", &["kill 1"], ms));
+
+        assert!(before.level == Level::Outage && before.countdown.is_some(), "{before:?}");
+        assert!(elected.symptom.ends_with("changing leader") && elected.countdown.is_none(), "{elected:?}");
+        assert_eq!(led.level, Level::Degraded);
     }
 }
