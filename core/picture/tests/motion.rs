@@ -440,7 +440,8 @@ fn with_less_motion_a_message_stands_midway_and_no_heart_is_drawn() {
 #[test]
 fn the_clock_hurries_only_while_the_engine_holds_a_deadline() {
     let hurries = |script: &[&str]| {
-        let mut player = Player::open("shop");
+        // This scenario has no group, whose offset commits would be replicated too.
+        let mut player = Player::open("sandbox");
         script.iter().for_each(|line| player.act(line));
         player.watch(10.0, |_, _| ());
         player.act("cut 1 2");
