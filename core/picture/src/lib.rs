@@ -12,5 +12,6 @@ pub mod place;
 pub mod replica;
 pub mod rows;
 mod scene;
+mod subject;
 
-pub use self::{order::Order, scene::Scene};
+pub use self::{order::Order, scene::Scene, subject::Subject};

@@ -36,7 +36,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("tiered", include_str!("library/tiered.txt")),
 ];
 
-/// The names of the built-in scenarios that the web page's cluster builder offers as starting templates.
+/// The names of the built-in scenarios from which the fuzzer builds its clusters.
 const STARTS: &[&str] = &[
     "sandbox",
     "one-broker",
@@ -56,7 +56,7 @@ const STARTS: &[&str] = &[
     "streams-groups",
 ];
 
-/// Returns (name, scenario text) for each scenario that the cluster builder offers as a starting template.
+/// Returns (name, scenario text) for each scenario from which the fuzzer builds a cluster.
 pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
     STARTS.iter().map(|name| (*name, text_of(name).expect("a start is a scenario")))
 }
@@ -64,6 +64,14 @@ pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// Returns the name and one-line description of each built-in scenario.
 pub fn scenarios() -> impl Iterator<Item = (&'static str, &'static str)> {
     SCENARIOS.iter().map(|(name, text)| (*name, text.lines().next().unwrap_or_default().trim_start_matches("# ")))
+}
+
+impl super::Scenario {
+    /// Returns the name and text of each built-in scenario.
+    #[doc(hidden)]
+    pub fn built_in() -> &'static [(&'static str, &'static str)] {
+        SCENARIOS
+    }
 }
 
 /// Returns the text of a named scenario. The error lists the valid names.
