@@ -18,6 +18,7 @@
 //! - `#handbook=answers`, `#handbook=answers/Q001`: The interview questions, or one model answer.
 //! - `#handbook=designs`, `#handbook=messages`: The worked designs, and the error messages. Append `/NAME` for one.
 //! - `#handbook=glossary`, `#handbook=settings`, `#handbook=errors`: The reference. Append `/NAME` for one entry.
+//! - `#handbook=real-cluster`: How to install Kafka Lab and run a real cluster.
 //! - `#sandbox`: The Sandbox with the scenario `shop`, playing unless you prefer reduced motion.
 //! - `#scenario=TEXT`: The Sandbox with a scenario, such as `nine-brokers` or `one-broker,quiet`.
 //! - `#s=LINK`: A shared session.

@@ -15,7 +15,7 @@ pub(crate) use self::course::path_place;
 pub(crate) use articles::ArticleList;
 pub(crate) use handbook::{
     MESSAGES_INTRODUCTION, answer_address, comparison_address, fetch_contents, loaded_contents, message_address,
-    module_address, plain_sheet, worked_design_address,
+    module_address, plain_sheet, real_cluster_address, worked_design_address,
 };
 pub(crate) use header::SiteHeader;
 pub(crate) use reference::{Chapter, aliases};

@@ -1,5 +1,5 @@
 //! The handbook: a sidebar and the open sheet, which is the overview, a module's page, a model answer, a worked
-//! design, an error message or a reference chapter.
+//! design, an error message, a reference chapter or the guide to a real cluster.
 
 mod answers;
 mod designs;
@@ -7,6 +7,7 @@ mod messages;
 mod module;
 mod overview;
 mod pages;
+mod real_cluster;
 mod sheet;
 
 use lab_lessons::{course, coverage, error_pages::ErrorPage, handbook::slug};
@@ -15,6 +16,7 @@ use yew::prelude::*;
 pub(crate) use messages::MESSAGES_INTRODUCTION;
 pub(super) use pages::use_contents;
 pub(crate) use pages::{Contents, fetch_contents, loaded_contents};
+pub(super) use real_cluster::REAL_CLUSTER_TITLE;
 
 use super::{ArticleList, Chapter};
 use sheet::Sheet;
@@ -29,6 +31,7 @@ enum Place {
     Designs,
     Messages,
     Reference(Chapter),
+    RealCluster,
 }
 
 impl Place {
@@ -37,7 +40,10 @@ impl Place {
     }
 
     fn references() -> impl Iterator<Item = Self> {
-        [Self::Answers, Self::Designs, Self::Messages].into_iter().chain(Chapter::ALL.map(Self::Reference))
+        [Self::Answers, Self::Designs, Self::Messages]
+            .into_iter()
+            .chain(Chapter::ALL.map(Self::Reference))
+            .chain([Self::RealCluster])
     }
 
     fn named(name: &str) -> Option<Self> {
@@ -52,6 +58,7 @@ impl Place {
             Self::Designs => "designs".into(),
             Self::Messages => "messages".into(),
             Self::Reference(chapter) => chapter.slug().into(),
+            Self::RealCluster => "real-cluster".into(),
         }
     }
 
@@ -67,6 +74,7 @@ impl Place {
             Self::Designs => "Worked designs",
             Self::Messages => "Error messages",
             Self::Reference(chapter) => chapter.title(),
+            Self::RealCluster => REAL_CLUSTER_TITLE,
         }
     }
 }
@@ -89,6 +97,10 @@ pub(crate) fn worked_design_address(name: &str) -> String {
 
 pub(crate) fn message_address(name: &str) -> String {
     format!("{}/{name}", Place::Messages.address())
+}
+
+pub(crate) fn real_cluster_address() -> String {
+    Place::RealCluster.address()
 }
 
 /// Returns the downloaded pages on the messages of the error code or exception `name`.
@@ -137,6 +149,7 @@ fn sheet(place: &Place, target: &str, is_unknown: bool) -> Html {
         Place::Designs => html! { <designs::Designs target={target.to_owned()} /> },
         Place::Messages => html! { <messages::Messages target={target.to_owned()} /> },
         Place::Reference(chapter) => html! { <Reference chapter={*chapter} target={target.to_owned()} /> },
+        Place::RealCluster => real_cluster::sheet(),
     }
 }
 
