@@ -62,6 +62,11 @@ async fn a_double_click_stays_on_the_page_and_the_result_fits_the_screen() {
     let Some(server) = Server::serve() else { return };
     for (width, height) in [(1280, 720), (390, 844)] {
         let page = Page::open(&server.url("/"), width, height).await;
+        page.find("link", "Run a real cluster").await;
+        assert!(page.text(".hm-note").await.starts_with("Real broker code"));
+        let bottom = page.eval("document.querySelector('.hm-note').getBoundingClientRect().bottom").await;
+        assert!(bottom.as_f64().is_some_and(|bottom| bottom <= 650.0), "the note ends at {bottom} px");
+
         page.press_button("Kill the leader").await;
         page.press("Enter").await;
         wait_for_the_result(&page).await;

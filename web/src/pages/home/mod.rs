@@ -13,7 +13,7 @@ use yew::prelude::*;
 use self::narration::Narration;
 use crate::{
     base::{icon::Glyph, route::Section},
-    pages::site::{SiteHeader, path_place},
+    pages::site::{SiteHeader, path_place, real_cluster_address},
     state::{
         lab::Snapshot,
         memory::{Memory, use_memory},
@@ -75,12 +75,22 @@ fn Ways() -> Html {
         <div class="ui-page">
             <nav class="hm-ways" aria-label="Lessons">{ next_step(&memory) }{ for WAYS.into_iter().map(way) }</nav>
             <section class="hm-real" aria-labelledby="real-cluster">
-                <h2 id="real-cluster">{ "Run it as a real cluster" }</h2>
+                <h2 id="real-cluster"><a href={real_cluster_address()}>{ "Run it as a real cluster" }</a></h2>
                 <span class="hm-command"><code>{ COMMAND }</code><button class="ui-icon" aria-label="Copy the command" onclick={copy}><Glyph name="copy" /></button></span>
                 <p role="status">{ if outcome.is_empty() { "Works with standard Kafka clients." } else { *outcome } }</p>
                 { project_links() }
             </section>
         </div>
+    }
+}
+
+/// Renders the note that the picture shows running brokers, which a visitor could take for an animation.
+fn real_code_note() -> Html {
+    html! {
+        <p class="hm-note">
+            { "Real broker code is running in your browser: our own implementation, which also serves real Kafka clients. " }
+            <a href={real_cluster_address()}>{ "Run a real cluster" }</a>
+        </p>
     }
 }
 

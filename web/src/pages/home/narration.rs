@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 use super::{
     failover::{Failover, Outcome},
-    next_stop,
+    next_stop, real_code_note,
     stage::Stage,
 };
 use crate::{
@@ -138,6 +138,7 @@ pub(super) fn Narration(props: &NarrationProps) -> Html {
                     { pace_label(snapshot) }
                 }
             </div>
+            if phase == Phase::Running { { real_code_note() } }
         </div>
     }
 }
