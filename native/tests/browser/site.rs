@@ -136,6 +136,15 @@ async fn a_pasted_stack_trace_and_a_mistyped_lesson_lead_to_their_pages() {
     assert_eq!(page.eval("document.title").await, "Topic not present in metadata after 60000 ms · Kafka Lab");
     assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
+    page.find("searchbox", "Search").await.call("function() { this.focus(); this.select(); }").await;
+    page.paste("install").await;
+    until_text(&page, "[aria-label='Search results'] a", "real cluster").await;
+    page.press("Enter").await;
+    until_text(&page, "main", "cargo xtask up").await;
+    let notices =
+        page.find("link", "third-party licence notices").await.call("function() { return this.pathname; }").await;
+    assert!(response_head(&server, notices.as_str().expect("a path")).contains("text/plain"));
+
     page.goto(&server.url("/#lesson=kill-the-laeder")).await;
     until_text(&page, ".say", "the nearest is \"kill-the-leader\"").await;
     page.eval("document.querySelector('.say a').click()").await;

@@ -13,16 +13,20 @@ use lab_lessons::{
 
 use super::text::{Token, tokens, without_stop_words};
 use crate::{
-    base::route::design_address,
+    base::route::{SANDBOX, design_address},
     pages::site::{
         Chapter,
         handbook::{
-            Contents, answer_address, comparison_address, message_address, module_address, worked_design_address,
+            Contents, REAL_CLUSTER_TITLE, answer_address, comparison_address, message_address, module_address,
+            real_cluster_address, worked_design_address,
         },
         lesson_address,
         reference::Article,
     },
-    state::challenge,
+    state::{
+        challenge,
+        model::preset::{PRESETS, Preset},
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +42,8 @@ pub(super) enum Kind {
     Question,
     Design,
     Challenge,
+    /// A preset or a feature of the Sandbox.
+    Sandbox,
 }
 
 impl Kind {
@@ -52,6 +58,7 @@ impl Kind {
             Self::Question => "Question",
             Self::Design => "Design",
             Self::Challenge => "Challenge",
+            Self::Sandbox => "Sandbox",
         }
     }
 
@@ -64,6 +71,7 @@ impl Kind {
             Self::Term => 72,
             Self::Setting | Self::Error => 62,
             Self::Message | Self::Question | Self::Design | Self::Challenge => 66,
+            Self::Sandbox => 50,
         }
     }
 }
@@ -153,6 +161,8 @@ pub(super) fn items(lessons: &[Entry], contents: &Contents, answers: &[Answer]) 
         .chain(contents.designs.iter().map(worked_design))
         .chain(listings().iter().map(design))
         .chain(challenge::listings().iter().map(challenge))
+        .chain(PRESETS.iter().map(preset))
+        .chain([charts(), real_cluster()])
         .collect()
 }
 
@@ -248,6 +258,27 @@ fn challenge(listing: &challenge::Listing) -> Item {
     Item::new(Kind::Challenge, &listing.title, summary.clone(), listing.address())
         .with(Source::Term, listing.terms.iter().map(String::as_str).chain([&listing.name, "coding challenge"]))
         .with(Source::Context, [summary])
+}
+
+fn preset(preset: &Preset) -> Item {
+    Item::new(Kind::Sandbox, preset.title, preset.about.into(), preset.address())
+        .with(Source::Keyword, [preset.name, "sandbox preset"])
+        .with(Source::Context, [preset.about])
+}
+
+fn charts() -> Item {
+    let detail = "In the Sandbox, press a lag or a rate to open its chart.";
+    Item::new(Kind::Sandbox, "Charts", detail.into(), format!("#{SANDBOX}"))
+        .with(Source::Keyword, ["graphs", "plots", "metrics"])
+        .with(Source::Context, [detail])
+}
+
+fn real_cluster() -> Item {
+    let detail = "Install Kafka Lab, connect a client and kill a broker";
+    Item::new(Kind::Handbook, REAL_CLUSTER_TITLE, detail.into(), real_cluster_address())
+        .with(Source::Term, ["install", "installation", "run Kafka locally", "local cluster", "kafka-lab up"])
+        .with(Source::Keyword, ["download", "setup", "command-line tools", "kcat", "licence", "license"])
+        .with(Source::Context, ["Kafka Lab version", "Linux, macOS, Windows and WSL", "cargo xtask up"])
 }
 
 fn split_camel_case(name: &str) -> String {

@@ -253,6 +253,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
+    use crate::state::model::preset::PRESETS;
 
     static INDEX: LazyLock<Index> = LazyLock::new(|| {
         let answers = answers::parse(include_str!("../../../../../lessons/asked.md")).unwrap();
@@ -416,6 +417,19 @@ mod tests {
         // Challenges are listed in the page's HTML, so a browser test searches for them.
         let found = addresses("delay a message");
         assert!(found.iter().take(3).any(|address| address.contains("poison-pill")), "{found:?}");
+    }
+
+    #[test]
+    fn the_real_cluster_and_the_sandbox_are_found() {
+        for query in ["install", "real cluster", "run kafka locally"] {
+            assert_in_top_two(&[(query, "#handbook=real-cluster")]);
+        }
+        assert_in_top_two(&[("charts", "#sandbox")]);
+
+        for preset in &PRESETS {
+            let found = addresses(&format!("sandbox {}", preset.title));
+            assert!(found.iter().any(|address| *address == preset.address()), "{}: {found:?}", preset.title);
+        }
     }
 
     #[test]
