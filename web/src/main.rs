@@ -17,6 +17,8 @@ fn main() {
     // A page that Trunk builds has no lessons.
     lab_lessons::install_catalog(state::library::embedded("catalog").unwrap_or_default());
 
+    base::focus::install();
+
     let document = web_sys::window().and_then(|window| window.document()).expect("a page has a document");
     let root = document.get_element_by_id("page").expect("index.html has an element for the page");
     if base::storage::is_embedded() {

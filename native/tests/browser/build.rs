@@ -42,6 +42,12 @@ async fn a_cluster_is_built_and_has_an_address() {
     assert_eq!(page.axe_violations().await, Vec::<String>::new());
     page.screenshot("build-form").await;
 
+    // The focus moves from a removed button to a neighbour, which is not a text field.
+    page.press_button("Remove consumer B").await;
+    let has_moved =
+        "(it => it.matches('.build button') && it.ariaLabel !== 'Remove consumer B')(document.activeElement)";
+    page.until("the focus on a neighbour", has_moved, |has_moved| has_moved == true).await;
+
     // No record fits within this limit.
     choose(&page, "combobox", "Add a setting to topic orders", "max.message.bytes").await;
     choose(&page, "textbox", "max.message.bytes of topic orders", "10").await;

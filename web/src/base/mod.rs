@@ -1,6 +1,7 @@
 //! The lowest layer: browser services and small helpers that know nothing of a cluster's state.
 
 pub(crate) mod file;
+pub(crate) mod focus;
 pub(crate) mod hooks;
 pub(crate) mod icon;
 pub(crate) mod lenient;

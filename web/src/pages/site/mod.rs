@@ -22,6 +22,7 @@ pub(crate) use reference::{Chapter, aliases};
 
 use crate::{
     base::{
+        focus,
         hooks::use_title,
         route::{Document, Section},
     },
@@ -85,8 +86,7 @@ fn lesson_address(lesson: &Entry) -> String {
 /// the clicked link disappears with the old page.
 fn show_top(heading: &NodeRef) {
     gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
-    let has_lost_focus = gloo::utils::document().active_element().is_none_or(|active| active.tag_name() == "BODY");
-    if let Some(heading) = heading.cast::<web_sys::HtmlElement>().filter(|_| has_lost_focus) {
+    if let Some(heading) = heading.cast::<web_sys::HtmlElement>().filter(|_| focus::is_unclaimed()) {
         let _ = heading.focus();
     }
 }
