@@ -3,12 +3,15 @@
 
 pub mod activity;
 pub mod cause;
+pub mod cluster;
+pub mod diagnosis;
 pub mod frame;
 pub mod marks;
 pub mod motion;
 pub mod narrative;
 mod order;
 pub mod place;
+pub mod reconciliation;
 pub mod replica;
 pub mod rows;
 mod scene;

@@ -3,16 +3,13 @@
 
 mod api;
 pub(crate) mod application;
-mod client_health;
 pub(crate) mod directories;
 pub mod group;
-pub(crate) mod health;
 pub(crate) mod key;
 mod lifecycle;
 mod pending;
 pub(crate) mod rack;
 pub(crate) mod reassign;
-pub(crate) mod reconciliation;
 pub mod record;
 pub(crate) mod sample;
 pub(crate) mod screen;
@@ -22,15 +19,18 @@ pub(crate) mod share;
 pub(crate) mod subject;
 pub(crate) mod tiered;
 mod transaction;
-pub(crate) mod why;
 
 use lab_common::id::NodeId;
-use lab_picture::Order;
+pub(crate) use lab_common::text::count;
+pub(crate) use lab_picture::{
+    cluster::{brokers, controllers, headlines, is_down, is_internal, is_internal_topic, list, runs},
+    reconciliation,
+};
 use lab_runtime::{
     trace::Names,
     view::{
-        ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
-        NodeState, NodeView, PartitionView, ProcessState, RemoteStorageFault, TransactionPhase,
+        ApplicationPhase, ApplicationView, ClientView, ClusterView, ConsumerView, GroupState, Headline, NodeState,
+        NodeView, ProcessState, RemoteStorageFault, TransactionPhase,
     },
 };
 
@@ -108,61 +108,6 @@ pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> 
         .then(|| (registration.session_ends.ms_since(view.at), view.at.ms_since(registration.last_heartbeat), session))
 }
 
-pub fn brokers(view: &ClusterView) -> impl Iterator<Item = (&NodeView, &BrokerView)> {
-    view.nodes.iter().filter_map(|node| Some((node, node.broker.as_ref()?)))
-}
-
-pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
-    view.nodes.iter().filter(|node| node.controller.is_some())
-}
-
-/// Returns a summary of each partition (leader, ISR, high watermark and log end offset), with internal topics last.
-/// Without an active controller, the summaries are derived from the brokers' own state.
-pub fn headlines(view: &ClusterView) -> Vec<Headline> {
-    let mut headlines = view.headline();
-    if headlines.is_empty() {
-        headlines = headlines_from_brokers(view);
-    }
-    // Internal topics come after user topics.
-    headlines.order_by_key(|h| is_internal(&h.partition));
-    headlines
-}
-
-/// Whether the partition belongs to an internal topic, such as `__consumer_offsets`.
-pub fn is_internal(partition: &PartitionView) -> bool {
-    is_internal_topic(&partition.name.topic)
-}
-
-pub(crate) fn is_internal_topic(topic: &str) -> bool {
-    topic.starts_with("__")
-}
-
-fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
-    let mut found: Vec<Headline> = Vec::new();
-    for (node, broker) in brokers(view) {
-        for r in &broker.replicas {
-            let known = found.iter().position(|h| h.partition.name == r.name);
-            let at = known.unwrap_or_else(|| {
-                let partition =
-                    PartitionView { name: r.name.clone(), leader: -1, leader_epoch: -1, ..Default::default() };
-                found.push(Headline { partition, high_watermark: -1, log_end_offset: -1 });
-                found.len() - 1
-            });
-            let headline = &mut found[at];
-            headline.partition.replicas.push(node.id);
-            if r.is_leader && r.leader_epoch > headline.partition.leader_epoch {
-                headline.partition.leader = node.id.0;
-                headline.partition.leader_epoch = r.leader_epoch;
-                headline.partition.isr = r.isr.clone();
-                headline.high_watermark = r.high_watermark;
-                headline.log_end_offset = r.log_end_offset;
-            }
-        }
-    }
-    found.order_by(|a, b| a.partition.name.cmp(&b.partition.name));
-    found
-}
-
 /// Returns the consumers that are not in a group. A consumer that is down or part of an application is included only if
 /// it has a position in some partition. Applications that read no topics are therefore left out.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
@@ -187,10 +132,6 @@ pub(crate) fn with_names(view: &ClusterView, command: &str) -> String {
         client.map_or(word, |(_, name)| name).to_owned()
     };
     command.split([' ', ':']).map(named).collect::<Vec<_>>().join(" ")
-}
-
-pub fn list(nodes: &[NodeId], between: &str) -> String {
-    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
 }
 
 /// Formats a number, or returns `unknown` if it is negative. A negative number stands for a value that the cluster does
@@ -256,11 +197,6 @@ pub fn nodes_up_summary(view: &ClusterView) -> String {
     let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
     let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
     format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
-}
-
-/// Whether every broker of the cluster is down.
-pub(crate) fn is_down(view: &ClusterView) -> bool {
-    brokers(view).all(|(node, _)| node.process == ProcessState::Down)
 }
 
 #[cfg(test)]

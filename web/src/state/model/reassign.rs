@@ -6,7 +6,7 @@ use lab_runtime::{
     view::{Action, ClusterView, PartitionView},
 };
 
-use super::health::runs;
+use super::runs;
 
 /// Returns the brokers that a replica can be moved to: the registered brokers without a replica of the partition. The
 /// list is empty during a reassignment, or if there is no active controller to accept the request.
@@ -31,7 +31,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::state::{backend::Sim, model::health::Health};
+    use crate::state::backend::Sim;
 
     #[test]
     fn a_replica_moves_to_a_new_broker_once_that_has_registered() {
@@ -51,7 +51,6 @@ mod tests {
         let during = partition(&sim);
         assert_eq!((&during.removing[..], &during.adding[..]), (&[from][..], &[to][..]));
         assert_eq!(targets(&sim.view(), &during), []);
-        assert_eq!(Health::of(&sim.view(), None).symptom, "Reassignment of orders-0 is stalled");
 
         sim.act(&Action::Resume { node: to }).unwrap();
         sim.seek(sim.now().plus_ms(5000));

@@ -1,44 +1,19 @@
 //! The page's model of a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
 
 use lab_common::id::NodeId;
+pub(crate) use lab_picture::diagnosis::security::{access, error};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
-    trace::{Event, EventKind, SecurityEvent},
-    view::{AccessView, AclView, ClientView, ClusterView, ProcessState, QuotaView, SecurityView},
+    trace::{Event, EventKind},
+    view::{AccessView, AclView, ClientView, ClusterView, QuotaView, SecurityView},
 };
 
 /// The period over which a client's byte rate is averaged, which is close to a broker's default quota window.
 const RATE_WINDOW_MS: u64 = 10_000;
 
-pub(crate) fn access(client: &ClientView) -> &AccessView {
-    match client {
-        ClientView::Producer(producer) => &producer.access,
-        ClientView::Consumer(consumer) => &consumer.access,
-        ClientView::Application(application) => &application.consumer.access,
-    }
-}
-
 /// Returns the principal as which a client tries to connect.
 pub(crate) fn principal(access: &AccessView) -> &str {
     if access.principal.is_empty() { "User:ANONYMOUS" } else { &access.principal }
-}
-
-/// Returns a running client's authentication or authorization error, or else its latest failed TLS handshake.
-pub(crate) fn error(events: &[Event], client: &ClientView) -> Option<String> {
-    let who = Some(client.who()).filter(|who| who.process != ProcessState::Down)?;
-    // Only the server reports a failed handshake, with the address that the simulator gives the client.
-    let host = format!("client-{}:", who.id);
-    let handshake = |event: &Event| match &event.kind {
-        EventKind::Started | EventKind::BatchAcked { .. } | EventKind::RecordsRead { .. } if event.node == who.id => {
-            Some(None)
-        }
-        EventKind::Security(change) if let SecurityEvent::TlsFailed { remote, why } = &**change => {
-            remote.starts_with(&host).then(|| Some(format!("TLS handshake failed: {why}")))
-        }
-        _ => None,
-    };
-    let failed_handshake = || events.iter().rev().find_map(handshake).flatten();
-    access(client).error.clone().or_else(failed_handshake)
 }
 
 /// Returns the bytes per second of a client's recent Produce requests and of the Fetch responses with its records.

@@ -6,7 +6,7 @@ use lab_runtime::{
     view::{ClusterView, DeliveryState, GroupView, ShareRangeView},
 };
 
-use super::health::count;
+use super::count;
 use crate::base::pace;
 
 /// A share group's progress in one partition.

@@ -1,12 +1,10 @@
 //! Tiered storage (KIP-405) in words: a replica's two tiers, and the faults of the object store.
 
 use lab_common::id::TopicPartition;
+use lab_picture::diagnosis::tiered::{backlog, leaders};
 use lab_runtime::view::{ClusterView, RemoteStorageFault, RemoteStorageView, ReplicaView};
 
-use super::{
-    brokers,
-    health::{Health, Level, count, runs},
-};
+use super::count;
 use crate::base::units;
 
 /// The length of a topic ID in an object's key.
@@ -69,36 +67,10 @@ pub(crate) fn segment_of(key: &str, partition: &TopicPartition) -> Option<i64> {
     file.split_once('-').filter(|_| topic_id.len() == TOPIC_ID)?.0.parse().ok()
 }
 
-fn leaders(view: &ClusterView) -> impl Iterator<Item = &ReplicaView> {
-    let replicas = brokers(view).filter(|(node, _)| runs(node)).flat_map(|(_, broker)| &broker.replicas);
-    replicas.filter(|replica| replica.is_leader)
-}
-
-fn backlog(view: &ClusterView) -> usize {
-    leaders(view).filter_map(|it| it.tiered.as_ref()).map(|tier| tier.backlog_segments as usize).sum()
-}
-
 /// Returns the lines of the Sandbox's card for the object store.
 pub(crate) fn summary(view: &ClusterView, store: &RemoteStorageView) -> Vec<String> {
     let tiers = leaders(view).filter_map(|it| it.tiered.as_ref());
     let (segments, bytes) = tiers.fold((0, 0), |sum, it| (sum.0 + it.remote_segments, sum.1 + it.remote_bytes));
     let backlog = format!("Backlog: {}", count(backlog(view), "segment"));
     vec![fault_text(store.fault).unwrap_or_else(|| contents(segments, bytes)), backlog]
-}
-
-/// Reports an injected fault of the object store, or else the error that a leader last had from it.
-pub(super) fn problem(view: &ClusterView) -> Option<Health> {
-    let failing = leaders(view).find_map(|it| Some((it, it.tiered.as_ref()?.error.as_ref()?)));
-    let health = match (view.remote_storage.as_ref().map(|store| store.fault).unwrap_or_default(), failing) {
-        (RemoteStorageFault::Slow { ms }, _) => {
-            Health::new(Level::Degraded, "Slow remote storage", format!("each request takes {ms} ms longer"))
-        }
-        (RemoteStorageFault::None, _) => Health::new(Level::Degraded, "The last remote request failed", failing?.1),
-        _ => {
-            let cause =
-                format!("old offsets cannot be read, and the upload backlog is {}", count(backlog(view), "segment"));
-            Health::new(Level::Degraded, "Remote storage is unavailable", cause)
-        }
-    };
-    Some(Health { partition: failing.map(|(replica, _)| replica.name.clone()), ..health })
 }

@@ -7,81 +7,81 @@ use lab_runtime::{
 
 use super::health::{Health, Level};
 
-pub(crate) const LOST_MAJORITY: &str = "\
+pub const LOST_MAJORITY: &str = "\
     Every metadata change needs a majority of the controllers, so no leader can be elected and no ISR can change \
     until a majority is connected again.";
-pub(crate) const UNAVAILABLE: &str = "\
+pub const UNAVAILABLE: &str = "\
     Only a partition's leader accepts writes, so clients wait until the leader returns or the controller can elect \
     another replica.";
-pub(crate) const STALE_REPORT: &str = "\
+pub const STALE_REPORT: &str = "\
     The page shows what each node last reported, and this node may have changed since.";
-pub(crate) const WRONG_ADDRESS: &str = "\
+pub const WRONG_ADDRESS: &str = "\
     Clients connect to the address that a partition's leader advertises, whichever address they used to bootstrap.";
-pub(crate) const FULL_DISK: &str = "\
+pub const FULL_DISK: &str = "\
     A node must append a record to its log before it can acknowledge or replicate it, and that write has failed.";
-pub(crate) const UNDER_MIN_ISR: &str = "\
+pub const UNDER_MIN_ISR: &str = "\
     The leader rejects a write with acks=all while the ISR has fewer replicas than min.insync.replicas, because \
     too few brokers would store the record.";
-pub(crate) const WAITING_FOR_FOLLOWER: &str = "\
+pub const WAITING_FOR_FOLLOWER: &str = "\
     With acks=all, the leader waits for every replica in the ISR, so writes resume only when this follower catches \
     up or is removed from the ISR.";
-pub(crate) const NO_ACTIVE_CONTROLLER: &str = "\
+pub const NO_ACTIVE_CONTROLLER: &str = "\
     Only the active controller changes metadata, so leader elections wait while brokers serve clients with the \
     metadata that they have.";
-pub(crate) const STALLED_GROUP: &str = "\
+pub const STALLED_GROUP: &str = "\
     A partition or a locked record stays with its member until the group reassigns it, and the coordinator detects \
     a failed member only by a timeout.";
-pub(crate) const APPLICATION: &str = "\
+pub const APPLICATION: &str = "\
     Work waits until the application, and every system that it calls, can process it.";
-pub(crate) const NETWORK_FAULT: &str = "\
+pub const NETWORK_FAULT: &str = "\
     Every request between these two crosses the faulty link, so it arrives late, or not at all if the link is cut.";
-pub(crate) const FAILED_DIRECTORY: &str = "\
+pub const FAILED_DIRECTORY: &str = "\
     A broker takes the replicas in a failed log directory offline, and keeps serving those in its other \
     directories.";
-pub(crate) const REMOTE_STORAGE: &str = "\
+pub const REMOTE_STORAGE: &str = "\
     Old segments are read from remote storage, and a local segment cannot be deleted until it has been uploaded.";
-pub(crate) const UNDER_REPLICATED: &str = "\
+pub const UNDER_REPLICATED: &str = "\
     A replica is outside the ISR until it has caught up with the leader, so the partition can survive fewer \
     further failures.";
-pub(crate) const REASSIGNMENT: &str = "\
+pub const REASSIGNMENT: &str = "\
     A reassignment completes only when every new replica has copied the leader's log and joined the ISR.";
-pub(crate) const NODE_DOWN: &str = "\
+pub const NODE_DOWN: &str = "\
     The other nodes can serve every partition, but the cluster can survive fewer further failures.";
-pub(crate) const UNKNOWN_BROKER: &str = "\
+pub const UNKNOWN_BROKER: &str = "\
     A broker gets no partitions until the active controller accepts its registration.";
-pub(crate) const DIRECTORY_MOVE: &str = "\
+pub const DIRECTORY_MOVE: &str = "\
     The broker copies the log to the other directory, and switches to it once it has caught up.";
-pub(crate) const REBALANCE: &str = "\
+pub const REBALANCE: &str = "\
     In a rebalance, the group reassigns its partitions, and a partition is not read between its revocation and its \
     next assignment.";
-pub(crate) const CLIENT_REJECTED: &str = "\
+pub const CLIENT_REJECTED: &str = "\
     A broker serves a client only after it has authenticated, and only the requests that it is authorized to make.";
-pub(crate) const PRODUCER_FAILING: &str = "\
+pub const PRODUCER_FAILING: &str = "\
     The producer's records are not being acknowledged, so the application cannot assume that Kafka has stored \
     them.";
-pub(crate) const PRODUCER_WAITING: &str = "\
+pub const PRODUCER_WAITING: &str = "\
     A producer holds each record in its buffer until the leader acknowledges it or the delivery times out.";
-pub(crate) const HANGING_TRANSACTION: &str = "\
+pub const HANGING_TRANSACTION: &str = "\
     A read_committed consumer cannot read past the first record of an open transaction, so it waits until that \
     transaction ends.";
-pub(crate) const LAG: &str = "\
+pub const LAG: &str = "\
     Lag is the number of records between a group's committed offset and the end of the log. It grows whenever \
     records arrive faster than the group processes and commits them.";
-pub(crate) const NOT_CONNECTED: &str = "\
+pub const NOT_CONNECTED: &str = "\
     The page shows only what the nodes report, so it needs a connection to a running cluster.";
-pub(crate) const HEALTHY: &str = "\
+pub const HEALTHY: &str = "\
     No partition lacks a leader or an in-sync replica, and no node or client reports a problem.";
-pub(crate) const LOST_RECORDS: &str = "\
+pub const LOST_RECORDS: &str = "\
     A replica became leader without records that the previous leader had acknowledged, and every other replica \
     follows the new leader's log.";
-pub(crate) const PRIMARY_DOWN: &str = "\
+pub const PRIMARY_DOWN: &str = "\
     Mirroring is asynchronous, so the backup has only the records that were copied before the primary cluster \
     failed.";
-pub(crate) const INCIDENT: &str = "\
+pub const INCIDENT: &str = "\
     Finding the cause is your task in this incident. Inspect the cluster, or ask for a hint.";
 
 /// Explains `health`. `events` are those up to `view`, oldest first.
-pub(crate) fn explain(health: &Health, view: &ClusterView, events: &[Event]) -> String {
+pub fn explain(health: &Health, view: &ClusterView, events: &[Event]) -> String {
     match fault(health, view, events) {
         Some(event) => format!("{}. {}", event.text(view).trim_end_matches('.'), health.rule),
         None => health.rule.into(),

@@ -1,8 +1,9 @@
 //! The cluster's health in one line: its most serious problem, and the cause.
 
-use lab_common::id::{NodeId, TopicPartition};
-pub(crate) use lab_common::text::count;
-use lab_picture::Order;
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::count,
+};
 use lab_runtime::{
     trace::{Names, QuorumRole},
     view::{
@@ -10,14 +11,18 @@ use lab_runtime::{
     },
 };
 
-pub(crate) use super::client_health::ClientHistory;
-use super::{
-    application, brokers, client_health, controllers, directories, headlines, is_internal, reconciliation, share,
-    tiered, why,
+use super::{ClientHistory, application, clients, directories, tiered, why};
+use crate::{
+    Order,
+    cluster::{
+        brokers, controllers, fenced_in_ms, headlines, is_cut, is_internal, is_unknown, is_unregistered, list, runs,
+        voters,
+    },
+    reconciliation,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Level {
+pub enum Level {
     Healthy,
     /// Clients can still read and write, but the cluster has a problem, such as an under-replicated partition or a slow
     /// network link.
@@ -27,7 +32,7 @@ pub(crate) enum Level {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Health {
+pub struct Health {
     pub level: Level,
     /// A short description of the problem's effect on clients, such as `orders-0 is unavailable`.
     pub symptom: String,
@@ -46,7 +51,7 @@ impl Health {
     /// Returns the cluster's most serious problem, or a healthy status if it has none. The partition on screen,
     /// `focus`, has priority: its outage outranks other problems, and it is named first when several partitions are
     /// affected.
-    pub(crate) fn with_history(view: &ClusterView, focus: Option<&TopicPartition>, history: ClientHistory<'_>) -> Self {
+    pub fn with_history(view: &ClusterView, focus: Option<&TopicPartition>, history: ClientHistory<'_>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state")
                 .because(why::NOT_CONNECTED);
@@ -85,15 +90,10 @@ impl Health {
         // A problem of the cluster explains those of its clients, so they are named only if there is none.
         let (problem, note) = of_cluster
             .map_or((None, None), |it| if it.level == Level::Healthy { (None, Some(it)) } else { (Some(it), None) });
-        problem.or_else(|| client_health::problem(view, &headlines, history)).or(note).unwrap_or_else(|| {
+        problem.or_else(|| clients::problem(view, &headlines, history)).or(note).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
             Self::new(Level::Healthy, "Healthy", cause).because(why::HEALTHY)
         })
-    }
-
-    #[cfg(test)]
-    pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
-        Self::with_history(view, focus, ClientHistory::default())
     }
 
     pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
@@ -108,50 +108,6 @@ impl Health {
     fn about(self, partition: &PartitionView) -> Self {
         Self { partition: Some(partition.name.clone()), ..self }
     }
-}
-
-/// Returns the milliseconds until the active controller fences `broker` for missing heartbeats. Returns `None` if its
-/// heartbeats still arrive or it is already fenced.
-pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
-    let controller = view.active_controller().filter(|node| runs(node))?;
-    let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
-    let registration = registrations.iter().find(|it| it.id == broker && !it.fenced && it.fences_at.0 > 0)?;
-    let is_silent =
-        !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id) || is_unregistered(view, broker);
-    is_silent.then(|| registration.fences_at.ms_since(view.at))
-}
-
-/// Whether `broker` has restarted but cannot register yet, because the controller still holds the broker session from
-/// before the restart (KIP-631).
-pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
-    let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
-    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
-    let mut registrations = active.into_iter().flat_map(|active| &active.brokers);
-    process.is_some_and(|it| it.broker_epoch < 0)
-        && registrations.any(|it| it.id == broker && it.broker_epoch >= 0 && !it.fenced)
-}
-
-/// Whether `node` is a running broker of which the active controller has no registration at all.
-pub(crate) fn is_unknown(view: &ClusterView, node: &NodeView) -> bool {
-    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
-    runs(node) && node.broker.is_some() && active.is_some_and(|it| it.brokers.iter().all(|it| it.id != node.id))
-}
-
-/// Returns the voters according to the newest metadata log, because a controller that is down or behind may know an
-/// earlier voter set (KIP-853).
-pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
-    let known = controllers(view).filter_map(|node| node.controller.as_ref()).filter(|it| !it.voters.is_empty());
-    known.max_by_key(|it| (it.high_watermark, it.log_end_offset)).map_or(&[], |it| &it.voters)
-}
-
-/// Whether the link between two nodes is cut in either direction.
-pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
-    view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
-}
-
-/// Whether a node's process is running, which includes shutting down. False if it is paused or down.
-pub(crate) fn runs(node: &NodeView) -> bool {
-    matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
 }
 
 /// A test for one kind of problem, and the rule that explains it.
@@ -330,10 +286,20 @@ impl Cluster<'_> {
                 let countdown = member.session_ends.map(|ends| ("Session timeout", ends.ms_since(self.view.at)));
                 return Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause) });
             }
-            let (records, left_ms) = share::held(&share::partitions(self.view, &group.id, Some(group)), &member.id)?;
+            let (records, left_ms) = self.locked_by(group, member)?;
             let symptom = format!("Group {} is waiting for {}", group.id, count(records, "locked record"));
             Some(Health { countdown: Some(("Lock timeout", left_ms)), ..Health::new(Level::Degraded, symptom, cause) })
         })
+    }
+
+    /// Returns the number of records that `member` has locked, and the milliseconds until its first lock expires.
+    fn locked_by(&self, group: &GroupView, member: &MemberView) -> Option<(i64, u64)> {
+        let ranges = self.view.share_partitions(&group.id).into_iter().flat_map(|it| it.ranges);
+        let locks = ranges.filter_map(|range| {
+            let (_, ends) = range.lock.filter(|(holder, _)| *holder == member.id)?;
+            Some((range.last - range.first + 1, ends.ms_since(self.view.at)))
+        });
+        locks.reduce(|a, b| (a.0 + b.0, a.1.min(b.1)))
     }
 
     fn dead_member(&self, group: &GroupView) -> Option<Health> {
@@ -408,7 +374,7 @@ impl Cluster<'_> {
         };
         let is_alike = |id: &&NodeId| !first.isr.contains(id) && !self.runs(**id) && self.state(**id) == state;
         let cause = match first.replicas.iter().filter(is_alike).copied().collect::<Vec<_>>() {
-            ids if ids.len() > 1 => format!("brokers {} are {state}", super::list(&ids, " and ")),
+            ids if ids.len() > 1 => format!("brokers {} are {state}", list(&ids, " and ")),
             _ => format!("broker {broker} is {state}"),
         };
         Some(Health::new(Level::Degraded, symptom, cause).about(first))
@@ -454,52 +420,4 @@ fn is_under_min(partition: &PartitionView) -> bool {
 /// partition to name, and `others` is the number of further partitions.
 fn names(first: &PartitionView, others: usize) -> String {
     if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
-}
-
-#[cfg(test)]
-mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
-    use super::*;
-    use crate::state::backend::Sim;
-
-    fn after(scenario: &str, lines: &[&str], wait_ms: u64) -> Health {
-        let mut sim = Sim::after(scenario, lines);
-        sim.seek(sim.now().plus_ms(wait_ms));
-        Health::of(&sim.view(), None)
-    }
-
-    #[test]
-    fn each_fault_is_named_with_its_cause() {
-        for (scenario, lines, wait_ms, level, text) in [
-            ("sandbox", &[][..], 0, Level::Healthy, "Healthy: all replicas are in sync"),
-            ("two-racks", &["lose-rack a"], 20_000, Level::Outage, "Writes stopped: no controller majority (1 of 3)"),
-            ("two-racks", &["lose-rack b"], 20_000, Level::Outage, "more: 1 in sync, min.insync.replicas=2"),
-            ("sandbox", &["kill 1"], 0, Level::Outage, "is unavailable: its leader, broker 1, is down"),
-            ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
-            ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
-            ("sandbox", &["cut 1 2", "cut 1 101", "cut 1 102", "cut 1 103"], 0, Level::Outage, "1 reaches neither"),
-            ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
-            ("tiered", &["remote-storage cut"], 0, Level::Degraded, "Remote storage is unavailable: old offsets"),
-            ("disks", &["disk-fail 1 2"], 12_000, Level::Degraded, "offline log directory: /disk2 has failed"),
-            ("groups", &["kill A"], 0, Level::Outage, "consumer A is down"),
-            ("brokers=3, broker 3 cluster.id=other", &[], 5000, Level::Degraded, "Broker 3 is not serving"),
-        ] {
-            let health = after(scenario, lines, wait_ms);
-            let line = format!("{}: {}", health.symptom, health.cause);
-            assert!(!health.rule.is_empty(), "{line}");
-            assert!(health.level == level && line.contains(text), "{scenario} {lines:?}: {health:?}");
-        }
-    }
-
-    #[test]
-    fn the_countdown_ends_at_the_election() {
-        let (_, left_ms) = after("sandbox", &["kill 1"], 0).countdown.expect("a countdown");
-        let [before, elected, led] =
-            [left_ms - 5, left_ms + 5, left_ms + 50].map(|ms| after("sandbox", &["kill 1"], ms));
-
-        assert!(before.level == Level::Outage && before.countdown.is_some(), "{before:?}");
-        assert!(elected.symptom.ends_with("changing leader") && elected.countdown.is_none(), "{elected:?}");
-        assert_eq!(led.level, Level::Degraded);
-    }
 }

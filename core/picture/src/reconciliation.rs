@@ -1,9 +1,7 @@
 //! How far the members of a consumer group (KIP-848) are from their target assignment.
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, text::count};
 use lab_runtime::view::{GroupState, GroupView, MemberView};
-
-use super::health::count;
 
 /// A partition that a member's target assignment adds to its current one, or removes from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,12 +53,12 @@ fn moves<'a>(group: &GroupView, member: &'a MemberView) -> Vec<(&'a TopicPartiti
 }
 
 /// Returns the number of partitions that the members have yet to revoke.
-pub fn to_revoke(group: &GroupView) -> usize {
+fn to_revoke(group: &GroupView) -> usize {
     group.members.iter().flat_map(|member| moves(group, member)).filter(|(_, change)| change.is_loss()).count()
 }
 
 /// Whether the member has its target assignment, in the assignment epoch.
-pub fn is_reconciled(group: &GroupView, member: &MemberView) -> bool {
+fn is_reconciled(group: &GroupView, member: &MemberView) -> bool {
     member.reconciliation.as_ref().map(|it| it.epoch) == group.assignment_epoch && moves(group, member).is_empty()
 }
 

@@ -1,15 +1,14 @@
 //! The problems of clients that brokers in good health do not rule out.
 
+use lab_common::text::count;
 use lab_runtime::{
     metrics::LagStatus,
     trace::{Event, EventKind, Names},
     view::{ClusterView, Headline, InTransaction, ProcessState, ProducerView, RecordView, TransactionPhase},
 };
 
-use super::{
-    health::{Health, Level, count},
-    is_internal, security, why,
-};
+use super::{Health, Level, security, why};
+use crate::cluster::is_internal;
 
 /// How long a batch may be unacknowledged, and how long ago one may have failed, for its producer to be reported.
 const STUCK_BATCH_MS: u64 = 5000;
@@ -18,7 +17,7 @@ const HANGING_MS: u64 = 15_000;
 
 /// The client state that the cluster view does not contain.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct ClientHistory<'a> {
+pub struct ClientHistory<'a> {
     /// The events up to the view, oldest first.
     pub events: &'a [Event],
     /// The lag status of each group that has one.
@@ -117,7 +116,7 @@ fn hanging_transaction(view: &ClusterView, headline: &Headline, history: ClientH
 }
 
 /// Whether a group's running consumers have processed everything. Its lag status follows only with their next commit.
-pub(crate) fn has_caught_up(view: &ClusterView, group: &str) -> bool {
+fn has_caught_up(view: &ClusterView, group: &str) -> bool {
     let readers = view.consumers().filter(|it| it.group_id.as_deref() == Some(group));
     let readers: Vec<_> = readers.filter(|it| it.process == ProcessState::Alive && !it.positions.is_empty()).collect();
     let is_at_end = |name, position| {
@@ -140,38 +139,4 @@ fn lagging(view: &ClusterView, lag: &[(String, LagStatus)]) -> Option<Health> {
         LagStatus::Stopped => (Level::Degraded, "has stopped", "records wait, and no member reads them"),
     };
     Some(Health::new(level, format!("Group {group} {state}"), cause).because(why::LAG))
-}
-
-#[cfg(test)]
-mod tests {
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
-    use super::*;
-    use crate::state::backend::Sim;
-
-    #[test]
-    fn no_client_problem_is_called_healthy() {
-        const ONE: &str = "controllers=1,brokers=1,topic orders partitions=1 rf=1";
-        const SECURED: &str = "listener CLEAR protocol=SASL_PLAINTEXT mechanisms=PLAIN,user ana,authorizer=on";
-        const TRANSACTIONAL: &str = "transaction.state.log.replication.factor=1,transaction.state.log.min.isr=1,\
-                                     producer P1 transactional.id=shop transaction=40000";
-        let stalled = [("billing".to_owned(), LagStatus::Stalled), ("audit".to_owned(), LagStatus::Stopped)];
-        const SEND: &str = "produce orders a 1";
-        let hanging = "A transaction is hanging on orders-0";
-        for (scenario, lines, wait_ms, lag, expected) in [
-            ("producer P1", &[SEND][..], 6000, &[][..], "Healthy"),
-            ("producer P1", &[], 0, &stalled, "Group billing is stalled"),
-            ("producer P1 linger.ms=20000", &[SEND], 6000, &[], "Producer P1 is not sending"),
-            ("producer P1", &["admin config orders max.message.bytes 10", SEND], 0, &[], "Producer P1 cannot write"),
-            (&format!("{SECURED},producer P1 user=ana"), &[SEND], 6000, &[], "Client P1 is not authorized"),
-            (TRANSACTIONAL, &[SEND], 6000, &[], "Healthy"),
-            (TRANSACTIONAL, &[SEND, "pause P1"], 6000, &[], hanging),
-            (TRANSACTIONAL, &[SEND], 20_000, &[], hanging),
-        ] {
-            let mut sim = Sim::after(&format!("{ONE},{scenario}"), lines);
-            sim.seek(sim.now().plus_ms(wait_ms));
-            let history = ClientHistory { events: &sim.events_since(0), lag };
-            assert_eq!(Health::with_history(&sim.view(), None, history).symptom, expected, "{scenario}");
-        }
-    }
 }

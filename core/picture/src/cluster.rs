@@ -1,0 +1,114 @@
+//! Queries on a cluster's view: its nodes, partitions and links.
+
+use lab_common::id::NodeId;
+use lab_runtime::view::{BrokerView, ClusterView, Headline, NodeView, PartitionView, ProcessState};
+
+use crate::Order;
+
+pub fn brokers(view: &ClusterView) -> impl Iterator<Item = (&NodeView, &BrokerView)> {
+    view.nodes.iter().filter_map(|node| Some((node, node.broker.as_ref()?)))
+}
+
+pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
+    view.nodes.iter().filter(|node| node.controller.is_some())
+}
+
+/// Returns a summary of each partition (leader, ISR, high watermark and log end offset), with internal topics last.
+/// Without an active controller, the summaries are derived from the brokers' own state.
+pub fn headlines(view: &ClusterView) -> Vec<Headline> {
+    let mut headlines = view.headline();
+    if headlines.is_empty() {
+        headlines = headlines_from_brokers(view);
+    }
+    // Internal topics come after user topics.
+    headlines.order_by_key(|h| is_internal(&h.partition));
+    headlines
+}
+
+/// Whether the partition belongs to an internal topic, such as `__consumer_offsets`.
+pub fn is_internal(partition: &PartitionView) -> bool {
+    is_internal_topic(&partition.name.topic)
+}
+
+pub fn is_internal_topic(topic: &str) -> bool {
+    topic.starts_with("__")
+}
+
+pub fn list(nodes: &[NodeId], between: &str) -> String {
+    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
+}
+
+/// Whether every broker of the cluster is down.
+pub fn is_down(view: &ClusterView) -> bool {
+    brokers(view).all(|(node, _)| node.process == ProcessState::Down)
+}
+
+/// Whether a node's process is running, which includes shutting down. False if it is paused or down.
+pub fn runs(node: &NodeView) -> bool {
+    matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
+}
+
+/// Returns the milliseconds until the active controller fences `broker` for missing heartbeats. Returns `None` if its
+/// heartbeats still arrive or it is already fenced.
+pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
+    let controller = view.active_controller().filter(|node| runs(node))?;
+    let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
+    let registration = registrations.iter().find(|it| it.id == broker && !it.fenced && it.fences_at.0 > 0)?;
+    let is_silent =
+        !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id) || is_unregistered(view, broker);
+    is_silent.then(|| registration.fences_at.ms_since(view.at))
+}
+
+/// Whether `broker` has restarted but cannot register yet, because the controller still holds the broker session from
+/// before the restart (KIP-631).
+pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
+    let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    let mut registrations = active.into_iter().flat_map(|active| &active.brokers);
+    process.is_some_and(|it| it.broker_epoch < 0)
+        && registrations.any(|it| it.id == broker && it.broker_epoch >= 0 && !it.fenced)
+}
+
+/// Whether `node` is a running broker of which the active controller has no registration at all.
+pub(crate) fn is_unknown(view: &ClusterView, node: &NodeView) -> bool {
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    runs(node) && node.broker.is_some() && active.is_some_and(|it| it.brokers.iter().all(|it| it.id != node.id))
+}
+
+/// Returns the voters according to the newest metadata log, because a controller that is down or behind may know an
+/// earlier voter set (KIP-853).
+pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
+    let known = controllers(view).filter_map(|node| node.controller.as_ref()).filter(|it| !it.voters.is_empty());
+    known.max_by_key(|it| (it.high_watermark, it.log_end_offset)).map_or(&[], |it| &it.voters)
+}
+
+/// Whether the link between two nodes is cut in either direction.
+pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
+    view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
+}
+
+fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
+    let mut found: Vec<Headline> = Vec::new();
+    for (node, broker) in brokers(view) {
+        for r in &broker.replicas {
+            let known = found.iter().position(|h| h.partition.name == r.name);
+            let at = known.unwrap_or_else(|| {
+                let partition =
+                    PartitionView { name: r.name.clone(), leader: -1, leader_epoch: -1, ..Default::default() };
+                found.push(Headline { partition, high_watermark: -1, log_end_offset: -1 });
+                found.len() - 1
+            });
+            let headline = &mut found[at];
+            headline.partition.replicas.push(node.id);
+            if r.is_leader && r.leader_epoch > headline.partition.leader_epoch {
+                headline.partition.leader = node.id.0;
+                headline.partition.leader_epoch = r.leader_epoch;
+                headline.partition.isr = r.isr.clone();
+                headline.high_watermark = r.high_watermark;
+                headline.log_end_offset = r.log_end_offset;
+            }
+        }
+    }
+    found.order_by(|a, b| a.partition.name.cmp(&b.partition.name));
+    found
+}

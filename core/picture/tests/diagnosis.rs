@@ -1,0 +1,11 @@
+//! The diagnosis of simulated clusters.
+
+#[path = "diagnosis/run.rs"]
+mod run;
+
+#[path = "diagnosis/applications.rs"]
+mod applications;
+#[path = "diagnosis/clients.rs"]
+mod clients;
+#[path = "diagnosis/servers.rs"]
+mod servers;
