@@ -4,6 +4,7 @@ use std::mem::discriminant;
 
 use lab_common::{id::NodeId, time::Time};
 use lab_runtime::{
+    command::AdminCommand,
     trace::{Event, EventKind, PipelineEvent, QuorumRole},
     view::Action,
 };
@@ -13,7 +14,7 @@ use super::{
     plot::{Origin, Plot},
     push_bounded,
 };
-use crate::cause::{faults, latest};
+use crate::cause::{admin_command, faults, latest};
 
 /// On a real cluster, actions of one kind that are closer together count as one, such as those that isolate a node.
 const TOGETHER_MS: u64 = 500;
@@ -69,8 +70,15 @@ impl Narratives {
             EventKind::LinkCut { a, .. } | EventKind::LinkSlowed { a, .. } => Some(a),
             _ => None,
         });
+        let group = match admin_command(&event.kind) {
+            Some(AdminCommand::Grow { topic, .. }) => {
+                self.groups.iter().find(|it| it.reads(&topic)).map(|it| it.id.clone())
+            }
+            _ => None,
+        };
 
         let plot = self.begin(event.at);
+        plot.group = group;
         plot.is_by_user = note.is_some() || is_requested;
         plot.note = note;
         plot.active_controller = active_controller;

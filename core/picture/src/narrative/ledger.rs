@@ -7,7 +7,10 @@ use lab_common::{
 };
 use lab_runtime::trace::{Event, EventKind};
 
-use super::lineage::{Batch, Epoch, Lineage, Run};
+use super::{
+    Harm, HarmKind,
+    lineage::{Batch, Epoch, Lineage, Run},
+};
 
 const MAX_LOSSES: usize = 4096;
 /// How long after a write with `acks=0` a fault may still lose it: twice `replica.lag.time.max.ms`.
@@ -156,6 +159,15 @@ impl Ledger {
         lineage.add(run);
         Some(())
     }
+}
+
+/// Adds up `losses`, unless no record remains lost.
+pub(super) fn total(losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
+    let losses: Vec<&Loss> = losses.collect();
+    let records = u64::try_from(losses.iter().map(|it| it.records).sum::<i64>()).ok().filter(|it| *it > 0)?;
+    let last = losses.iter().rfind(|it| it.records > 0)?;
+    let client = last.producer.filter(|_| losses.iter().all(|it| it.producer == last.producer));
+    Some(Harm { kind: HarmKind::Lost, records, at: last.at, client, partition: Some(last.partition.clone()) })
 }
 
 /// Adds a change to `losses`. Once they are full, it joins an earlier one, so that only a rewind loses precision.

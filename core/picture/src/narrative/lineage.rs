@@ -90,6 +90,10 @@ impl Lineage {
         self.follow(leader, number);
     }
 
+    pub fn has_replica(&self, broker: NodeId) -> bool {
+        self.replicas.iter().any(|(id, _)| *id == broker)
+    }
+
     pub fn follow(&mut self, broker: NodeId, epoch: i32) {
         match self.replicas.iter_mut().find(|(id, _)| *id == broker) {
             Some(replica) => replica.1 = epoch,

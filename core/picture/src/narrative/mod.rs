@@ -3,6 +3,7 @@
 //! [`Narratives`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a narrative can
 //! be worded for any position of the playhead.
 
+mod harm;
 mod plot;
 
 mod actions;
@@ -23,12 +24,13 @@ use lab_runtime::{
     view::{Action, ClusterView},
 };
 
+pub use self::harm::{Harm, HarmKind};
 use self::{
     ledger::Ledger,
     plot::{Origin, Plot},
     rebalance::Group,
 };
-use crate::{cause, rows::Tone};
+use crate::{Subject, cause, rows::Tone};
 
 const MAX_PLOTS: usize = 256;
 const MAX_EVENTS: usize = 4096;
@@ -37,6 +39,12 @@ const MAX_EVENTS: usize = 4096;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Narrative {
     pub steps: Vec<Step>,
+    /// The part that the map should show.
+    pub subject: Option<Subject>,
+    /// The effects on the application, one for each kind.
+    pub harms: Vec<Harm>,
+    /// Whether no time-out, election, rebalance or catch-up that it caused is still pending.
+    pub is_over: bool,
 }
 
 /// One line of a narrative.
@@ -111,6 +119,13 @@ impl Narratives {
     /// Returns `None` if no loss is known, but the events cannot rule one out.
     pub fn lost(&self, now: Time, producer: Option<NodeId>) -> Option<u64> {
         self.ledger.lost(now, producer)
+    }
+
+    /// Returns the totals from `since` up to `view.at`, one for each kind. Blocked writes count only while they last.
+    pub fn harms(&self, view: &ClusterView, since: Time) -> Vec<Harm> {
+        ledger::total(&mut self.ledger.losses.iter().filter(|it| (since..=view.at).contains(&it.at)))
+            .into_iter()
+            .collect()
     }
 
     /// Links a join directly to its request, because the write to `__consumer_offsets` between them is not kept.

@@ -10,6 +10,7 @@ use lab_runtime::{
 };
 
 use super::rebalance::Move;
+use crate::cause::faults;
 
 /// The actions of one moment, if any are known, and their effects.
 #[derive(Default)]
@@ -26,10 +27,43 @@ pub(super) struct Plot {
     pub active_controller: Option<NodeId>,
     /// An end of the link that was cut or slowed last, on which healing all links is shown.
     pub reconnected: Option<NodeId>,
+    /// The group that reads the topic to which the action adds partitions.
+    pub group: Option<String>,
     pub facts: Vec<Fact>,
 }
 
 impl Plot {
+    /// Returns the nodes that were acted on, including both ends of each link.
+    pub fn nodes(&self) -> Vec<NodeId> {
+        let mut nodes = Vec::from_iter(self.reconnected.filter(|_| self.has_action(&EventKind::LinksHealed)));
+        for action in &self.actions {
+            match action.kind {
+                EventKind::LinkCut { a, b, .. }
+                | EventKind::LinkSlowed { a, b, .. }
+                | EventKind::LinkHealed { a, b } => {
+                    nodes.extend([a, b]);
+                }
+                EventKind::AdminAsked { .. } | EventKind::Typed { .. } | EventKind::LinksHealed => {}
+                _ => nodes.push(action.node),
+            }
+        }
+        if let Some(Action::TellConsumer { consumer, .. }) = self.note {
+            nodes.push(consumer);
+        }
+        nodes
+    }
+
+    pub fn has_action(&self, kind: &EventKind) -> bool {
+        self.actions.iter().any(|it| it.kind == *kind)
+    }
+
+    /// Whether the actions stop `node`, or cut several of its links.
+    pub fn silences(&self, node: NodeId) -> bool {
+        let cuts = |it: &&Event| matches!(it.kind, EventKind::LinkCut { a, b, .. } if a == node || b == node);
+        self.actions.iter().any(|it| it.node == node && faults::is_outage(&it.kind))
+            || self.actions.iter().filter(cuts).count() > 1
+    }
+
     pub fn repeats(&self, earlier: &Self) -> bool {
         self.note == earlier.note
             && self.actions.iter().map(|it| &it.kind).eq(earlier.actions.iter().map(|it| &it.kind))

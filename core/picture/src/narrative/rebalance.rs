@@ -129,6 +129,10 @@ impl Group {
         Detail::Moves(self.owners.iter().filter_map(moved).collect())
     }
 
+    pub fn reads(&self, topic: &str) -> bool {
+        self.owners.iter().any(|(partition, _)| partition.topic == topic)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.members.is_empty()
     }

@@ -7,6 +7,7 @@ mod groups;
 mod partitions;
 mod quorum;
 
+mod subject;
 mod verdict;
 mod words;
 
@@ -72,7 +73,9 @@ pub(super) fn tell(
     for step in &mut steps {
         words::fit(&mut step.text);
     }
-    (!steps.is_empty()).then_some(Narrative { steps })
+    let is_over = telling.verdict().is_some() || view.at.ms_since(ended) >= verdict::QUIET_MS;
+    let harms = telling.loss().into_iter().collect();
+    (!steps.is_empty()).then_some(Narrative { steps, subject: telling.subject(), harms, is_over })
 }
 
 impl<'a> Telling<'a> {

@@ -7,7 +7,8 @@ use super::{Effect, Fact, Step, Telling, Tone, words};
 
 impl Telling<'_> {
     pub(super) fn leadership(&self, alike: &[&Fact]) -> Option<Step> {
-        let fact = alike.iter().rfind(|it| it.event.kind.partition() == Some(self.focus)).or(alike.last())?;
+        let named = self.led().unwrap_or(self.focus);
+        let fact = alike.iter().rfind(|it| it.event.kind.partition() == Some(named)).or(alike.last())?;
         let EventKind::PartitionChanged { partition, leader, leader_epoch, elected, .. } = &fact.event.kind else {
             return None;
         };

@@ -9,11 +9,16 @@ use lab_runtime::{
 use super::{Effect, Fact, Telling, Tone, partitions::partitions_of, words};
 use crate::{
     cause::faults,
-    narrative::{ledger::Loss, lineage::Epoch, plot::Detail},
+    narrative::{
+        Harm, HarmKind,
+        ledger::{self, Loss},
+        lineage::Epoch,
+        plot::Detail,
+    },
 };
 
 /// A fault that has led to nothing after this time gets its verdict. It is longer than a default broker session.
-const QUIET_MS: u64 = 15_000;
+pub(super) const QUIET_MS: u64 = 15_000;
 
 /// A change of a partition's leader.
 struct Succession<'a> {
@@ -53,6 +58,26 @@ impl Telling<'_> {
         // This fault may have contributed to a loss that another narrative tells.
         let is_harmless = is_certain && losses().all(|it| it.records < 0);
         is_harmless.then(|| ("No acknowledged record was lost.".into(), Tone::Good))
+    }
+
+    /// Returns the acknowledged records that the narrative's elections lost, or that its truncations removed.
+    pub(super) fn loss(&self) -> Option<Harm> {
+        let elections = self.elections();
+        let losses = self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
+        let elected = ledger::total(&mut losses.filter(|loss| elections.iter().any(|it| it.explains(loss))));
+
+        let records = self.truncated();
+        if records <= elected.as_ref().map_or(0, |it| it.records) {
+            return elected;
+        }
+        let last = &self.all(Effect::Truncated).next_back()?.event;
+        Some(Harm {
+            kind: HarmKind::Lost,
+            records,
+            at: last.at,
+            client: None,
+            partition: last.kind.partition().cloned(),
+        })
     }
 
     /// Returns the leader epochs that followed the narrative's changes of leader. An elected broker may fail before it
