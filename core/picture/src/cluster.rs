@@ -1,7 +1,7 @@
 //! Queries on a cluster's view: its nodes, partitions and links.
 
-use lab_common::id::NodeId;
-use lab_runtime::view::{BrokerView, ClusterView, Headline, NodeView, PartitionView, ProcessState};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{BrokerView, ClusterView, Headline, NodeView, PartitionView, ProcessState, ReplicaView};
 
 use crate::Order;
 
@@ -85,6 +85,12 @@ pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
 /// Whether the link between two nodes is cut in either direction.
 pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
     view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
+}
+
+/// Returns the log of the partition's newest leader.
+pub(crate) fn leader_log<'a>(view: &'a ClusterView, partition: &TopicPartition) -> Option<&'a ReplicaView> {
+    let logs = brokers(view).filter_map(|(_, broker)| broker.replica(partition));
+    logs.filter(|log| log.is_leader).max_by_key(|log| log.leader_epoch)
 }
 
 fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {

@@ -7,5 +7,7 @@ mod run;
 mod applications;
 #[path = "diagnosis/clients.rs"]
 mod clients;
+#[path = "diagnosis/harms.rs"]
+mod harms;
 #[path = "diagnosis/servers.rs"]
 mod servers;

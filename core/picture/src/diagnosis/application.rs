@@ -9,7 +9,7 @@ use lab_runtime::{
     },
 };
 
-use super::{Health, Level};
+use super::{Health, Level, Problem};
 
 /// Returns each simulated application that is defined as a chain of processing steps, together with that chain (its
 /// topology).
@@ -73,7 +73,8 @@ fn running(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &Topol
 /// Returns the failed record that is blocking the application's later input while it is retried, if any. Retries
 /// through a retry topic or a queue block nothing, so they do not count.
 fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
-    let (topology, consumer) = (application.topology.as_deref()?, &application.consumer);
+    let topology = application.topology.as_deref()?;
+    let consumer = &application.consumer;
     let record = topology.record.as_ref()?;
     let is_retry_topic = topology.retry_topics.iter().any(|(topic, _)| *topic == *record.partition.topic);
     let is_rewound = || consumer.positions.iter().any(|it| it.name == record.partition && it.position <= record.offset);
@@ -103,7 +104,12 @@ fn service_problem(view: &ClusterView) -> Option<Health> {
         let symptom =
             format!("{} {} blocked", count(blocked.len(), "source"), if blocked.len() == 1 { "is" } else { "are" });
         let callee = first.blocked_by.as_ref().map_or("the broker".into(), |name| format!("application {name}"));
-        return Some(Health::new(Level::Outage, symptom, format!("events are waiting for {callee}")));
+        return Some(Health::new(
+            Problem::Application,
+            Level::Outage,
+            symptom,
+            format!("events are waiting for {callee}"),
+        ));
     }
     let services = view.applications().filter_map(|it| Some((&it.consumer, it.service()?)));
     let (client, service) = services.filter(|(_, it)| it.is_deployed).find(|(it, _)| process_state(it.process).1)?;
@@ -112,14 +118,24 @@ fn service_problem(view: &ClusterView) -> Option<Health> {
         Wiring::Direct => "the next call to it will block",
         Wiring::Topic => "its events wait in the topic",
     };
-    Some(Health::new(Level::Degraded, format!("Application {} is {}", client.name, client.process.name()), cause))
+    Some(
+        Health::new(
+            Problem::Application,
+            Level::Degraded,
+            format!("Application {} is {}", client.name, client.process.name()),
+            cause,
+        )
+        .caused_by(client.id),
+    )
 }
 
 fn failed_task(view: &ClusterView) -> Option<Health> {
     topologies(view).find_map(|(_, topology)| {
-        let (connector, exception) = (topology.connector.as_ref()?, topology.error.as_ref()?.split(':').next()?);
+        let connector = topology.connector.as_ref()?;
+        let exception = topology.error.as_ref()?.split(':').next()?;
         let symptom = format!("A task of connector {} has failed", connector.name);
         Some(Health::new(
+            Problem::Application,
             Level::Outage,
             symptom,
             format!("it threw {exception}, and stays stopped until it is restarted"),
@@ -137,23 +153,35 @@ fn unavailable_external(view: &ClusterView) -> Option<Health> {
         };
         let cause = format!("{} is {}", view.name(external.id), external.process.name());
         match running(view).find(|(_, topology)| needs_it(topology)) {
-            Some((it, _)) => Health::new(Level::Outage, format!("{} cannot process records", subject(it)), cause),
-            None => Health::new(Level::Degraded, "A dependency is unavailable", cause),
+            Some((it, _)) => Health::new(
+                Problem::Application,
+                Level::Outage,
+                format!("{} cannot process records", subject(it)),
+                cause,
+            ),
+            None => Health::new(Problem::Application, Level::Degraded, "A dependency is unavailable", cause),
         }
     };
     let unavailable = view.externals.iter().filter(|it| process_state(it.process).1);
-    unavailable.map(problem).min_by_key(|health| health.level != Level::Outage)
+    unavailable.map(|it| problem(it).caused_by(it.id)).min_by_key(|health| health.level != Level::Outage)
 }
 
 fn blocked(view: &ClusterView) -> Option<Health> {
     running(view).find_map(|(application, topology)| {
-        let (record, who) = (blocking_record(application)?, view.name(application.consumer.id));
+        let record = blocking_record(application)?;
+        let who = view.name(application.consumer.id);
         let symptom = format!("{} is not advancing", subject(application));
         if topology.source != SourceKind::Topics {
-            return Some(Health::new(Level::Outage, symptom, format!("{who} is retrying a record that failed")));
+            return Some(Health::new(
+                Problem::Application,
+                Level::Outage,
+                symptom,
+                format!("{who} is retrying a record that failed"),
+            ));
         }
         let cause = format!("the partition is blocked while {who} retries offset {}", record.offset);
-        let health = Health::new(Level::Outage, format!("{symptom} on {}", record.partition), cause);
+        let health =
+            Health::new(Problem::Application, Level::Outage, format!("{symptom} on {}", record.partition), cause);
         Some(Health { partition: Some(record.partition.clone()), ..health })
     })
 }
@@ -162,14 +190,23 @@ fn blocked(view: &ClusterView) -> Option<Health> {
 /// another instance in its consumer group is still running. Returns `None` if there is nothing to report.
 fn failed(view: &ClusterView) -> Option<Health> {
     topologies(view).find_map(|(application, _)| {
-        let (consumer, error) = (&application.consumer, fatal_error(application)?);
+        let consumer = &application.consumer;
+        let error = fatal_error(application)?;
         let is_replaced = running(view).any(|(other, _)| {
             other.consumer.id != consumer.id
                 && consumer.group_id.is_some()
                 && other.consumer.group_id == consumer.group_id
         });
         let cause = format!("{} has failed ({error})", view.name(consumer.id));
-        (!is_replaced).then(|| Health::new(Level::Outage, format!("{} is not advancing", subject(application)), cause))
+        (!is_replaced).then(|| {
+            Health::new(
+                Problem::Application,
+                Level::Outage,
+                format!("{} is not advancing", subject(application)),
+                cause,
+            )
+            .caused_by(consumer.id)
+        })
     })
 }
 
@@ -177,7 +214,12 @@ fn restoring(view: &ClusterView) -> Option<Health> {
     let (application, topology) = running(view).find(|(it, _)| it.phase == ApplicationPhase::Restoring)?;
     let what = if topology.source == SourceKind::Table { "position" } else { "state store" };
     let cause = format!("it is restoring its {what} from {}", topology.changelog.as_ref()?);
-    Some(Health::new(Level::Outage, format!("Application {} is not processing yet", application.consumer.name), cause))
+    Some(Health::new(
+        Problem::Application,
+        Level::Outage,
+        format!("Application {} is not processing yet", application.consumer.name),
+        cause,
+    ))
 }
 
 /// Reports an application that has been started and is now down or paused.
@@ -185,7 +227,7 @@ fn stopped(view: &ClusterView) -> Option<Health> {
     let mut consumers = topologies(view).filter(|(it, _)| has_run(it)).map(|(it, _)| &it.consumer);
     let consumer = consumers.find(|it| process_state(it.process).1)?;
     let cause = format!("{} is {}", view.name(consumer.id), consumer.process.name());
-    Some(Health::new(Level::Degraded, "Pipeline degraded", cause))
+    Some(Health::new(Problem::Application, Level::Degraded, "Pipeline degraded", cause).caused_by(consumer.id))
 }
 
 /// Returns the name that begins a health message about `application`. This is its consumer group, as in `Group

@@ -1,16 +1,82 @@
-//! The diagnosis of a cluster: its most serious problem, and the cause.
+//! One diagnosis of a cluster: its most serious problem, what led to it, and the harm to the application.
 
+pub(crate) mod evidence;
 mod health;
+mod problem;
 
 pub mod application;
 mod clients;
 pub mod directories;
+mod groups;
+mod harms;
+pub(crate) mod lag;
 pub mod security;
+mod servers;
 pub mod tiered;
 
-pub mod why;
+mod why;
+
+use lab_common::id::TopicPartition;
+use lab_runtime::view::ClusterView;
 
 pub use self::{
-    clients::ClientHistory,
+    evidence::Evidence,
     health::{Health, Level},
+    problem::Problem,
 };
+use crate::{
+    cluster::{headlines, is_internal},
+    narrative::{Harm, Narrative},
+};
+
+/// What the status line, the narration and "Why?" report about one instant.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Diagnosis {
+    pub health: Health,
+    /// The current narratives, with the latest last.
+    pub narratives: Vec<Narrative>,
+    /// The total of each kind of harm since [`Evidence::since`].
+    pub harms: Vec<Harm>,
+}
+
+impl Diagnosis {
+    /// Diagnoses the cluster. The partition on screen, `focus`, has priority: its outage outranks other problems, and
+    /// it is named first when several partitions are affected.
+    pub fn of(view: &ClusterView, evidence: Evidence<'_>, focus: &TopicPartition) -> Self {
+        let narratives = evidence.narratives.at(view, evidence.since, focus);
+        let harms = evidence.narratives.harms(view, evidence.since);
+
+        // The replicas agree again after a loss, which must not look as if nothing had happened.
+        let mut health = health(view, evidence, focus);
+        if health.level == Level::Healthy {
+            health = harms::recent(view, &harms, &narratives).unwrap_or_else(|| harms::with_earlier(health, &harms));
+        }
+        Self { health, narratives, harms }
+    }
+
+    /// Diagnoses a lesson's cluster, where a loss may be what the learner must work out. The narratives keep their text.
+    pub fn without_harms(view: &ClusterView, evidence: Evidence<'_>, focus: &TopicPartition) -> Self {
+        let mut narratives = evidence.narratives.at(view, evidence.since, focus);
+        for narrative in &mut narratives {
+            narrative.harms.clear();
+        }
+        Self { health: health(view, evidence, focus), narratives, harms: Vec::new() }
+    }
+}
+
+fn health(view: &ClusterView, evidence: Evidence<'_>, focus: &TopicPartition) -> Health {
+    if view.nodes.is_empty() {
+        return Health::new(Problem::NotConnected, Level::Outage, "Not connected", "no node has reported its state");
+    }
+
+    let headlines = headlines(view);
+    let has_topic = headlines.iter().any(|it| !is_internal(&it.partition));
+    let cause = if has_topic { "all replicas are in sync" } else { "no topic exists yet" };
+    let healthy = || Health::new(Problem::None, Level::Healthy, "Healthy", cause);
+
+    // A problem of the cluster explains those of its clients, so they are named only if there is none.
+    match servers::problem(view, &headlines, focus) {
+        Some(health) if health.level != Level::Healthy => health,
+        progress => clients::problem(view, &headlines, evidence).or(progress).unwrap_or_else(healthy),
+    }
+}

@@ -3,7 +3,7 @@
 use lab_common::text::count;
 use lab_runtime::view::{ClusterView, RemoteStorageFault, ReplicaView};
 
-use super::{Health, Level};
+use super::{Health, Level, Problem};
 use crate::cluster::{brokers, runs};
 
 /// Returns the leader replicas of the running brokers.
@@ -21,14 +21,19 @@ pub fn backlog(view: &ClusterView) -> usize {
 pub(super) fn problem(view: &ClusterView) -> Option<Health> {
     let failing = leaders(view).find_map(|it| Some((it, it.tiered.as_ref()?.error.as_ref()?)));
     let health = match (view.remote_storage.as_ref().map(|store| store.fault).unwrap_or_default(), failing) {
-        (RemoteStorageFault::Slow { ms }, _) => {
-            Health::new(Level::Degraded, "Slow remote storage", format!("each request takes {ms} ms longer"))
+        (RemoteStorageFault::Slow { ms }, _) => Health::new(
+            Problem::RemoteStorage,
+            Level::Degraded,
+            "Slow remote storage",
+            format!("each request takes {ms} ms longer"),
+        ),
+        (RemoteStorageFault::None, _) => {
+            Health::new(Problem::RemoteStorage, Level::Degraded, "The last remote request failed", failing?.1)
         }
-        (RemoteStorageFault::None, _) => Health::new(Level::Degraded, "The last remote request failed", failing?.1),
         _ => {
             let cause =
                 format!("old offsets cannot be read, and the upload backlog is {}", count(backlog(view), "segment"));
-            Health::new(Level::Degraded, "Remote storage is unavailable", cause)
+            Health::new(Problem::RemoteStorage, Level::Degraded, "Remote storage is unavailable", cause)
         }
     };
     Some(Health { partition: failing.map(|(replica, _)| replica.name.clone()), ..health })

@@ -1,5 +1,6 @@
 //! The problems of producers and consumers.
 
+use lab_picture::diagnosis::{Level, Problem};
 use lab_runtime::metrics::LagStatus;
 
 use crate::run::Run;
@@ -26,5 +27,63 @@ fn no_client_problem_is_called_healthy() {
         let mut run = Run::after(&format!("{ONE},{scenario}"), lines);
         run.wait(wait_ms);
         assert_eq!(run.health_with(lag).symptom, expected, "{scenario}");
+    }
+}
+
+#[test]
+fn a_client_is_reported_only_if_it_was_interrupted() {
+    for (line, symptom) in [
+        ("kill P1", "Producer P1 is down"),
+        ("pause P1", "Producer P1 is paused"),
+        ("kill A", "Consumer A is down"),
+        ("stop P1", "Healthy"),
+        ("stop A", "Healthy"),
+    ] {
+        assert_eq!(Run::after("one-broker", &[line]).health().symptom, symptom, "{line}");
+    }
+}
+
+#[test]
+fn a_slow_consumer_falls_behind_until_retention_overtakes_it() {
+    let mut run = Run::new("short-retention", 1);
+    assert_eq!(run.line(), "Consumer B is falling behind: its lag keeps growing");
+
+    let mut problems = Vec::new();
+    for _ in 0..150 {
+        run.wait(1000);
+        problems.push(run.diagnosis().health.problem);
+    }
+    assert!(problems.contains(&Problem::Overtaken) && !problems.contains(&Problem::None), "{problems:?}");
+}
+
+#[test]
+fn a_hanging_transaction_counts_down_to_its_abort() {
+    let mut run = Run::after("transactions,P1.transaction=30000", &["3s", "kill P1"]);
+    let (_, left_ms) = run.health().countdown.expect("a countdown");
+
+    run.wait(left_ms - 100);
+    assert_eq!(run.health().problem, Problem::HangingTransaction);
+    run.wait(600);
+    assert_eq!(run.health().problem, Problem::ProducerDown);
+}
+
+#[test]
+fn a_group_that_recovers_is_not_called_stalled() {
+    let mut run = Run::after("shop", &["6s", "kill A", "40s"]);
+    for _ in 0..3000 {
+        run.wait(4);
+        assert_ne!(run.health().problem, Problem::Lag, "{}", run.line());
+    }
+    assert_eq!(run.health().level, Level::Healthy);
+}
+
+#[test]
+fn an_undisturbed_cluster_stays_healthy() {
+    for scenario in ["shop", "groups", "transactions", "share-groups", "compaction", "tiered"] {
+        let mut run = Run::new(scenario, 0x7F3A);
+        for _ in 0..400 {
+            assert_eq!(run.line(), "Healthy: all replicas are in sync", "{scenario} at {:?}", run.view.at);
+            run.wait(73);
+        }
     }
 }

@@ -1,13 +1,26 @@
 //! A simulation, with the evidence that the page collects from it.
 
-use lab_picture::diagnosis::{ClientHistory, Health};
-use lab_runtime::{metrics::LagStatus, trace::Event, view::Action};
+use lab_common::id::TopicPartition;
+use lab_picture::{
+    diagnosis::{Diagnosis, Evidence, Health},
+    narrative::Narratives,
+};
+use lab_runtime::{
+    metrics::{LagHistory, LagStatus},
+    trace::Event,
+    view::{Action, ClusterView},
+};
 use lab_sim::sim::{Scenario, World, read_action};
 
 pub struct Run {
     pub world: World,
     /// The events so far, except those in the background.
     pub events: Vec<Event>,
+    pub view: ClusterView,
+    pub focus: TopicPartition,
+    narratives: Narratives,
+    lag_history: LagHistory,
+    lag: Vec<(String, LagStatus)>,
     taken: usize,
 }
 
@@ -17,7 +30,16 @@ impl Run {
         let mut world = World::new(Scenario::parse(scenario).unwrap(), seed);
         world.set_tracing(true);
 
-        let mut run = Self { world, events: Vec::new(), taken: 0 };
+        let mut run = Self {
+            view: world.view(),
+            world,
+            focus: TopicPartition::new("orders", 0),
+            narratives: Narratives::default(),
+            lag_history: LagHistory::default(),
+            lag: Vec::new(),
+            events: Vec::new(),
+            taken: 0,
+        };
         run.wait(run.world.scenario().opens_at.as_ms());
         run
     }
@@ -41,20 +63,60 @@ impl Run {
 
     pub fn act(&mut self, action: &Action) {
         self.world.act(action).unwrap_or_else(|why| panic!("{action:?}: {why}"));
+        self.narratives.note(self.world.now(), action);
     }
 
     pub fn wait(&mut self, ms: u64) {
-        self.world.run_for(ms);
-        self.events.extend(self.world.events_since(self.taken).filter(|it| !it.kind.is_background()).cloned());
-        self.taken = self.world.events().len();
+        for _ in 0..ms / 1000 {
+            self.advance(1000);
+        }
+        if ms == 0 || !ms.is_multiple_of(1000) {
+            self.advance(ms % 1000);
+        }
     }
 
+    pub fn evidence(&self) -> Evidence<'_> {
+        Evidence {
+            events: &self.events,
+            lag: &self.lag,
+            narratives: &self.narratives,
+            since: self.world.scenario().opens_at,
+        }
+    }
+
+    pub fn diagnosis(&self) -> Diagnosis {
+        Diagnosis::of(&self.view, self.evidence(), &self.focus)
+    }
+
+    /// Returns the status as a lesson shows it.
     pub fn health(&self) -> Health {
-        self.health_with(&[])
+        self.health_with(&self.lag)
     }
 
     pub fn health_with(&self, lag: &[(String, LagStatus)]) -> Health {
-        Health::with_history(&self.world.view(), None, ClientHistory { events: &self.events, lag })
+        Diagnosis::without_harms(&self.view, Evidence { lag, ..self.evidence() }, &self.focus).health
+    }
+
+    /// Returns the Sandbox's status line.
+    pub fn line(&self) -> String {
+        let health = self.diagnosis().health;
+        format!("{}: {}", health.symptom, health.cause)
+    }
+
+    fn advance(&mut self, ms: u64) {
+        self.world.run_for(ms);
+        for event in self.world.events_since(self.taken) {
+            self.narratives.observe(event);
+            if !event.kind.is_background() {
+                self.events.push(event.clone());
+            }
+        }
+        self.taken = self.world.events().len();
+
+        self.view = self.world.view();
+        self.lag_history.observe(&self.view);
+        let status = |id: String| self.lag_history.status(&id, self.view.at).map(|status| (id, status));
+        self.lag = self.view.groups().into_iter().filter_map(|group| status(group.id)).collect();
     }
 
     fn parse(&self, line: &str) -> Action {
@@ -64,7 +126,7 @@ impl Run {
             return Action::Produce { producer: None, topic: topic.into(), partition: None, key, value: value.into() };
         }
 
-        let view = self.world.view();
+        let view = &self.view;
         let clients = view.clients.iter().map(|it| (it.who().name, it.who().id));
         let names = clients.chain(view.externals.iter().map(|it| (it.kind.name(), it.id)));
         let id = |word: &str| names.clone().find(|(name, _)| *name == word).map_or(word.into(), |it| it.1.to_string());

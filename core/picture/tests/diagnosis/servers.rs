@@ -1,11 +1,13 @@
 //! The problems of brokers and controllers.
 
-use lab_picture::diagnosis::{Health, Level};
+use lab_picture::diagnosis::{Health, Level, Problem};
 
 use crate::run::Run;
 
 fn after(scenario: &str, lines: &[&str], wait_ms: u64) -> Health {
     let mut run = Run::after(scenario, lines);
+    // No partition has priority.
+    run.focus.partition = -1;
     run.wait(wait_ms);
     run.health()
 }
@@ -35,7 +37,7 @@ fn each_fault_is_named_with_its_cause() {
     ] {
         let health = after(scenario, lines, wait_ms);
         let line = format!("{}: {}", health.symptom, health.cause);
-        assert!(!health.rule.is_empty(), "{line}");
+        assert!((health.problem == Problem::None) == (level == Level::Healthy), "{line}");
         assert!(health.level == level && line.contains(text), "{scenario} {lines:?}: {health:?}");
     }
 }

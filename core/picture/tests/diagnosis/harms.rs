@@ -1,0 +1,31 @@
+//! Harm in the status line, and the answer to "Why?".
+
+use lab_picture::diagnosis::Problem;
+use lab_runtime::trace::EventKind;
+use lab_sim::sim::Outcome;
+
+use crate::run::Run;
+
+#[test]
+fn a_loss_is_a_problem_until_soon_after_its_repair() {
+    let isolate = ["cut 1 2", "cut 1 3", "cut 1 101", "cut 1 102", "cut 1 103"];
+    let mut run = Run::after("sandbox,P1.acks=1", &isolate);
+    run.script(&["20s", "heal", "12s"]);
+    let lost = format!("{} acknowledged records", Outcome::of(&run.world).lost);
+
+    assert_eq!(run.line(), format!("The cluster lost {lost}: its replicas are in sync again"));
+    assert!(run.diagnosis().why(&run.view, &run.events).contains(&lost));
+    assert_eq!(run.health().cause, "all replicas are in sync", "a lesson does not reveal the loss");
+
+    run.wait(15_000);
+    assert_eq!(run.line(), format!("Healthy: all replicas are in sync. {lost} were lost earlier"));
+}
+
+#[test]
+fn why_finds_a_fault_that_the_status_does_not_name() {
+    let run = Run::after("sandbox", &["kill 101", "kill 102"]);
+    let kill = run.events.iter().find(|it| it.kind == EventKind::Killed).unwrap();
+
+    let why = run.diagnosis().why(&run.view, &run.events);
+    assert!(why.starts_with(&kill.text(&run.view)) && why.contains(Problem::LostMajority.rule()), "{why}");
+}
