@@ -8,6 +8,7 @@ pub mod diagnosis;
 pub mod frame;
 pub mod marks;
 pub mod motion;
+pub mod moves;
 pub mod narrative;
 mod order;
 pub mod place;

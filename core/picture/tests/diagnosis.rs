@@ -9,5 +9,7 @@ mod applications;
 mod clients;
 #[path = "diagnosis/harms.rs"]
 mod harms;
+#[path = "diagnosis/moves.rs"]
+mod moves;
 #[path = "diagnosis/servers.rs"]
 mod servers;

@@ -1,0 +1,189 @@
+//! The faults and changes to try on a cluster that has no fault.
+
+use lab_common::{id::NodeId, sorted::SortedSet, time::Time};
+use lab_runtime::{
+    trace::{Event, EventKind, Names},
+    view::{Action, ConsumerView, DirectoryFault, ProcessState, RemoteStorageFault},
+};
+
+use super::{Move, Situation, follow_ups, pace};
+use crate::{
+    Order, Subject,
+    cluster::{brokers, voters},
+    diagnosis::directories,
+    narrative::HarmKind,
+};
+
+/// How often the kill of a transactional producer leads the moves, if it keeps falling between two transactions.
+const TRANSACTION_ATTEMPTS: usize = 3;
+
+struct Experiment {
+    opening: Move,
+    /// The time at which it was last tried.
+    tried: Option<Time>,
+}
+
+/// Returns the untried experiments, led by what is special about the subject and the cluster. The others follow, with
+/// the most recent last.
+pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
+    let members = || situation.consumers(ProcessState::Alive).filter(|it| it.group_id.is_some());
+    let featured = members().find(|it| match situation.subject {
+        Subject::Group(id) => it.group_id.as_ref() == Some(id),
+        _ => it.share.is_some(),
+    });
+    let is_quorum = *situation.subject == Subject::Quorum;
+
+    let candidates = [
+        kill_controller(situation).filter(|_| is_quorum),
+        featured.map(|it| kill_consumer(situation, it)),
+        featured.and_then(|it| add_consumer(situation, it)),
+        featured.map(|it| slow_consumer(situation, it)),
+        kill_transactional(situation),
+        lose_rack(situation),
+        fail_directory(situation),
+        cut_remote_storage(situation),
+        kill_leader(situation),
+        members().next().filter(|_| featured.is_none()).and_then(|it| add_consumer(situation, it)),
+        kill_controller(situation).filter(|_| !is_quorum),
+        lower_acks(situation),
+        situation
+            .consumers(ProcessState::Alive)
+            .next()
+            .filter(|_| featured.is_none())
+            .map(|it| slow_consumer(situation, it)),
+    ];
+
+    let mut experiments: Vec<Experiment> = candidates.into_iter().flatten().collect();
+    experiments.order_by_key(|it| it.tried);
+    experiments.into_iter().map(|it| it.opening).collect()
+}
+
+/// The controller elects a new leader from the ISR (`PartitionChangeBuilder`).
+fn kill_leader(situation: &Situation<'_>) -> Option<Experiment> {
+    let partition = situation.partitions.first()?;
+    let node = NodeId(partition.leader);
+
+    let label = if brokers(situation.view).count() == 1 { "Kill the broker" } else { "Kill the leader" };
+    let outcome = if partition.isr.len() > 1 {
+        "The controller will elect an in-sync replica"
+    } else {
+        "No other replica can replace it"
+    };
+    let hint = format!("Broker {node} leads {}. {outcome}.", partition.name);
+    Some(Experiment {
+        opening: Move::new(label, &hint, vec![Action::Kill { node }]),
+        tried: situation.last_kill(&|id| situation.is_broker(id)),
+    })
+}
+
+/// An election needs a majority of the voters (KIP-595).
+fn kill_controller(situation: &Situation<'_>) -> Option<Experiment> {
+    let node = situation.view.active_controller().filter(|it| it.process == ProcessState::Alive)?.id;
+    let voters = voters(situation.view);
+
+    let hint = if voters.len() > 2 {
+        "The other controllers vote for a new active controller."
+    } else {
+        "Brokers keep serving clients, but metadata cannot change."
+    };
+    Some(Experiment {
+        opening: Move::new("Kill the controller", hint, vec![Action::Kill { node }]),
+        tried: situation.last_kill(&|id| voters.contains(&id)),
+    })
+}
+
+fn lower_acks(situation: &Situation<'_>) -> Option<Experiment> {
+    // Transactions require acks=all (KIP-98).
+    let mut producers = situation.producers().filter(|it| it.acks == "all" && it.transactional_id.is_none());
+    let producer = producers.find(|it| situation.written_by(it.id).is_some())?;
+
+    let hint = format!("{} waits only for the leader, so a failover can lose its records.", producer.name);
+    Some(Experiment {
+        opening: follow_ups::set_acks(producer.id, "1", &hint),
+        tried: situation.acks_change(producer.id).map(|(at, _)| at),
+    })
+}
+
+fn add_consumer(situation: &Situation<'_>, like: &ConsumerView) -> Option<Experiment> {
+    let is_first = |start: &Event| situation.last(&|it| it.node == start.node && it.at < start.at).is_none();
+    let tried =
+        situation.last(&|it| it.kind == EventKind::Started && is_peer(situation, like, it.node) && is_first(it));
+    Some(Experiment { opening: pace::add_consumer(situation, like)?, tried })
+}
+
+fn kill_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
+    let hint = match consumer.share {
+        // KIP-932
+        Some(_) => "The records that it has acquired go to another member.",
+        // `GroupMetadataManager`
+        None => "Its partitions wait until its member session times out.",
+    };
+    let opening =
+        Move::new(&format!("Kill consumer {}", consumer.name), hint, vec![Action::Kill { node: consumer.id }]);
+    Experiment { opening, tried: situation.last_kill(&|id| is_peer(situation, consumer, id)) }
+}
+
+fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experiment {
+    let action = pace::slowing(situation.view, situation.events, consumer.id);
+    let opening = Move::new(
+        &format!("Slow consumer {}", consumer.name),
+        "Records arrive faster than it can process them.",
+        vec![action],
+    );
+
+    // The action has no event, but only a consumer with a processing time reports each record.
+    let was_slow = |it: &&Event| it.node == consumer.id && matches!(it.kind, EventKind::RecordProcessed { .. });
+    let tried = situation.events.iter().rfind(was_slow).filter(|_| consumer.processing_ms == 0).map(|it| it.at);
+    Experiment { opening, tried }
+}
+
+/// An open transaction holds back the last stable offset (KIP-98).
+fn kill_transactional(situation: &Situation<'_>) -> Option<Experiment> {
+    let mut running = situation.view.writers().filter(|it| !it.foreign && it.process == ProcessState::Alive);
+    let node = running.find(|it| it.transactional_id.is_some())?.id;
+
+    let kills = situation.actions.iter().filter(|it| it.node == node && it.kind == EventKind::Killed).count();
+    let is_done = situation.harm(HarmKind::Aborted).is_some() || kills >= TRANSACTION_ATTEMPTS;
+
+    let hint = "A transaction that it leaves open blocks read_committed consumers.";
+    let opening = Move::new(&format!("Kill {}", situation.view.name(node)), hint, vec![Action::Kill { node }]);
+    Some(Experiment { opening, tried: situation.last_kill(&|id| id == node).filter(|_| is_done) })
+}
+
+/// Replicas are spread over racks (KIP-36). The second rack is chosen, because the first may hold the quorum's majority.
+fn lose_rack(situation: &Situation<'_>) -> Option<Experiment> {
+    let racks: SortedSet<&String> = brokers(situation.view).filter_map(|(node, _)| node.rack.as_ref()).collect();
+    let rack = racks.into_iter().nth(1)?;
+
+    let hint = "Every broker and controller in the rack loses power.";
+    let opening = Move::new(&format!("Switch off rack {rack}"), hint, vec![Action::LoseRack { rack: rack.clone() }]);
+    Some(Experiment { opening, tried: situation.last(&|it| it.kind == EventKind::PowerLost) })
+}
+
+/// A broker survives the failure of any directory but that of its metadata log (KIP-858).
+fn fail_directory(situation: &Situation<'_>) -> Option<Experiment> {
+    let node = NodeId(situation.partitions.first()?.leader);
+    let broker = situation.view.node(node)?.broker.as_ref()?;
+    let (directory, disk) =
+        directories::numbered(broker).find(|(_, it)| !it.holds_metadata && !it.is_offline && it.logs > 0)?;
+
+    let hint = format!("Only the replicas in {} of broker {node} go offline.", disk.path);
+    let opening =
+        Move::new("Fail a disk", &hint, vec![Action::Directory { node, directory, fault: DirectoryFault::Fail }]);
+    Some(Experiment { opening, tried: situation.last(&|it| matches!(it.kind, EventKind::Directory(_))) })
+}
+
+/// A local segment is deleted only after its upload (KIP-405).
+fn cut_remote_storage(situation: &Situation<'_>) -> Option<Experiment> {
+    situation.view.remote_storage.as_ref()?;
+
+    let action = Action::RemoteStorage { fault: RemoteStorageFault::Cut };
+    let opening =
+        Move::new("Cut remote storage", "Uploads stop, so segments stay on the brokers' disks.", vec![action]);
+    Some(Experiment { opening, tried: situation.last(&|it| matches!(it.kind, EventKind::RemoteStorageFault { .. })) })
+}
+
+/// Whether the client `id` is in the group of `member`.
+fn is_peer(situation: &Situation<'_>, member: &ConsumerView, id: NodeId) -> bool {
+    situation.view.consumers().any(|it| it.id == id && it.group_id == member.group_id)
+}
