@@ -74,7 +74,7 @@ pub(crate) fn is_outage(kind: &EventKind) -> bool {
     ends_process(kind) || matches!(kind, EventKind::Paused)
 }
 
-pub(super) fn ends_process(kind: &EventKind) -> bool {
+pub(crate) fn ends_process(kind: &EventKind) -> bool {
     matches!(
         kind,
         EventKind::Killed | EventKind::PowerLost | EventKind::StopAsked | EventKind::Stopped | EventKind::DiskFailed
@@ -85,7 +85,7 @@ fn is_disk_fault(kind: &EventKind) -> bool {
     matches!(disk_change(kind), Some(DirectoryFault::Fail | DirectoryFault::Fill))
 }
 
-pub(super) fn is_disk_repair(kind: &EventKind) -> bool {
+pub(crate) fn is_disk_repair(kind: &EventKind) -> bool {
     disk_change(kind).is_some() && !is_disk_fault(kind)
 }
 
@@ -118,7 +118,8 @@ fn between<'a>(earlier: &'a [Event], node: NodeId, peers: &[NodeId]) -> Vec<(&'a
     faults
 }
 
-fn ends(later: &Event, fault: &Event) -> bool {
+/// Whether the action `later` repairs `fault`.
+pub(crate) fn ends(later: &Event, fault: &Event) -> bool {
     match (&fault.kind, &later.kind) {
         (
             EventKind::LinkCut { a, b, .. } | EventKind::LinkSlowed { a, b, .. },

@@ -4,7 +4,7 @@ use std::mem::discriminant;
 
 use lab_common::{id::NodeId, time::Time};
 use lab_runtime::{
-    command::AdminCommand,
+    command::{AdminCommand, ConsumerCommand},
     trace::{Event, EventKind, PipelineEvent, QuorumRole},
     view::Action,
 };
@@ -24,6 +24,10 @@ const RESTART_MS: u64 = 5000;
 impl Narratives {
     /// Takes every user action of a simulation, before the events from `at` on.
     pub fn note(&mut self, at: Time, action: &Action) {
+        if let Action::TellConsumer { consumer, command: ConsumerCommand::Seek { partition, .. } } = action {
+            self.application.reads.seek(*consumer, partition);
+        }
+
         match action {
             // Traffic is drawn, and would crowd out the narratives.
             Action::Produce { .. } | Action::Wire { .. } | Action::TellProducer { .. } => {}
@@ -47,18 +51,38 @@ impl Narratives {
             self.plots.len() - 1
         });
 
+        let is_repair = self.repair(event);
         let plot = &mut self.plots[index];
+        plot.is_repair |= is_repair;
+
         let nodes = match event.kind {
             EventKind::LinkCut { a, b, .. } => vec![a, b],
             _ => vec![event.node],
         };
         for node in nodes {
-            if faults::is_fault(&event.kind) && plot.led.iter().all(|(_, leader)| *leader != node) {
+            if faults::is_fault(&event.kind) && plot.led.iter().chain(&plot.followed).all(|(_, it)| *it != node) {
+                let followed = self.ledger.partitions.iter().filter(|(_, it)| it.is_in_sync_follower(node));
+                plot.followed.extend(followed.map(|(partition, _)| (partition.clone(), node)));
                 plot.led.extend(self.ledger.led_by(node).map(|partition| (partition.clone(), node)));
             }
         }
+
+        if faults::is_fault(&event.kind) {
+            plot.unrepaired.push(event.clone());
+        }
         plot.actions.push(event.clone());
         Origin { plot: plot.number, acted: Some(event.at) }
+    }
+
+    /// Marks the faults that `action` ends, and returns whether there are any.
+    fn repair(&mut self, action: &Event) -> bool {
+        let mut is_repair = faults::is_disk_repair(&action.kind);
+        for plot in self.plots.iter_mut().filter(|it| it.unrepaired.iter().any(|fault| faults::ends(action, fault))) {
+            plot.unrepaired.retain(|fault| !faults::ends(action, fault));
+            plot.repaired = plot.unrepaired.is_empty().then_some(action.at);
+            is_repair = true;
+        }
+        is_repair
     }
 
     fn begin_with(&mut self, event: &Event) {
@@ -70,14 +94,15 @@ impl Narratives {
             EventKind::LinkCut { a, .. } | EventKind::LinkSlowed { a, .. } => Some(a),
             _ => None,
         });
-        let group = match admin_command(&event.kind) {
-            Some(AdminCommand::Grow { topic, .. }) => {
-                self.groups.iter().find(|it| it.reads(&topic)).map(|it| it.id.clone())
-            }
+        let grown = match admin_command(&event.kind) {
+            Some(AdminCommand::Grow { topic, .. }) => Some(topic),
             _ => None,
         };
+        let group =
+            grown.as_ref().and_then(|topic| self.groups.iter().find(|it| it.reads(topic))).map(|it| it.id.clone());
 
         let plot = self.begin(event.at);
+        plot.grown = grown;
         plot.group = group;
         plot.is_by_user = note.is_some() || is_requested;
         plot.note = note;

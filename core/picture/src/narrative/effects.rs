@@ -1,6 +1,6 @@
 //! Adds each effect to the narrative of its cause.
 
-use lab_common::id::NodeId;
+use lab_common::{hash::java_hash, id::NodeId};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     command::ConsumerCommand,
@@ -10,6 +10,7 @@ use lab_runtime::{
 
 use super::{
     Narratives,
+    application::Symptom,
     plot::{Detail, Effect, Fact, Origin, Plot},
     push_bounded,
     rebalance::Group,
@@ -20,6 +21,7 @@ use crate::cause::{
     latest,
 };
 
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
 const MAX_FACTS: usize = 1024;
 const MAX_GROUPS: usize = 256;
 const MAX_WAITING: usize = 16;
@@ -78,6 +80,7 @@ impl Narratives {
             }
             for origin in waiting {
                 self.add(origin, Effect::Settled, event, outcome.clone());
+                self.check_handover(origin, event);
             }
         } else if let Some(origin) = origin
             && matches!(event.kind, EventKind::PartitionsRevoked { .. })
@@ -87,7 +90,28 @@ impl Narratives {
         }
     }
 
-    /// Tells a stale leader's writes in the narrative of the election that replaced it.
+    /// A group's coordinator is the leader of its partition of `__consumer_offsets` (`GroupCoordinatorService.partitionFor`).
+    pub(super) fn observe_coordinator(&mut self, event: &Event) -> Option<()> {
+        match &event.kind {
+            EventKind::TopicCreated { topic, partitions } if topic == OFFSETS_TOPIC => {
+                self.offsets_partitions = *partitions
+            }
+            EventKind::PartitionChanged { partition, leader: leader @ 0.., previous_leader, .. }
+                if partition.topic == OFFSETS_TOPIC && leader != previous_leader =>
+            {
+                let index = |group: &Group| {
+                    java_hash(&group.id).checked_abs().unwrap_or(0).checked_rem(self.offsets_partitions)
+                };
+                let group = self.groups.iter().find(|it| !it.is_empty() && index(it) == Some(partition.partition))?;
+                let origin = self.origin_of(cause::indirect_cause(event, &self.events)?)?;
+                self.add(origin, Effect::CoordinatorMoved, event, Detail::Group(group.id.clone()));
+            }
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// Tells a stale leader's writes in the narrative of the election that replaced it, or of its resumption since.
     pub(super) fn observe_stale_leader(&mut self, event: &Event) -> Option<()> {
         let (effect, broker, offset) = match event.kind {
             EventKind::Appended { base_offset, as_leader: true, .. } => {
@@ -120,7 +144,9 @@ impl Narratives {
             matches!(&it.kind, EventKind::PartitionChanged { partition: changed, leader, previous_leader, .. }
                 if *previous_leader == broker.0 && leader != previous_leader && changed == partition)
         })?;
-        self.add(self.origin_of(replaced)?, effect, event, Detail::None);
+        let resumed =
+            latest(&self.events, &|it| it.node == broker && it.kind == EventKind::Resumed && it.at >= replaced.at);
+        self.add(self.origin_of(resumed.unwrap_or(replaced))?, effect, event, Detail::None);
         Some(())
     }
 
@@ -144,9 +170,19 @@ impl Narratives {
             .is_none_or(|it| !matches!(it.kind, EventKind::AppendRefused { .. }))
     }
 
+    /// Notes at the end of a rebalance if the members that were stopped left nothing to be read again.
+    fn check_handover(&mut self, origin: Origin, event: &Event) {
+        if let Some(plot) = self.plots.iter_mut().rfind(|it| it.number == origin.plot)
+            && plot.nodes().iter().any(|it| plot.silences(*it))
+            && plot.nodes().iter().all(|it| self.application.reads.has_committed_all(*it))
+        {
+            plot.add_symptom(event.at, Symptom::HandedOver);
+        }
+    }
+
     fn add(&mut self, origin: Origin, effect: Effect, event: &Event, detail: Detail) {
         let Some(plot) = self.plot(origin) else { return };
-        let repeats = matches!(effect, Effect::StaleAcknowledged | Effect::StaleAppended | Effect::TimedOut)
+        let repeats = effect.recurs()
             && plot.facts.iter().rev().any(|it| {
                 (it.effect, it.event.node) == (effect, event.node) && event.at.ms_since(it.event.at) < REPEAT_MS
             });

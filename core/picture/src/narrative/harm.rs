@@ -1,11 +1,17 @@
 //! What a fault did to the application, as a typed diagnosis and as a sentence.
 
+use std::ops::RangeInclusive;
+
 use lab_common::{
     id::{NodeId, TopicPartition},
     text::count,
     time::Time,
 };
 use lab_runtime::view::ClusterView;
+
+use super::{blockage, text::words};
+
+const MAX_OCCURRENCES: usize = 1024;
 
 /// The ways in which an application can be affected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,8 +44,77 @@ pub struct Harm {
 
 impl Harm {
     /// Returns the sentence that a narrative ends with.
-    pub fn text(&self, _view: &ClusterView) -> String {
-        let were = if self.records == 1 { "was" } else { "were" };
-        format!("{} {were} lost.", count(self.records, "acknowledged record"))
+    pub fn text(&self, view: &ClusterView) -> String {
+        let records = count(self.records, "record");
+        let [were, them, offsets] =
+            if self.records == 1 { ["was", "it", "its offset"] } else { ["were", "them", "their offsets"] };
+        let has_no_group = view.consumers().any(|it| Some(it.id) == self.client && it.group_id.is_none());
+
+        match (self.kind, self.client.map(|it| words::client(view, it))) {
+            (HarmKind::Lost, _) => format!("{} {were} lost.", count(self.records, "acknowledged record")),
+            (HarmKind::Skipped, Some(name)) => {
+                format!("{name} skipped {records}: retention overtook it, so it applied auto.offset.reset.")
+            }
+            (HarmKind::Skipped, None) => format!("Consumers skipped {records}, because retention overtook them."),
+            (HarmKind::ReadTwice, Some(name)) if has_no_group => {
+                format!("{records} {were} read twice: without a group, {name} has no committed offsets.")
+            }
+            (HarmKind::ReadTwice, Some(name)) => {
+                format!("{records} {were} read twice: {name} had not committed {offsets}.")
+            }
+            (HarmKind::ReadTwice, None) => format!("{records} {were} read twice."),
+            (HarmKind::Aborted, _) => format!("{records} {were} aborted: read_committed consumers never see {them}."),
+            (HarmKind::Blocked, _) => {
+                let mut all = blockage::all(view).into_iter();
+                let own = all.find(|it| Some(&it.partition) == self.partition.as_ref() && it.client() == self.client);
+                own.map_or_else(|| "Writes were blocked.".into(), |it| it.text(view))
+            }
+        }
+    }
+
+    fn include(&mut self, earlier: &Self) {
+        self.records += earlier.records;
+        self.client = self.client.filter(|_| self.client == earlier.client);
+    }
+}
+
+/// The occurrences of skipped, repeated and aborted records, oldest first, each with the number of its plot.
+#[derive(Default)]
+pub(super) struct HarmLog(Vec<(u64, Harm)>);
+
+impl HarmLog {
+    /// Once the log is full, an old occurrence joins a later one, so that the run's totals remain exact.
+    pub fn add(&mut self, plot: u64, harm: Harm) {
+        if harm.records > 0 {
+            self.0.push((plot, harm));
+        }
+        if self.0.len() <= MAX_OCCURRENCES {
+            return;
+        }
+
+        let with_next =
+            |old: usize| Some((old, (old + 1..self.0.len()).find(|it| self.0[*it].1.kind == self.0[old].1.kind)?));
+        if let Some((old, next)) = (0..self.0.len()).find_map(with_next) {
+            let (_, earlier) = self.0.remove(old);
+            self.0[next - 1].1.include(&earlier);
+        }
+    }
+
+    pub fn first(&self, plot: u64, kind: HarmKind) -> Option<Time> {
+        self.0.iter().find(|(number, it)| *number == plot && it.kind == kind).map(|(_, it)| it.at)
+    }
+
+    /// Returns one total for each kind, of one plot or of all, with the latest last.
+    pub fn totals(&self, plot: Option<u64>, period: RangeInclusive<Time>) -> Vec<Harm> {
+        let mut totals: Vec<Harm> = Vec::new();
+        for (_, harm) in
+            self.0.iter().rev().filter(|(number, it)| plot.is_none_or(|it| it == *number) && period.contains(&it.at))
+        {
+            match totals.iter_mut().find(|it| it.kind == harm.kind) {
+                Some(total) => total.include(harm),
+                None => totals.insert(0, harm.clone()),
+            }
+        }
+        totals
     }
 }

@@ -119,7 +119,8 @@ impl Ledger {
         let lineage = self.partitions.get_mut(partition)?;
         let mut acknowledged = None;
         match event.kind {
-            EventKind::PartitionChanged { leader, leader_epoch, .. } => {
+            EventKind::PartitionChanged { leader, leader_epoch, ref isr, .. } => {
+                lineage.isr = Some(isr.clone());
                 let current = lineage.epochs.last_mut()?;
                 current.is_over |= leader_epoch > current.number && leader != current.leader.0;
             }

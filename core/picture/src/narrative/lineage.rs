@@ -18,6 +18,8 @@ pub(super) struct Lineage {
     pub epochs: Vec<Epoch>,
     /// For each broker, the epoch of the leader whose log its own is a prefix of.
     replicas: Vec<(NodeId, i32)>,
+    /// The ISR, once it has changed. Until then, it has every replica.
+    pub isr: Option<Vec<NodeId>>,
     /// The batches that leaders appended and have not acknowledged, oldest first.
     pub unanswered: VecDeque<Batch>,
     /// The successful Produce responses in flight, as (broker, base offset, leader epoch).
@@ -92,6 +94,11 @@ impl Lineage {
 
     pub fn has_replica(&self, broker: NodeId) -> bool {
         self.replicas.iter().any(|(id, _)| *id == broker)
+    }
+
+    pub fn is_in_sync_follower(&self, broker: NodeId) -> bool {
+        self.epochs.last().is_some_and(|it| it.leader != broker)
+            && self.isr.as_ref().map_or_else(|| self.has_replica(broker), |isr| isr.contains(&broker))
     }
 
     pub fn follow(&mut self, broker: NodeId, epoch: i32) {

@@ -1,4 +1,4 @@
-//! One narrative for each action: what it caused, in order, and what became of the acknowledged records.
+//! One narrative for each action: what it caused, in order, and what that meant for the application.
 //!
 //! [`Narratives`] folds events into plots, by the rules of [`crate::cause`]. Every fact keeps its time, so that a narrative can
 //! be worded for any position of the playhead.
@@ -10,6 +10,8 @@ mod actions;
 mod effects;
 mod rebalance;
 
+mod application;
+mod blockage;
 mod ledger;
 mod lineage;
 
@@ -26,6 +28,8 @@ use lab_runtime::{
 
 pub use self::harm::{Harm, HarmKind};
 use self::{
+    application::Application,
+    harm::HarmLog,
     ledger::Ledger,
     plot::{Origin, Plot},
     rebalance::Group,
@@ -35,7 +39,7 @@ use crate::{Subject, cause, rows::Tone};
 const MAX_PLOTS: usize = 256;
 const MAX_EVENTS: usize = 4096;
 
-/// An action and its effects, or effects without a known action. It has one to four steps, in order of time.
+/// An action and its effects, or effects without a known action. Its steps are in order of time.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Narrative {
     pub steps: Vec<Step>,
@@ -70,6 +74,10 @@ pub struct Narratives {
     notes: Vec<(Time, Action)>,
     groups: Vec<Group>,
     ledger: Ledger,
+    application: Application,
+    harms: HarmLog,
+    /// The number of partitions of `__consumer_offsets`, or 0 if its creation was not observed.
+    offsets_partitions: i32,
     /// The latest frame that caused an event on another node, with that node and the time.
     received: Option<(EventId, NodeId, Time)>,
 }
@@ -85,6 +93,7 @@ impl Narratives {
         if let Some(frame) = event.cause.filter(|cause| cause.node() != event.node) {
             self.received = Some((frame, event.node, event.at));
         }
+        self.observe_coordinator(event);
         if partition.is_some_and(|it| it.topic.starts_with("__")) || self.is_of_stale_coordinator(event) {
             return;
         }
@@ -92,12 +101,14 @@ impl Narratives {
         self.ledger.observe(event);
         self.observe_stale_leader(event);
         if !cause::is_relevant(&event.kind) && !self.is_first_rejection(event) {
-            return self.observe_group(event, None);
+            self.observe_group(event, None);
+            return self.observe_application(event);
         }
 
         let event = &self.linked(event);
         let origin = if event.kind.is_action() { Some(self.observe_action(event)) } else { self.observe_effect(event) };
         self.observe_group(event, origin);
+        self.observe_application(event);
         self.remember(event, origin);
     }
 
@@ -106,9 +117,13 @@ impl Narratives {
     /// `focus` is named.
     pub fn at(&self, view: &ClusterView, since: Time, focus: &TopicPartition) -> Vec<Narrative> {
         let latest = |narrative: &Narrative| narrative.steps.last().map(|step| step.at);
+        let blockages = blockage::all(view);
+        let causes: Vec<_> = blockages.iter().filter_map(|it| Some((it.cause(&self.plots, view)?.1, it))).collect();
+
         let mut narratives: Vec<Narrative> = Vec::new();
         for (index, plot) in self.plots.iter().enumerate().filter(|(_, plot)| (since..=view.at).contains(&plot.began)) {
-            if let Some(narrative) = text::tell(plot, &self.plots[index + 1..], &self.ledger, view, focus) {
+            let own = causes.iter().filter(|(number, _)| *number == plot.number).map(|(_, it)| *it).collect();
+            if let Some(narrative) = text::tell(self, index, own, view, focus) {
                 narratives.insert(narratives.partition_point(|it| latest(it) <= latest(&narrative)), narrative);
             }
         }
@@ -123,9 +138,10 @@ impl Narratives {
 
     /// Returns the totals from `since` up to `view.at`, one for each kind. Blocked writes count only while they last.
     pub fn harms(&self, view: &ClusterView, since: Time) -> Vec<Harm> {
-        ledger::total(&mut self.ledger.losses.iter().filter(|it| (since..=view.at).contains(&it.at)))
-            .into_iter()
-            .collect()
+        let period = since..=view.at;
+        let lost = ledger::total(&mut self.ledger.losses.iter().filter(|it| period.contains(&it.at)));
+        let blocked = blockage::harm(&Vec::from_iter(&blockage::all(view)), &self.plots, view);
+        lost.into_iter().chain(self.harms.totals(None, period)).chain(blocked).collect()
     }
 
     /// Links a join directly to its request, because the write to `__consumer_offsets` between them is not kept.

@@ -9,7 +9,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::rebalance::Move;
+use super::{application::Symptom, rebalance::Move};
 use crate::cause::faults;
 
 /// The actions of one moment, if any are known, and their effects.
@@ -24,12 +24,23 @@ pub(super) struct Plot {
     pub is_by_user: bool,
     /// The partitions that the nodes of `actions` led at the time, each with its leader.
     pub led: Vec<(TopicPartition, NodeId)>,
+    /// The partitions in whose ISR those nodes were followers, each with the follower.
+    pub followed: Vec<(TopicPartition, NodeId)>,
     pub active_controller: Option<NodeId>,
     /// An end of the link that was cut or slowed last, on which healing all links is shown.
     pub reconnected: Option<NodeId>,
-    /// The group that reads the topic to which the action adds partitions.
+    /// The topic to which the action adds partitions.
+    pub grown: Option<String>,
+    /// A group that reads that topic.
     pub group: Option<String>,
+    /// The faults among `actions` that no later action has ended.
+    pub unrepaired: Vec<Event>,
+    /// The time at which the last of its faults ended.
+    pub repaired: Option<Time>,
+    /// Whether it ends the fault of an earlier plot.
+    pub is_repair: bool,
     pub facts: Vec<Fact>,
+    pub symptoms: Vec<(Time, Symptom)>,
 }
 
 impl Plot {
@@ -55,6 +66,12 @@ impl Plot {
 
     pub fn has_action(&self, kind: &EventKind) -> bool {
         self.actions.iter().any(|it| it.kind == *kind)
+    }
+
+    pub fn cuts(&self, one: NodeId, other: NodeId) -> bool {
+        self.actions
+            .iter()
+            .any(|it| matches!(it.kind, EventKind::LinkCut { a, b, .. } if [(a, b), (b, a)].contains(&(one, other))))
     }
 
     /// Whether the actions stop `node`, or cut several of its links.
@@ -86,6 +103,12 @@ pub(super) struct Fact {
     pub detail: Detail,
 }
 
+impl Fact {
+    pub fn sets_min_isr(&self) -> bool {
+        matches!(&self.event.kind, EventKind::ConfigChanged { key, .. } if key == "min.insync.replicas")
+    }
+}
+
 /// The kind of a fact. Facts of one kind share a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
@@ -113,6 +136,7 @@ pub(super) enum Effect {
     Revoked,
     MemberJoined,
     Rebalancing,
+    CoordinatorMoved,
     /// An effect that the event's own text describes.
     Other,
 }
@@ -123,6 +147,8 @@ pub(super) enum Detail {
     None,
     /// The `client.id` of a group member.
     Client(String),
+    /// The ID of the group whose coordinator moved.
+    Group(String),
     Moves(Vec<Move>),
     /// A rebalance round of clients that do not report whether another will follow.
     Round(i32),
@@ -137,7 +163,7 @@ pub(super) enum Detail {
 }
 
 impl Effect {
-    /// All kinds, the most important first. A narrative with too many leaves out the last.
+    /// The kinds that compete for steps, the most important first. A narrative with too many leaves out the last.
     pub const BY_IMPORTANCE: [Self; 25] = [
         Self::Offline,
         Self::Elected,
@@ -207,14 +233,17 @@ impl Effect {
         })
     }
 
+    /// Whether it happens again and again while its fault lasts.
+    pub fn recurs(self) -> bool {
+        matches!(self, Self::StaleAcknowledged | Self::StaleAppended | Self::TimedOut)
+    }
+
     /// Returns the kinds that make a step of this kind redundant.
     pub fn implied_by(self) -> &'static [Self] {
         match self {
             Self::IsrShrunk => &[Self::Elected, Self::Offline, Self::Reassigned],
             Self::IsrExpanded => &[Self::Reassigned],
-            Self::Unfenced => &[Self::Truncated],
             Self::StaleAppended => &[Self::StaleAcknowledged],
-            Self::Candidacy => &[Self::QuorumElected],
             Self::Rebalancing => &[Self::MemberLeft, Self::MemberJoined],
             _ => &[],
         }

@@ -1,25 +1,19 @@
-//! The step about a client that is cut off from a leader. No event marks that, so it is read from the view.
+//! The step about a consumer that is cut off from a leader. No event marks that, so it is read from the view.
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{trace::EventKind, view::ClusterView};
 
 use super::{Plot, Step, Tone, words};
 
-/// Returns what a client cannot do while the link that `plot` cut stays cut.
+/// Returns what a consumer cannot fetch while the link that `plot` cut stays cut.
 pub(super) fn cut_off(plot: &Plot, view: &ClusterView) -> Option<Step> {
     let [action] = &plot.actions[..] else { return None };
     let EventKind::LinkCut { a, b, .. } = action.kind else { return None };
     view.links.iter().find(|link| link.cut && [(a, b), (b, a)].contains(&(link.a, link.b)))?;
 
     let (client, broker) = if view.node(a).is_some() { (b, a) } else { (a, b) };
-    let text = waiting_writes(view, client, broker).or_else(|| waiting_reads(view, client, broker))?;
+    let text = waiting_reads(view, client, broker)?;
     Some(Step { at: plot.began, event: None, part: words::part(view, client), text, tone: Tone::Bad })
-}
-
-fn waiting_writes(view: &ClusterView, client: NodeId, broker: NodeId) -> Option<String> {
-    let producer = view.producers().find(|it| it.id == client)?;
-    let partitions = led_by(view, broker, &mut producer.batches.iter().map(|batch| &batch.name))?;
-    Some(format!("The records of {} for {partitions} wait, and fail after delivery.timeout.ms.", producer.name))
 }
 
 fn waiting_reads(view: &ClusterView, client: NodeId, broker: NodeId) -> Option<String> {

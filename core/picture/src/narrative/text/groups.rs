@@ -53,6 +53,14 @@ impl Telling<'_> {
     }
 }
 
+pub(super) fn coordinator(fact: &Fact) -> Option<Step> {
+    let (EventKind::PartitionChanged { leader, .. }, Detail::Group(group)) = (&fact.event.kind, &fact.detail) else {
+        return None;
+    };
+    let text = format!("The coordinator of group {group} moved to broker {leader}");
+    Some(fact.step(format!("group:{group}"), text, Tone::Plain))
+}
+
 pub(super) fn membership(alike: &[&Fact]) -> Option<Step> {
     let fact = alike.first()?;
     let group = group_of(&fact.event.kind)?;

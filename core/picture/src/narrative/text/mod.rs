@@ -6,22 +6,28 @@ mod clients;
 mod groups;
 mod partitions;
 mod quorum;
+mod symptoms;
+mod waits;
 
 mod subject;
 mod verdict;
-mod words;
+pub(super) mod words;
 
-use lab_common::id::TopicPartition;
+use lab_common::{id::TopicPartition, time::Time};
 use lab_runtime::view::ClusterView;
 
 use super::{
-    Narrative, Step,
+    Harm, HarmKind, Narrative, Narratives, Step,
+    application::Symptom,
+    blockage::{self, Blockage},
+    harm::HarmLog,
     ledger::Ledger,
     plot::{Effect, Fact, Plot},
 };
 use crate::rows::Tone;
 
-const MAX_STEPS: usize = 4;
+/// The most steps about effects on the cluster. The opening, the waits and the ending are never left out.
+const MAX_EFFECTS: usize = 7;
 /// The number of characters that fit on a line.
 const WIDTH: usize = 92;
 /// How long a narrative is reported after its last fact. It is longer than a consumer's default session timeout.
@@ -30,68 +36,121 @@ const LINGER_MS: u64 = 60_000;
 /// A plot as far as it has come at the time of `view`.
 struct Telling<'a> {
     plot: &'a Plot,
+    later: &'a [Plot],
     facts: Vec<&'a Fact>,
+    harms: &'a HarmLog,
     ledger: &'a Ledger,
     view: &'a ClusterView,
     focus: &'a TopicPartition,
 }
 
-/// A fault that still holds up a client stays in view, unless one of the `later` plots repeats its action.
+/// Tells the plot at `index`, which caused `blockages`. A fault that still holds up a client stays in view.
 pub(super) fn tell(
-    plot: &Plot,
-    later: &[Plot],
-    ledger: &Ledger,
+    narratives: &Narratives,
+    index: usize,
+    mut blockages: Vec<&Blockage>,
     view: &ClusterView,
     focus: &TopicPartition,
 ) -> Option<Narrative> {
-    let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at);
-    let ended = facts.clone().next_back().map_or(plot.began, |fact| fact.event.at);
+    let Narratives { plots, ledger, harms, .. } = narratives;
+    let (plot, later) = plots[index..].split_first()?;
+    let facts = plot.facts.iter().filter(|fact| fact.event.at <= view.at).collect();
+    let telling = Telling { plot, later, facts, harms, ledger, view, focus };
+
+    let mut harms = harms.totals(Some(plot.number), plot.began..=view.at);
+    let ended = harms.iter().map(|it| it.at).fold(telling.ended(), Time::max);
     let lasting = groups::lag(plot, view).or_else(|| clients::cut_off(plot, view));
     let lasting = lasting.filter(|_| !later.iter().any(|it| it.began <= view.at && it.repeats(plot)));
-    if view.at.ms_since(ended) > LINGER_MS && lasting.as_ref().is_none_or(|it| it.tone != Tone::Bad) {
+    let is_blocked = !blockages.is_empty();
+    let is_current = view.at.ms_since(ended) <= LINGER_MS
+        || is_blocked
+        || lasting.as_ref().is_some_and(|it| it.tone == Tone::Bad)
+        || telling.awaits_abort()
+        || telling.is_overtaken();
+    if !is_current {
         return None;
     }
 
-    let telling = Telling { plot, facts: facts.collect(), ledger, view, focus };
-    let opening: Vec<Step> = telling.opening().into_iter().chain(lasting).collect();
-    let mut steps = telling.steps(&opening, MAX_STEPS);
-
-    if let Some((verdict, tone)) = telling.verdict() {
-        let fits = |steps: &[Step]| steps.len() > 1 && steps[steps.len() - 1].text.len() + verdict.len() < WIDTH;
-        if !fits(&steps) && steps.len() == MAX_STEPS {
-            steps = telling.steps(&opening, MAX_STEPS - 1);
-        }
-        if fits(&steps) {
-            let last = steps.last_mut()?;
-            last.text = format!("{} {verdict}", last.text);
-            last.tone = if last.tone == Tone::Bad { Tone::Bad } else { tone };
-        } else {
-            steps.push(Step { event: None, text: verdict, tone, ..steps.last()?.clone() });
-        }
+    if let Some(named) = blockages.iter().position(|it| it.partition == *telling.led().unwrap_or(focus)) {
+        blockages.swap(0, named);
     }
+    harms.extend(blockage::harm(&blockages, plots, view));
 
+    let mut steps = telling.course(lasting, is_blocked);
+    let endings = telling.moved_keys().into_iter().chain(telling.clean_handover());
+    for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))) {
+        steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
+    }
     for step in &mut steps {
         words::fit(&mut step.text);
     }
-    let is_over = telling.verdict().is_some() || view.at.ms_since(ended) >= verdict::QUIET_MS;
-    let harms = telling.loss().into_iter().collect();
-    (!steps.is_empty()).then_some(Narrative { steps, subject: telling.subject(), harms, is_over })
+
+    let harms = telling.loss().into_iter().chain(harms).collect();
+    (!steps.is_empty()).then(|| Narrative { steps, subject: telling.subject(), harms, is_over: telling.is_over() })
 }
 
 impl<'a> Telling<'a> {
-    /// Returns `opening` and the most important effects, up to `max` steps in all.
-    fn steps(&self, opening: &[Step], max: usize) -> Vec<Step> {
-        let is_reported = |effect: &Effect| self.has(*effect) && !effect.implied_by().iter().any(|it| self.has(*it));
-        let reported = Effect::BY_IMPORTANCE.into_iter().filter(is_reported).filter_map(|effect| self.step(effect));
-        let order = |step: &Step| (step.at, self.facts.iter().position(|it| Some(it.event.id) == step.event));
-
-        let mut steps = opening.to_vec();
-        for mut step in reported.take(max - opening.len()) {
+    /// Returns the steps before the ending, in order of time.
+    fn course(&self, lasting: Option<Step>, is_blocked: bool) -> Vec<Step> {
+        let insert = |steps: &mut Vec<Step>, mut step: Step| {
             // The clocks of a real cluster's processes differ slightly.
             step.at = step.at.max(self.plot.began);
-            steps.insert(steps.partition_point(|it| order(it) <= order(&step)), step);
+            steps.insert(steps.partition_point(|it| it.at <= step.at), step);
+        };
+
+        let mut steps: Vec<Step> = self.opening().into_iter().chain(lasting).chain(self.waits()).collect();
+        for step in self.effects(is_blocked) {
+            insert(&mut steps, step);
+        }
+        self.add_verdict(&mut steps);
+        for step in self.symptoms().flat_map(|(at, it)| self.symptom(*at, it)) {
+            insert(&mut steps, step);
         }
         steps
+    }
+
+    /// Returns the most important effects. While writes are blocked, the ending reports their rejection.
+    fn effects(&self, is_blocked: bool) -> Vec<Step> {
+        let is_implied = |effect: Effect| {
+            effect.implied_by().iter().any(|it| self.has(*it)) || (is_blocked && effect == Effect::Rejected)
+        };
+        let reported = Effect::BY_IMPORTANCE.into_iter().filter(|it| self.has(*it) && !is_implied(*it));
+        let order = |step: &Step| (step.at, self.facts.iter().position(|it| Some(it.event.id) == step.event));
+
+        let mut steps = Vec::new();
+        for step in reported.filter_map(|effect| self.step(effect)).take(MAX_EFFECTS) {
+            steps.insert(steps.partition_point(|it| order(it) <= order(&step)), step);
+        }
+
+        // The controller changes all partitions in one batch. The user's own come last, because they matter most.
+        if let Some(moved) = self.step(Effect::CoordinatorMoved) {
+            let is_of_partition =
+                |step: &Step| order(step).1.is_some_and(|it| self.facts[it].event.kind.partition().is_some());
+            let index = steps.iter().position(|it| it.at >= moved.at && is_of_partition(it));
+            steps.insert(index.unwrap_or(steps.len()), moved);
+        }
+        steps
+    }
+
+    /// Adds the verdict on acknowledged records to the last effect, or as its own step if it does not fit there.
+    fn add_verdict(&self, steps: &mut Vec<Step>) -> Option<()> {
+        let (verdict, tone) = self.verdict()?;
+        let (last, earlier) = steps.split_last_mut()?;
+
+        if !earlier.is_empty() && last.event.is_some() && last.text.len() + verdict.len() < WIDTH {
+            last.text = format!("{} {verdict}", last.text);
+            last.tone = if last.tone == Tone::Bad { Tone::Bad } else { tone };
+        } else {
+            let step = Step { event: None, text: verdict, tone, ..last.clone() };
+            steps.push(step);
+        }
+        Some(())
+    }
+
+    /// Returns the time of the latest fact or symptom.
+    fn ended(&self) -> Time {
+        let last = self.facts.last().map_or(self.plot.began, |it| it.event.at);
+        self.symptoms().map(|(at, _)| *at).fold(last, Time::max)
     }
 
     fn step(&self, effect: Effect) -> Option<Step> {
@@ -107,6 +166,7 @@ impl<'a> Telling<'a> {
                 self.quorum(&alike)
             }
             Effect::MemberJoined | Effect::MemberLeft | Effect::Rebalancing => groups::membership(&alike),
+            Effect::CoordinatorMoved => groups::coordinator(alike.first()?),
             Effect::Revoked => self.revocation(&alike),
             Effect::Settled => self.outcome(alike.last()?),
             Effect::Other => {

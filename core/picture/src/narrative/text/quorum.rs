@@ -9,7 +9,11 @@ use crate::narrative::plot::Detail;
 impl Telling<'_> {
     pub(super) fn quorum(&self, alike: &[&Fact]) -> Option<Step> {
         let last = alike.last()?;
-        let fact = if matches!(last.effect, Effect::TimedOut | Effect::Resigned) { alike.first()? } else { last };
+        let fact = if matches!(last.effect, Effect::TimedOut | Effect::Resigned | Effect::Candidacy) {
+            alike.first()?
+        } else {
+            last
+        };
         let node = fact.event.node;
         let controllers = |ids: &mut dyn Iterator<Item = NodeId>| words::nodes("Controller", &words::distinct(ids));
 

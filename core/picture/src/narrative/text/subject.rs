@@ -7,7 +7,7 @@ use lab_runtime::{
     view::Action,
 };
 
-use super::{Effect, Telling};
+use super::{Effect, Symptom, Telling};
 use crate::{
     Subject,
     cause::{admin_command, groups::group_of},
@@ -16,6 +16,10 @@ use crate::{
 impl Telling<'_> {
     /// The action decides where it can, so that later effects do not change the subject.
     pub(super) fn subject(&self) -> Option<Subject> {
+        if let Some((_, Symptom::Overtaken { partition, .. })) = self.plot.symptoms.first() {
+            return Some(Subject::Partition(partition.clone()));
+        }
+
         let nodes = self.plot.nodes();
         let group = self.view.consumers().filter(|it| nodes.contains(&it.id)).find_map(|it| it.group_id.clone());
         let has_active_controller = self.plot.active_controller.is_some_and(|it| self.plot.silences(it));
@@ -56,6 +60,7 @@ impl Telling<'_> {
         self.facts.iter().find_map(|fact| match &fact.event.kind {
             EventKind::RaftRole { .. } => Some(Subject::Quorum),
             _ if fact.effect == Effect::QuorumElected => Some(Subject::Quorum),
+            _ if fact.effect == Effect::CoordinatorMoved => None,
             kind => (kind.partition().cloned().map(Subject::Partition))
                 .or_else(|| Some(Subject::Group(group_of(kind)?.into()))),
         })

@@ -6,7 +6,7 @@ use lab_runtime::{
     view::ProcessState,
 };
 
-use super::{Effect, Fact, Telling, Tone, partitions::partitions_of, words};
+use super::{Effect, Fact, Telling, Tone, partitions::partitions_of};
 use crate::{
     cause::faults,
     narrative::{
@@ -39,16 +39,13 @@ impl Telling<'_> {
     pub(super) fn verdict(&self) -> Option<(String, Tone)> {
         let elections = self.elections();
         let losses = || self.ledger.losses.iter().filter(|it| (self.plot.began..=self.view.at).contains(&it.at));
-        let own = losses().filter(|loss| elections.iter().any(|it| it.explains(loss)));
-        let lost = (own.map(|it| it.records).sum::<i64>().max(0) as u64).max(self.truncated());
         let is_certain = self.is_certain(&elections);
 
-        if lost > 0 {
-            let records = words::count(lost, "acknowledged record");
+        if let Some(loss) = self.loss() {
             let bound = if is_certain || self.ledger.is_complete(self.view.at) { "" } else { "At least " };
-            return Some((format!("{bound}{records} {} lost.", if lost == 1 { "was" } else { "were" }), Tone::Bad));
+            return Some((format!("{bound}{}", loss.text(self.view)), Tone::Bad));
         }
-        if !self.is_concluded() {
+        if !self.is_concluded() || self.awaits_failover() {
             return None;
         }
         if self.ledger.has_unconfirmed(self.plot.began, self.view.at) {
@@ -123,11 +120,10 @@ impl Telling<'_> {
         let actions = &self.plot.actions;
         let applies_setting =
             actions.first().is_some_and(|it| matches!(it.kind, EventKind::Pipeline(PipelineEvent::Configured { .. })));
-        let is_removal = actions.iter().all(|it| it.kind == EventKind::StopAsked && self.view.node(it.node).is_none());
-        let is_fault = !applies_setting && !is_removal && actions.iter().any(|it| faults::is_fault(&it.kind));
-        let hits_server = actions.iter().any(|it| self.view.node(it.node).is_some() || !faults::is_outage(&it.kind));
+        let is_fault = !applies_setting && actions.iter().any(|it| faults::is_fault(&it.kind));
+        let hits_servers = self.plot.nodes().iter().all(|it| self.view.node(*it).is_some());
 
-        let is_quiet = hits_server && self.view.at.ms_since(self.plot.began) >= QUIET_MS;
+        let is_quiet = self.view.at.ms_since(self.plot.began) >= QUIET_MS;
         let has_result = [Effect::IsrShrunk, Effect::QuorumElected, Effect::Settled].iter().any(|it| self.has(*it));
         let changed_logs = self.has(Effect::Truncated) || (self.has(Effect::Elected) && !self.has(Effect::Reassigned));
 
@@ -139,7 +135,7 @@ impl Telling<'_> {
             })
         };
 
-        (changed_logs || (is_fault && (has_result || is_quiet)))
+        (changed_logs || (is_fault && hits_servers && (has_result || is_quiet)))
             && self.plot.led.iter().all(|(partition, _)| is_led(partition))
     }
 }

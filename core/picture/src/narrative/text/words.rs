@@ -23,6 +23,11 @@ pub(super) fn part(view: &ClusterView, node: NodeId) -> String {
     }
 }
 
+/// Returns a client's short name, such as "A".
+pub(in crate::narrative) fn client(view: &ClusterView, node: NodeId) -> &str {
+    view.known(node).map_or("a client", |(_, name)| name)
+}
+
 pub(super) fn duration(ms: u64) -> String {
     if ms < 1000 { format!("{ms} ms") } else { format!("{}.{} s", ms / 1000, ms % 1000 / 100) }
 }

@@ -1,0 +1,82 @@
+//! Follows what producers and consumers experience, and adds it to the narrative of its cause.
+
+mod keys;
+mod progress;
+mod reads;
+mod retention;
+mod transactions;
+mod writes;
+
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    time::Time,
+};
+use lab_runtime::trace::Event;
+
+use super::{Narratives, plot::Plot};
+
+/// The most entries in each table of clients, partitions or keys. Further ones are not followed.
+const MAX_ENTRIES: usize = 4096;
+const MAX_SYMPTOMS: usize = 256;
+
+#[derive(Default)]
+pub(super) struct Application {
+    pub reads: reads::Reads,
+    keys: keys::Keys,
+    retention: retention::Retention,
+    transactions: transactions::Transactions,
+    writes: writes::Writes,
+}
+
+/// Something that a client experienced, other than a counted harm.
+#[derive(Clone, PartialEq)]
+pub(super) enum Symptom {
+    /// A member went silent while it owned these partitions.
+    Unread {
+        consumer: NodeId,
+        partitions: Vec<TopicPartition>,
+    },
+    /// A member's partitions were reassigned after it had committed all that it read.
+    HandedOver,
+    Overtaken {
+        consumer: NodeId,
+        partition: TopicPartition,
+    },
+    KeyMoved(String),
+    TransactionAbandoned {
+        producer: NodeId,
+        transactional_id: String,
+    },
+    TransactionEnded {
+        producer: NodeId,
+        end: TransactionEnd,
+    },
+    WritesResumed(TopicPartition),
+}
+
+/// The way in which an abandoned transaction ended.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum TransactionEnd {
+    ByProducer,
+    ByRestart,
+    ByTimeout,
+}
+
+impl Narratives {
+    /// Takes each event after it has been added to its plot.
+    pub(super) fn observe_application(&mut self, event: &Event) {
+        self.observe_reads(event);
+        self.observe_retention(event);
+        self.observe_key(event);
+        self.observe_transaction(event);
+        self.observe_writes(event);
+    }
+}
+
+impl Plot {
+    pub(super) fn add_symptom(&mut self, at: Time, symptom: Symptom) {
+        if self.symptoms.len() < MAX_SYMPTOMS && self.symptoms.iter().all(|(_, known)| *known != symptom) {
+            self.symptoms.push((at, symptom));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! Finds the writes that cannot succeed until a fault is repaired. That is a state, so it is read from the view.
+
+use lab_common::{
+    id::{NodeId, NodeKind, TopicPartition},
+    time::Time,
+};
+use lab_runtime::{
+    trace::{Event, EventKind, Names},
+    view::{ClusterView, PartitionView, ProcessState},
+};
+
+use super::{
+    Harm, HarmKind,
+    plot::{Fact, Plot},
+};
+
+pub(super) struct Blockage {
+    pub partition: TopicPartition,
+    reason: Reason,
+}
+
+#[derive(Clone, Copy)]
+enum Reason {
+    Offline,
+    BelowMinIsr(i32),
+    NoMajority { silent: NodeId },
+    CutOff { producer: NodeId, leader: NodeId },
+}
+
+/// Returns every blockage, first those that concern all producers.
+pub(super) fn all(view: &ClusterView) -> Vec<Blockage> {
+    let mut found = Vec::new();
+    for partition in partitions(view) {
+        found
+            .extend(of_partition(view, partition).map(|reason| Blockage { partition: partition.name.clone(), reason }));
+    }
+
+    // Only the active controller can elect a leader or shrink an ISR (KIP-497, KIP-631).
+    if !has_majority(view) {
+        let brokers = view.nodes.iter().filter(|it| runs(it.process)).filter_map(|it| it.broker.as_ref());
+        for replica in brokers.flat_map(|it| &it.replicas).filter(|it| !it.name.topic.starts_with("__")) {
+            let followers = replica.isr.iter().copied().filter(|_| replica.is_leader && uses_acks_all(view));
+            let mut needed = followers.chain([NodeId(replica.leader)]);
+            if let Some(silent) = needed.find(|id| view.node(*id).is_some_and(|it| !runs(it.process))) {
+                found.push(Blockage { partition: replica.name.clone(), reason: Reason::NoMajority { silent } });
+            }
+        }
+    }
+
+    for producer in view.writers().filter(|it| runs(it.process)) {
+        for partition in partitions(view) {
+            let leader = NodeId(partition.leader);
+            if is_cut(view, producer.id, leader) && producer.batches.iter().any(|it| it.name == partition.name) {
+                let reason = Reason::CutOff { producer: producer.id, leader };
+                found.push(Blockage { partition: partition.name.clone(), reason });
+            }
+        }
+    }
+    found
+}
+
+/// Returns the harm of `blockages`, which names the first of them.
+pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) -> Option<Harm> {
+    let first = blockages.first()?;
+    let mut records = 0;
+    for producer in view.writers().filter(|it| runs(it.process)) {
+        let own = || blockages.iter().filter(|it| it.client().is_none_or(|client| client == producer.id));
+        let waiting = producer.batches.iter().filter(|batch| own().any(|it| it.partition == batch.name));
+        records += waiting.map(|it| u64::from(it.count)).sum::<u64>();
+    }
+
+    let at = first.cause(plots, view).map_or(view.at, |(at, _)| at);
+    Some(Harm {
+        kind: HarmKind::Blocked,
+        records,
+        at,
+        client: first.client(),
+        partition: Some(first.partition.clone()),
+    })
+}
+
+/// Whether a running voter reaches a majority of the voters (KIP-595). That is assumed if the view has no controllers.
+pub(super) fn has_majority(view: &ClusterView) -> bool {
+    let controllers = view.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Controller | NodeKind::Combined));
+    let newest = controllers.clone().filter_map(|it| it.controller.as_ref()).max_by_key(|it| it.high_watermark);
+    let voters = newest.map_or_else(|| controllers.map(|it| it.id).collect(), |it| it.voters.clone());
+
+    let running = || voters.iter().filter(|id| view.node(**id).is_none_or(|it| runs(it.process)));
+    voters.is_empty() || running().any(|a| running().filter(|b| !is_cut(view, *a, **b)).count() > voters.len() / 2)
+}
+
+/// Returns the partitions of the user's topics, as the active controller sees them.
+pub(super) fn partitions(view: &ClusterView) -> impl Iterator<Item = &PartitionView> {
+    let active = view.active_controller().and_then(|it| it.controller.as_ref()?.active.as_ref());
+    active.into_iter().flat_map(|it| &it.partitions).filter(|it| !it.name.topic.starts_with("__"))
+}
+
+pub(super) fn runs(process: ProcessState) -> bool {
+    matches!(process, ProcessState::Alive | ProcessState::Stopping)
+}
+
+impl Blockage {
+    pub fn client(&self) -> Option<NodeId> {
+        if let Reason::CutOff { producer, .. } = self.reason { Some(producer) } else { None }
+    }
+
+    /// Returns the time and the plot number of the latest change that left the writes blocked.
+    pub fn cause(&self, plots: &[Plot], view: &ClusterView) -> Option<(Time, u64)> {
+        let is_action = |it: &&Event| match (self.reason, &it.kind) {
+            (Reason::CutOff { producer, leader }, EventKind::LinkCut { a, b, .. }) => {
+                [(*a, *b), (*b, *a)].contains(&(producer, leader))
+            }
+            (Reason::NoMajority { .. }, EventKind::LinkCut { a, b, .. }) => view.node(*a).and(view.node(*b)).is_some(),
+            (Reason::NoMajority { .. }, _) => view.node(it.node).is_some(),
+            _ => false,
+        };
+        let is_effect = |it: &&Fact| match (self.reason, &it.event.kind) {
+            (Reason::Offline | Reason::BelowMinIsr(_), EventKind::PartitionChanged { partition, .. }) => {
+                *partition == self.partition
+            }
+            (Reason::BelowMinIsr(_), _) => it.sets_min_isr(),
+            _ => false,
+        };
+
+        let latest = |plot: &Plot| {
+            let changes =
+                plot.actions.iter().filter(is_action).chain(plot.facts.iter().filter(is_effect).map(|it| &it.event));
+            Some((changes.map(|it| it.at).rfind(|at| *at <= view.at)?, plot.number))
+        };
+        plots.iter().filter_map(latest).max()
+    }
+
+    pub fn text(&self, view: &ClusterView) -> String {
+        let partition = &self.partition;
+        match self.reason {
+            Reason::Offline => {
+                format!("Writes to {partition} are blocked: it is offline until an eligible replica returns.")
+            }
+            Reason::BelowMinIsr(min) => {
+                format!("Writes with acks=all are rejected: the ISR of {partition} is below min.insync.replicas={min}.")
+            }
+            Reason::NoMajority { silent } => {
+                format!("Writes to {partition} are blocked: the controllers need a majority to fence broker {silent}.")
+            }
+            Reason::CutOff { producer, .. } => {
+                let name = view.known(producer).map_or("a producer", |(_, name)| name);
+                format!("The records of {name} for {partition} wait, and fail after delivery.timeout.ms.")
+            }
+        }
+    }
+}
+
+fn of_partition(view: &ClusterView, partition: &PartitionView) -> Option<Reason> {
+    if partition.leader < 0 {
+        return Some(Reason::Offline);
+    }
+
+    // The minimum is at most the replication factor (`Partition.effectiveMinIsr`).
+    let required = partition.replicas.len().min(partition.min_insync_replicas.max(0) as usize);
+    (partition.isr.len() < required && uses_acks_all(view))
+        .then_some(Reason::BelowMinIsr(partition.min_insync_replicas))
+}
+
+/// Unknown producers are assumed to use the default, which is `acks=all` (KIP-679).
+fn uses_acks_all(view: &ClusterView) -> bool {
+    view.writers().next().is_none() || view.writers().any(|it| !["0", "1"].contains(&it.acks.as_str()))
+}
+
+fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
+    view.links.iter().any(|link| link.cut && [(a, b), (b, a)].contains(&(link.a, link.b)))
+}
