@@ -3,8 +3,13 @@
 #[path = "narratives/run.rs"]
 mod run;
 
+#[path = "narratives/history.rs"]
+mod history;
+
 #[path = "narratives/cases.rs"]
 mod cases;
+#[path = "narratives/endings.rs"]
+mod endings;
 
 #[path = "narratives/oracle.rs"]
 mod oracle;

@@ -11,19 +11,19 @@ use crate::run::{Run, isolate, text};
 const SEED: u64 = 0x7F3A;
 const OPENS: Time = Time::from_ms(15_000);
 
-fn run(scenario: &str, script: &str) -> Run {
+pub fn run(scenario: &str, script: &str) -> Run {
     let mut run = Run::new(scenario, SEED, OPENS);
     run.script(script).unwrap();
     run
 }
 
-fn narrate(scenario: &str, script: &str) -> String {
+pub fn narrate(scenario: &str, script: &str) -> String {
     let run = run(scenario, script);
     text(&run.narratives(&run.world.view()))
 }
 
 /// Folds what `report` makes of each event, without causes that cross processes. Returns the text and the loss.
-fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
+pub fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, Option<u64>) {
     let local = |event: &Event| Event { cause: event.cause.filter(|it| it.node() == event.node), ..event.clone() };
     let mut events: Vec<Event> = run.trace.iter().map(local).filter_map(report).collect();
     // The events of a controller arrive after those of the brokers that act on them.
@@ -37,13 +37,13 @@ fn narrate_live(run: &Run, report: impl Fn(Event) -> Option<Event>) -> (String, 
     (text(&narratives.at(&view, OPENS, &TopicPartition::new("orders", 0))), narratives.lost(view.at, None))
 }
 
-fn of_servers(event: Event) -> Option<Event> {
+pub fn of_servers(event: Event) -> Option<Event> {
     (event.node.0 <= 103).then_some(event)
 }
 
 /// Asserts that `reported` has one line for each of `lines`, in which `*` stands for any text.
 #[track_caller]
-fn assert_lines(reported: &str, lines: &[&str]) {
+pub fn assert_lines(reported: &str, lines: &[&str]) {
     let matches = |(line, pattern): (&str, &&str)| {
         let mut pieces = pattern.split('*');
         let rest = line.strip_prefix(pieces.next().unwrap());
@@ -53,15 +53,17 @@ fn assert_lines(reported: &str, lines: &[&str]) {
     assert!(reported.lines().count() == lines.len() && reported.lines().zip(lines).all(matches), "\n{reported}");
 }
 
-const FAILOVER: [&str; 3] = [
+const FAILOVER: [&str; 5] = [
     "You killed broker 1, the leader of orders-1.",
+    "  Writes wait until the controller notices that broker 1 is silent.",
+    "  With acks=all, other partitions stall too: broker 1 is still in their ISR.",
     "  The session of broker 1 expired, so controller 101 fenced it.",
     "  Broker 2 took over orders-1 after 7.6 s. No acknowledged record was lost.",
 ];
 
 #[test]
 fn a_failover_is_reported_as_it_happens_and_then_expires() {
-    assert_lines(&narrate("sandbox", "kill:1 1s"), &FAILOVER[..1]);
+    assert_lines(&narrate("sandbox", "kill:1 1s"), &FAILOVER[..2]);
     assert_lines(&narrate("sandbox", "kill:1 11s"), &FAILOVER);
     assert_lines(&narrate("sandbox", "kill:1 70s"), &[]);
 }
@@ -77,7 +79,7 @@ fn a_rebalance_belongs_to_the_consumer_that_timed_out() {
     let reported = narrate("groups", "kill:A 40s kill:3 20s");
     let narrative = reported.split("You ").find(|it| it.starts_with("killed consumer A")).unwrap();
     assert!(narrative.contains("its session timed out") && narrative.contains("moved from A to B"), "{reported}");
-    assert_eq!(reported.matches("moved").count(), 1, "{reported}");
+    assert_eq!(reported.matches("moved from").count(), 1, "{reported}");
 }
 
 #[test]
@@ -98,10 +100,13 @@ fn a_stale_leader_loses_what_it_acknowledges() {
     let run = run("sandbox,P1.acks=1", &format!("{} 42s heal 5s", isolate(1)));
     let lines = [
         "You isolated broker 1, the leader of orders-1.",
-        FAILOVER[1],
+        "  Writes with acks=all wait until *",
+        FAILOVER[2],
+        FAILOVER[3],
         "  Broker 2 took over orders-1 after 7.6 s.",
         "  Stale leader 1 kept acknowledging writes. 13 acknowledged records were lost.",
         "You healed all network links.",
+        "  The controller unfenced broker 1 *",
         "  Broker 1 truncated 15 records of orders-1.",
         "  Broker 1 joined the ISR of 3 partitions after * 13 acknowledged records were lost.",
     ];
@@ -131,11 +136,13 @@ fn a_truncation_is_harmless_with_acks_all_and_unknown_with_acks_0() {
 fn each_end_of_a_cut_link_leaves_another_isr() {
     let lines = [
         "You cut the link between broker 1 and broker 2.",
+        "  Writes to 2 partitions with acks=all wait for the ISR to shrink *",
         "  Broker 1 left the ISR of orders-2, and broker 2 that of orders-1.",
         "  No acknowledged record was lost.",
         "You healed the link between broker 1 and broker 2.",
         "  Broker 1 joined the ISR of orders-2, and broker 2 that of orders-1.",
     ];
+    assert_lines(&narrate("sandbox", "cut:1:2 20s"), &lines[..2]);
     assert_lines(&narrate("sandbox", "cut:1:2 50s heal:1:2 9s"), &lines);
 }
 
@@ -161,6 +168,7 @@ fn a_split_vote_skips_an_epoch() {
     let lines = [
         "You killed controller 101, the active controller.",
         "  Controllers 102 and 103 timed out waiting for a leader, and asked for pre-votes.",
+        "  Controllers 102 and 103 won a pre-vote, and asked for votes in epoch 2.",
         "  Controllers 102 and 103 voted for themselves: a split vote, so epoch 2 had no leader.",
         "  Controller 102 won epoch 3 after * s. No acknowledged record was lost.",
     ];
@@ -175,10 +183,21 @@ fn each_control_has_one_narrative() {
     assert_lines(&narrate("shop", "configure:P1:acks:1 restart-producer:P1 20s"), &acks);
     let topic = ["You asked for a new topic, pay.", "  Controller * created topic pay with 2 partitions."];
     assert_lines(&narrate("shop", "create-topic:pay:2:3 2s"), &topic);
-    let grow =
-        ["You asked for 4 partitions *", "  * began a rebalance *", "  A and B revoked *", "  * orders-3 moved to B."];
+    let grow = [
+        "You asked for 4 partitions *",
+        "  * began a rebalance *",
+        "  A and B revoked *",
+        "  * orders-3 moved to B.",
+        "  Keys * changed partition: *",
+    ];
     assert_lines(&narrate("shop", "admin:grow:orders:4 12s"), &grow);
-    let rack = ["You cut the power of rack b: broker 2 and controller 102.", "  * fenced it.", "  * took over *"];
+    let rack = [
+        "You cut the power of rack b: broker 2 and controller 102.",
+        "  Writes wait *",
+        "  * stall too*",
+        "  * fenced it.",
+        "  * took over *",
+    ];
     assert_lines(&narrate("three-racks", "lose-rack:b 12s"), &rack);
 }
 
@@ -192,11 +211,11 @@ fn a_real_cluster_tells_only_what_it_has_observed() {
     assert_eq!(lost, None);
 
     let (too_late, _) = narrate_live(&run, |it| of_servers(it).filter(|it| it.at > OPENS));
-    assert_lines(&too_late, &[FAILOVER[1].trim(), "  Broker 2 took over orders-1."]);
+    assert_lines(&too_late, &[FAILOVER[3].trim(), "  Broker 2 took over orders-1."]);
 
     let exits = |it: Event| if it.kind == EventKind::Killed { Event { kind: EventKind::Stopped, ..it } } else { it };
     let (from_outside, _) = narrate_live(&run, |it| of_servers(exits(it)));
-    assert_lines(&from_outside, &["Broker 1 stopped.", FAILOVER[1], FAILOVER[2]]);
+    assert_lines(&from_outside, &["Broker 1 stopped.", FAILOVER[3], FAILOVER[4]]);
 
     let (attached, lost) = narrate_live(&run, |it| {
         let kind = match it.kind {
@@ -227,7 +246,7 @@ fn why_leads_from_each_step_to_the_action_of_its_narrative() {
 
 #[test]
 fn a_client_that_is_cut_off_is_reported_until_its_link_heals() {
-    let writes = ["You cut *", "  The records of P1 for orders-0 wait*", "  No acknowledged record was lost."];
+    let writes = ["You cut *", "  The records of P1 for orders-0 wait*"];
     assert_lines(&narrate("shop", "cut:P1:1 160s"), &writes);
     assert_lines(&narrate("shop", "cut:P1:1 5s heal 5s cut:P1:1 70s"), &writes);
     assert_lines(&narrate("shop", "cut:A:2 5s"), &["You cut *", "  A cannot fetch orders-1."]);

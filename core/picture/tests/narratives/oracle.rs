@@ -4,14 +4,17 @@
 use std::collections::BTreeMap;
 
 use lab_common::time::Time;
-use lab_picture::narrative::{Narrative, Step};
+use lab_picture::narrative::{HarmKind, Narrative, Step};
 use lab_runtime::{
     trace::{Event, EventKind, QuorumRole},
     view::{ClusterView, GroupState},
 };
 use lab_sim::sim::{Outcome, World};
 
-use crate::run::{Run, text};
+use crate::{
+    history,
+    run::{Run, text},
+};
 
 /// Removing an action shifts later timers, so the same effect may happen this much earlier or later.
 const JITTER_MS: u64 = 1000;
@@ -62,13 +65,24 @@ impl<'a> Oracle<'a> {
 
         for narrative in narratives {
             let index = |step: &Step| self.run.trace.iter().position(|it| Some(it.id) == step.event);
-            let is_ordered =
-                narrative.steps.is_sorted_by_key(|it| it.at) && narrative.steps.iter().filter_map(index).is_sorted();
-            require(is_ordered && narrative.steps.len() <= 4, "the steps are out of order, or too many")?;
+            // A coordinator's move is told before the other changes of the controller's batch.
+            let in_order = narrative.steps.iter().filter(|it| !it.text.starts_with("The coordinator of"));
+            let quiet_ms = view.at.ms_since(narrative.steps.last().unwrap().at);
+            require(narrative.is_over || quiet_ms < 90_000, "a narrative is never over")?;
+            let is_ordered = narrative.steps.is_sorted_by_key(|it| it.at) && in_order.filter_map(index).is_sorted();
+            require(is_ordered && narrative.steps.len() <= 12, "the steps are out of order, or too many")?;
+        }
+
+        // These scenarios have neither short retention nor transactions.
+        let duplicated = history::duplicated(self.run, view);
+        for (kind, expected) in [(HarmKind::ReadTwice, duplicated), (HarmKind::Skipped, 0), (HarmKind::Aborted, 0)] {
+            let reported = history::reported(self.run, view, kind);
+            require(reported == expected, &format!("{kind:?}: {reported} records instead of {expected}"))?;
         }
 
         let lost = self.run.narratives.lost(view.at, None).ok_or("the loss is unknown")?;
         let each: Option<u64> = view.producers().map(|it| self.run.narratives.lost(view.at, Some(it.id))).sum();
+        require(history::reported(self.run, view, HarmKind::Lost) == lost, "the harms have another loss")?;
         require(each == Some(lost), "the producers' losses do not add up")?;
         require(lost == outcome.lost || outcome.unverified > 0, &format!("{lost} lost, but {outcome:?}"))
     }
@@ -116,6 +130,11 @@ impl<'a> Oracle<'a> {
     fn agrees(&self, event: &Event, began: Time, text: &str) -> bool {
         let trace = || self.run.trace.iter().filter(|it| (began..=event.at).contains(&it.at)).map(|it| &it.kind);
         match &event.kind {
+            EventKind::PartitionChanged { partition, leader, .. } if partition.topic == "__consumer_offsets" => {
+                let mut groups = self.moments[0].view.groups().into_iter();
+                text.contains(&format!("moved to broker {leader}."))
+                    && groups.any(|it| it.stored_in.as_ref() == Some(partition))
+            }
             EventKind::PartitionChanged { partition, leader, previous_leader, .. } if leader != previous_leader => {
                 let subject = if *leader < 0 { "No leader".into() } else { format!("Broker {leader} ") };
                 text.starts_with(&subject) && text.contains(&partition.to_string())
