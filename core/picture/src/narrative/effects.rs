@@ -90,7 +90,8 @@ impl Narratives {
         }
     }
 
-    /// A group's coordinator is the leader of its partition of `__consumer_offsets` (`GroupCoordinatorService.partitionFor`).
+    /// A group's coordinator is the leader of its partition of `__consumer_offsets`
+    /// (`GroupCoordinatorService.partitionFor`).
     pub(super) fn observe_coordinator(&mut self, event: &Event) -> Option<()> {
         match &event.kind {
             EventKind::TopicCreated { topic, partitions } if topic == OFFSETS_TOPIC => {

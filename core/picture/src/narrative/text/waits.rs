@@ -91,7 +91,10 @@ impl Telling<'_> {
             |id: &str| self.view.transactions().any(|(_, it)| it.transactional_id == id && it.state == "Ongoing");
         self.view.at.ms_since(self.plot.began) <= MAX_TRANSACTION_MS
             && !self.symptoms().any(|(_, it)| matches!(it, Symptom::TransactionEnded { .. }))
-            && self.symptoms().any(|(_, it)| matches!(it, Symptom::TransactionAbandoned { transactional_id, .. } if is_ongoing(transactional_id)))
+            && self.symptoms().any(|(_, it)| match it {
+                Symptom::TransactionAbandoned { transactional_id, .. } => is_ongoing(transactional_id),
+                _ => false,
+            })
     }
 
     pub(super) fn awaits_rebalance(&self) -> bool {
