@@ -30,14 +30,14 @@ pub(super) fn problem(view: &ClusterView, evidence: Evidence<'_>) -> Option<Heal
         .or_else(|| lagging_group(view, evidence))
 }
 
-/// Reports a consumer whose next fetch will fail with OFFSET_OUT_OF_RANGE (`UnifiedLog.read`).
-pub(crate) fn overtaken(view: &ClusterView, consumer: &ConsumerView) -> Option<Health> {
+/// Reports a consumer below the log start offset. It skips the deleted records that it has not prefetched (`UnifiedLog.read`).
+fn overtaken(view: &ClusterView, consumer: &ConsumerView) -> Option<Health> {
     let (at, log) = positions(consumer)
         .find_map(|at| Some((at, leader_log(view, &at.name).filter(|log| at.position < log.log_start_offset)?)))?;
 
     let symptom = format!("Retention has overtaken consumer {}", consumer.name);
     let cause = format!("its position is {}, but {} starts at offset {}", at.position, at.name, log.log_start_offset);
-    let health = Health::new(Problem::Overtaken, Level::Outage, symptom, cause).caused_by(consumer.id);
+    let health = Health::new(Problem::Overtaken, Level::Degraded, symptom, cause).caused_by(consumer.id);
     Some(Health { partition: Some(at.name.clone()), group: consumer.group_id.clone(), ..health })
 }
 

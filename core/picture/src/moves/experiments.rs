@@ -131,10 +131,7 @@ fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experime
         vec![action],
     );
 
-    // The action has no event, but only a consumer with a processing time reports each record.
-    let was_slow = |it: &&Event| it.node == consumer.id && matches!(it.kind, EventKind::RecordProcessed { .. });
-    let tried = situation.events.iter().rfind(was_slow).filter(|_| consumer.processing_ms == 0).map(|it| it.at);
-    Experiment { opening, tried }
+    Experiment { opening, tried: (consumer.processing_ms == pace::FAST_MS).then_some(situation.view.at) }
 }
 
 /// An open transaction holds back the last stable offset (KIP-98).

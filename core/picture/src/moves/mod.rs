@@ -51,7 +51,7 @@ pub fn suggest(
     let mut repairs = repairs::all(&situation);
     repairs.retain(is_possible);
 
-    let mut moves = Vec::from_iter(skip);
+    let mut moves = Vec::from_iter(skip.or_else(|| waits::until_rejected(&situation)));
     moves.extend(follow_ups::second_kill(&situation).filter(|_| repairs.len() == 1));
     moves.extend(follow_ups::isolation(&situation).filter(|_| repairs.is_empty()));
     moves.extend(repairs);

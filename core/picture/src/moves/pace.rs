@@ -4,7 +4,7 @@ use lab_common::id::NodeId;
 use lab_runtime::{
     command::ConsumerCommand,
     trace::Event,
-    view::{Action, ClusterView, ConsumerView, ProcessState},
+    view::{Action, ClusterView, ConsumerView, PositionView, ProcessState},
 };
 
 use super::{Move, Situation};
@@ -12,6 +12,8 @@ use crate::{cluster::leader_log, diagnosis::lag, narrative::HarmKind};
 
 /// The processing times of a slowed consumer. Coarse steps keep the choice steady while the measured rate varies.
 const SLOW_MS: [u64; 3] = [2000, 5000, 10_000];
+/// The processing time of a consumer that was sped up. The action has no event, so this is not 0 in order to leave a trace.
+pub(super) const FAST_MS: u64 = 1;
 /// The number of records that should arrive while a slowed consumer processes one.
 const OVERLOAD: u64 = 4;
 /// The longest `retention.ms` that a few skips can outlast.
@@ -39,7 +41,7 @@ pub(super) fn remedies(situation: &Situation<'_>) -> Vec<Move> {
 
     let label = format!("Speed up consumer {}", consumer.name);
     let mut moves = Vec::from_iter(until_overtaken(situation, consumer));
-    moves.push(Move::new(&label, "It processes its backlog without delay.", vec![processing(consumer.id, 0)]));
+    moves.push(Move::new(&label, "It processes its backlog without delay.", vec![processing(consumer.id, FAST_MS)]));
     moves.extend(add_consumer(situation, consumer));
     moves
 }
@@ -60,7 +62,7 @@ fn is_slow(situation: &Situation<'_>, consumer: &ConsumerView) -> bool {
     // An offset reset removes the backlog, but not its cause.
     let has_skipped = situation.harm(HarmKind::Skipped).is_some_and(|it| it.client == Some(consumer.id));
     consumer.processing_ms >= SLOW_MS[0]
-        || (has_skipped && consumer.processing_ms > 0)
+        || (has_skipped && consumer.processing_ms > FAST_MS)
         || lag::falls_behind(situation.view, situation.events, consumer)
 }
 
@@ -70,7 +72,11 @@ fn until_overtaken(situation: &Situation<'_>, consumer: &ConsumerView) -> Option
     let mut retentions = consumer.positions.iter().filter_map(|at| leader_log(view, &at.name)?.retention_ms);
     let is_at_risk =
         retentions.any(|ms| ms <= SHORT_RETENTION_MS) && lag::falls_behind(view, situation.events, consumer);
-    let is_overtaken = situation.harm(HarmKind::Skipped).is_some() || lag::overtaken(view, consumer).is_some();
+
+    // The consumer may have prefetched up to the high watermark that it last saw (`FetchBuffer`).
+    let must_skip =
+        |at: &PositionView| leader_log(view, &at.name).is_some_and(|log| at.high_watermark < log.log_start_offset);
+    let is_overtaken = situation.harm(HarmKind::Skipped).is_some() || consumer.positions.iter().any(must_skip);
 
     let hint = format!("Retention deletes old records, even if {} has not read them.", consumer.name);
     (is_at_risk && !is_overtaken).then(|| Move::skip("Skip ahead 30 s", &hint, 30_000))

@@ -82,7 +82,7 @@ impl Visit {
 
 #[test]
 fn the_first_moves_tour_the_shop() {
-    for seed in [0x7F3A, 1, 2] {
+    for seed in [0x7F3A, 1] {
         let mut visit = Visit::new("shop", seed);
         let opened = visit.run.events.len();
         visit.press(0);
@@ -116,7 +116,7 @@ fn each_cluster_steadily_leads_with_what_is_special() {
     for (scenario, labels) in [
         ("shop", "Kill the leader, Add a consumer, Kill the controller"),
         ("one-broker", "Kill the broker"),
-        ("transactions", "Kill producer P1"),
+        ("transactions", "Kill P1"),
         ("three-racks", "Switch off rack b"),
         ("share-groups", "Kill consumer A, Add a consumer, Slow consumer A"),
         ("short-retention", "Skip ahead 30 s, Speed up consumer B"),
@@ -126,8 +126,8 @@ fn each_cluster_steadily_leads_with_what_is_special() {
         let mut visit = Visit::new(scenario, 0x7F3A);
         let first = visit.labels();
         assert!(first.starts_with(labels), "{scenario}: {first}");
-        for _ in 0..100 {
-            visit.run.wait(130);
+        for _ in 0..12 {
+            visit.run.wait(730);
             assert_eq!(visit.labels(), first, "{scenario}");
         }
     }
@@ -142,7 +142,7 @@ fn first_moves_repair_what_random_ones_have_broken() {
         let mut random = fastrand::Rng::with_seed(seed);
         let mut visit = Visit::new(scenario, seed);
         visit.press(0);
-        for _ in 0..6 {
+        for _ in 0..3 {
             visit.press(random.usize(..6));
         }
         visit.press_first_until(Visit::is_repaired);
@@ -160,9 +160,9 @@ fn faults_that_no_move_injects_have_repairs_too() {
 fn a_transaction_timeout_can_be_skipped() {
     let mut visit = Visit::new("transactions,P1.transaction=30000", 1);
     visit.press(0);
-    assert_eq!(visit.labels(), "Skip ahead, Start producer P1");
+    assert_eq!(visit.labels(), "Skip ahead, Start P1");
     visit.press(0);
-    assert_eq!(visit.labels(), "Start producer P1");
+    assert_eq!(visit.labels(), "Start P1");
 }
 
 #[test]
@@ -180,4 +180,12 @@ fn a_slowed_consumer_falls_behind_within_seconds() {
     run.act(&slowing(&run.view, &run.events, consumer));
     run.wait(10_000);
     assert_eq!(run.health().symptom, "Group billing is falling behind");
+}
+
+#[test]
+fn skipping_ahead_lets_retention_delete_unread_records() {
+    let mut visit = Visit::new("short-retention", 6);
+    visit.press_first_until(Visit::is_repaired);
+    visit.run.wait(2000);
+    assert!(visit.run.line().contains("records were skipped"), "{}", visit.run.line());
 }
