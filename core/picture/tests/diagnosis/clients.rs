@@ -49,8 +49,8 @@ fn a_slow_consumer_falls_behind_until_retention_overtakes_it() {
     assert_eq!(run.line(), "Consumer B is falling behind: its lag keeps growing");
 
     let mut problems = Vec::new();
-    for _ in 0..100 {
-        run.wait(1000);
+    for _ in 0..50 {
+        run.wait(2000);
         problems.push(run.diagnosis().health.problem);
     }
     assert!(problems.contains(&Problem::Overtaken) && !problems.contains(&Problem::None), "{problems:?}");
@@ -58,7 +58,7 @@ fn a_slow_consumer_falls_behind_until_retention_overtakes_it() {
 
 #[test]
 fn a_hanging_transaction_counts_down_to_its_abort() {
-    let mut run = Run::after("transactions,P1.transaction=30000", &["3s", "kill P1"]);
+    let mut run = Run::after("transactions,P1.transaction=30000,P1.transaction.timeout.ms=15000", &["3s", "kill P1"]);
     let (_, left_ms) = run.health().countdown.expect("a countdown");
 
     run.wait(left_ms - 100);

@@ -66,13 +66,20 @@ impl Run {
         self.narratives.note(self.world.now(), action);
     }
 
+    /// Views are costly, so one is taken each second only within the window over which a group's lag is judged.
     pub fn wait(&mut self, ms: u64) {
-        for _ in 0..ms / 1000 {
+        let has_group = self.view.consumers().any(|it| it.group_id.is_some());
+        let mut left_ms = ms;
+        while left_ms > 1000 {
             self.advance(1000);
+            left_ms -= 1000;
+            if has_group && left_ms <= (LagStatus::WINDOW_SECONDS + 1) * 1000 {
+                self.sample();
+            }
         }
-        if ms == 0 || !ms.is_multiple_of(1000) {
-            self.advance(ms % 1000);
-        }
+
+        self.advance(left_ms);
+        self.sample();
     }
 
     pub fn evidence(&self) -> Evidence<'_> {
@@ -112,7 +119,9 @@ impl Run {
             }
         }
         self.taken = self.world.events().len();
+    }
 
+    fn sample(&mut self) {
         self.view = self.world.view();
         self.lag_history.observe(&self.view);
         let status = |id: String| self.lag_history.status(&id, self.view.at).map(|status| (id, status));

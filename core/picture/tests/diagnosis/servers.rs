@@ -44,9 +44,14 @@ fn each_fault_is_named_with_its_cause() {
 
 #[test]
 fn the_countdown_ends_at_the_election() {
-    let (_, left_ms) = after("sandbox", &["kill 1"], 0).countdown.expect("a countdown");
-    let [before, elected, led] = [left_ms - 5, left_ms + 5, left_ms + 50].map(|ms| after("sandbox", &["kill 1"], ms));
+    let mut run = Run::after("sandbox", &["kill 1"]);
+    run.focus.partition = -1;
+    let (_, left_ms) = run.health().countdown.expect("a countdown");
 
+    let [before, elected, led] = [left_ms - 5, 10, 45].map(|ms| {
+        run.wait(ms);
+        run.health()
+    });
     assert!(before.level == Level::Outage && before.countdown.is_some(), "{before:?}");
     assert!(elected.symptom.ends_with("changing leader") && elected.countdown.is_none(), "{elected:?}");
     assert_eq!(led.level, Level::Degraded);
