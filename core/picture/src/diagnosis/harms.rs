@@ -45,5 +45,7 @@ fn summary(harm: &Harm) -> String {
         HarmKind::Aborted => ("record", "aborted"),
         HarmKind::Blocked => return "Writes are blocked".into(),
     };
-    format!("{} {} {fate}", count(harm.records, noun), if harm.records == 1 { "was" } else { "were" })
+
+    let bound = if harm.is_upper_bound { "Up to " } else { "" };
+    format!("{bound}{} {} {fate}", count(harm.records, noun), if harm.records == 1 { "was" } else { "were" })
 }

@@ -73,6 +73,7 @@ pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) 
     Some(Harm {
         kind: HarmKind::Blocked,
         records,
+        is_upper_bound: false,
         at,
         client: first.client(),
         partition: Some(first.partition.clone()),

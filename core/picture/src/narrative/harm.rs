@@ -34,6 +34,8 @@ pub struct Harm {
     pub kind: HarmKind,
     /// The number of records. For [`HarmKind::Blocked`], those that wait in the known producers.
     pub records: u64,
+    /// Whether `records` counts offsets, of which some may hold no record.
+    pub is_upper_bound: bool,
     /// The time of the latest occurrence.
     pub at: Time,
     /// The client concerned, if there is exactly one. For [`HarmKind::ReadTwice`], the one that read the records first.
@@ -45,7 +47,8 @@ pub struct Harm {
 impl Harm {
     /// Returns the sentence that a narrative ends with.
     pub fn text(&self, view: &ClusterView) -> String {
-        let records = count(self.records, "record");
+        let bound = if self.is_upper_bound { "up to " } else { "" };
+        let records = format!("{bound}{}", count(self.records, "record"));
         let [were, them, offsets] =
             if self.records == 1 { ["was", "it", "its offset"] } else { ["were", "them", "their offsets"] };
         let has_no_group = view.consumers().any(|it| Some(it.id) == self.client && it.group_id.is_none());
@@ -74,6 +77,7 @@ impl Harm {
 
     fn include(&mut self, earlier: &Self) {
         self.records += earlier.records;
+        self.is_upper_bound |= earlier.is_upper_bound;
         self.client = self.client.filter(|_| self.client == earlier.client);
     }
 }

@@ -168,7 +168,14 @@ pub(super) fn total(losses: &mut dyn Iterator<Item = &Loss>) -> Option<Harm> {
     let records = u64::try_from(losses.iter().map(|it| it.records).sum::<i64>()).ok().filter(|it| *it > 0)?;
     let last = losses.iter().rfind(|it| it.records > 0)?;
     let client = last.producer.filter(|_| losses.iter().all(|it| it.producer == last.producer));
-    Some(Harm { kind: HarmKind::Lost, records, at: last.at, client, partition: Some(last.partition.clone()) })
+    Some(Harm {
+        kind: HarmKind::Lost,
+        records,
+        is_upper_bound: false,
+        at: last.at,
+        client,
+        partition: Some(last.partition.clone()),
+    })
 }
 
 /// Adds a change to `losses`. Once they are full, it joins an earlier one, so that only a rewind loses precision.

@@ -29,3 +29,21 @@ fn why_finds_a_fault_that_the_status_does_not_name() {
     let why = run.diagnosis().why(&run.view, &run.events);
     assert!(why.starts_with(&kill.text(&run.view)) && why.contains(Problem::LostMajority.rule()), "{why}");
 }
+
+#[test]
+fn skipped_offsets_are_an_upper_bound_if_some_hold_no_record() {
+    const CLUSTER: &str = "controllers=1\nbrokers=1\nlog.retention.check.interval.ms=1000\nlog.cleaner.backoff.ms=500\n\
+                           transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n\
+                           transaction.state.log.num.partitions=1\nconsumer B subscribe=orders\n\
+                           topic orders partitions=1 rf=1 retention.ms=4000 segment.ms=1000";
+    for variant in
+        ["\nproducer P1 transactional.id=shop transaction=500", "cleanup.policy=\"compact,delete\"\nproducer P1"]
+    {
+        let scenario = format!("{CLUSTER} {variant}\ntraffic orders every=300 keys=30");
+        let run = Run::after(&scenario, &["3s", "pause B", "40s", "resume B", "2s"]);
+        assert!(run.line().starts_with("Up to "), "{variant}: {}", run.line());
+
+        let mut steps = run.diagnosis().narratives.into_iter().flat_map(|it| it.steps);
+        assert!(steps.any(|it| it.text.starts_with("B skipped up to ")), "{variant}");
+    }
+}

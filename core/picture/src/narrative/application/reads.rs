@@ -144,6 +144,7 @@ impl Narratives {
             let harm = Harm {
                 kind: HarmKind::ReadTwice,
                 records: old.end.abs_diff(old.start),
+                is_upper_bound: false,
                 at: new.at,
                 client: (committed <= old.start).then_some(old.consumer),
                 partition: Some(partition.clone()),

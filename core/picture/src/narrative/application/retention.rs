@@ -19,6 +19,7 @@ pub(super) type Retention = SortedMap<TopicPartition, RetainedLog>;
 pub(super) struct RetainedLog {
     start_offset: i64,
     has_markers: bool,
+    is_cleaned: bool,
     /// The consumers that were overtaken, each with the number of its plot and the latest time.
     overtaken: SortedMap<NodeId, (u64, Time)>,
 }
@@ -29,6 +30,9 @@ impl Narratives {
         match &event.kind {
             EventKind::Transaction(TransactionEvent::MarkerWritten { partition, .. }) if logs.len() < MAX_ENTRIES => {
                 logs.entry(partition.clone()).or_default().has_markers = true;
+            }
+            EventKind::LogCleaned { partition, removed: 1.., .. } if logs.len() < MAX_ENTRIES => {
+                logs.entry(partition.clone()).or_default().is_cleaned = true;
             }
             // Retention does not wait for consumers (`UnifiedLog.deleteOldSegments`).
             EventKind::RetentionApplied { partition, to, .. } if logs.len() < MAX_ENTRIES => {
@@ -44,15 +48,19 @@ impl Narratives {
             }
             // Only the reset shows how far the consumer had fetched (`FetchCollector.handleInitializeErrors`).
             EventKind::OffsetReset { partition, from: Some(from), to } if from < to => {
-                logs.get(partition).filter(|it| *from < it.start_offset)?;
-                let plot = self.overtake(event.node, partition, event.at)?;
+                let log = logs.get(partition).filter(|it| *from < it.start_offset)?;
+                let harm = Harm {
+                    kind: HarmKind::Skipped,
+                    records: to.abs_diff(*from),
+                    // A marker takes an offset (KIP-98), and compaction leaves gaps (`LogCleaner`).
+                    is_upper_bound: log.has_markers || log.is_cleaned,
+                    at: event.at,
+                    client: Some(event.node),
+                    partition: Some(partition.clone()),
+                };
 
-                let records = to.abs_diff(*from);
-                let partition = Some(partition.clone());
-                self.harms.add(
-                    plot,
-                    Harm { kind: HarmKind::Skipped, records, at: event.at, client: Some(event.node), partition },
-                );
+                let plot = self.overtake(event.node, partition, event.at)?;
+                self.harms.add(plot, harm);
             }
             EventKind::TopicDeleted { topic } => logs.retain(|partition, _| partition.topic != *topic),
             _ => {}

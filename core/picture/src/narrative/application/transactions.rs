@@ -81,7 +81,10 @@ impl Narratives {
 
         if end != TransactionEnd::ByProducer {
             let Transaction { acknowledged: records, partition, .. } = ended;
-            self.harms.add(number, Harm { kind: HarmKind::Aborted, records, at, client: Some(producer), partition });
+            self.harms.add(
+                number,
+                Harm { kind: HarmKind::Aborted, records, is_upper_bound: false, at, client: Some(producer), partition },
+            );
         }
         Some(())
     }

@@ -71,6 +71,7 @@ impl Telling<'_> {
         Some(Harm {
             kind: HarmKind::Lost,
             records,
+            is_upper_bound: false,
             at: last.at,
             client: None,
             partition: last.kind.partition().cloned(),
