@@ -45,7 +45,11 @@ pub fn is_down(view: &ClusterView) -> bool {
 
 /// Whether a node's process is running, which includes shutting down. False if it is paused or down.
 pub fn runs(node: &NodeView) -> bool {
-    matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
+    is_running(node.process)
+}
+
+pub(crate) fn is_running(process: ProcessState) -> bool {
+    matches!(process, ProcessState::Alive | ProcessState::Stopping)
 }
 
 /// Returns the milliseconds until the active controller fences `broker` for missing heartbeats. Returns `None` if its
@@ -80,6 +84,30 @@ pub(crate) fn is_unknown(view: &ClusterView, node: &NodeView) -> bool {
 pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
     let known = controllers(view).filter_map(|node| node.controller.as_ref()).filter(|it| !it.voters.is_empty());
     known.max_by_key(|it| (it.high_watermark, it.log_end_offset)).map_or(&[], |it| &it.voters)
+}
+
+/// Returns the most running voters that one of them reaches, including itself.
+pub(crate) fn connected_voters(view: &ClusterView) -> usize {
+    let votes = |node: &NodeView| runs(node) && node.controller.as_ref().is_none_or(|it| !it.is_observer);
+    let running = || voters(view).iter().filter(|id| view.node(**id).is_some_and(votes));
+    running().map(|from| running().filter(|to| !is_cut(view, *from, **to)).count()).max().unwrap_or(0)
+}
+
+/// Whether the controllers can elect a leader (KIP-595). That is assumed if the voters are unknown.
+pub(crate) fn has_majority(view: &ClusterView) -> bool {
+    let voters = voters(view);
+    voters.is_empty() || connected_voters(view) > voters.len() / 2
+}
+
+/// Whether `node` runs, and does not wait for its previous broker session to expire.
+pub(crate) fn serves(view: &ClusterView, node: NodeId) -> bool {
+    view.node(node).is_some_and(runs) && !is_unregistered(view, node)
+}
+
+/// Returns a member of the ISR that is not serving, or is cut off from the leader. It holds back the high watermark
+/// (`Partition.maybeIncrementLeaderHW`).
+pub(crate) fn silent_follower(view: &ClusterView, partition: &PartitionView) -> Option<NodeId> {
+    partition.isr.iter().copied().find(|id| !serves(view, *id) || is_cut(view, *id, NodeId(partition.leader)))
 }
 
 /// Whether the link between two nodes is cut in either direction.

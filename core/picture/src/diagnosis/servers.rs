@@ -13,8 +13,8 @@ use super::{Health, Level, Problem, application, directories, groups, tiered};
 use crate::{
     Order,
     cluster::{
-        brokers, controllers, fenced_in_ms, is_cut, is_down, is_internal, is_unknown, is_unregistered, list, runs,
-        voters,
+        brokers, connected_voters, controllers, fenced_in_ms, has_majority, is_down, is_internal, is_unknown,
+        is_unregistered, list, runs, serves, silent_follower, voters,
     },
 };
 
@@ -65,7 +65,7 @@ struct Cluster<'a> {
 
 impl Cluster<'_> {
     fn runs(&self, node: NodeId) -> bool {
-        self.view.node(node).is_some_and(runs) && !is_unregistered(self.view, node)
+        serves(self.view, node)
     }
 
     fn state(&self, node: NodeId) -> &'static str {
@@ -86,12 +86,6 @@ impl Cluster<'_> {
         self.runs(NodeId(partition.leader))
     }
 
-    /// Returns a member of the partition's ISR that cannot replicate, because its broker is not running or its link to
-    /// the leader is cut. Such a replica holds back the high watermark. Returns `None` if there is none.
-    fn silent_follower(&self, partition: &PartitionView) -> Option<NodeId> {
-        partition.isr.iter().copied().find(|id| !self.runs(*id) || is_cut(self.view, *id, NodeId(partition.leader)))
-    }
-
     /// Returns a replica that has left the partition's ISR, preferably one whose broker is not running.
     fn missing_replica(&self, partition: &PartitionView) -> Option<NodeId> {
         partition.replicas.iter().copied().filter(|id| !partition.isr.contains(id)).min_by_key(|id| self.runs(*id))
@@ -105,17 +99,14 @@ impl Cluster<'_> {
     }
 
     fn lost_majority(&self) -> Option<Health> {
-        let voters = Some(voters(self.view)).filter(|voters| !voters.is_empty())?;
-        let observes = |id| self.view.node(id).and_then(|it| it.controller.as_ref()).is_some_and(|it| it.is_observer);
-        let running = || voters.iter().filter(|id| self.runs(**id) && !observes(**id));
-        let reached = |from: &NodeId| running().filter(|to| !is_cut(self.view, *from, **to)).count();
-        let connected = running().map(reached).max().unwrap_or_default();
-        if connected > voters.len() / 2 {
+        if has_majority(self.view) {
             return None;
         }
-        let cause = format!("no controller majority ({connected} of {})", voters.len());
+
+        let voters = voters(self.view);
+        let cause = format!("no controller majority ({} of {})", connected_voters(self.view), voters.len());
         let is_stopped =
-            |p: &PartitionView| !self.has_leader(p) || self.silent_follower(p).is_some() || is_under_min(p);
+            |p: &PartitionView| !self.has_leader(p) || silent_follower(self.view, p).is_some() || is_under_min(p);
         let health = match self.affected(is_stopped) {
             None => Health::new(Problem::LostMajority, Level::Degraded, "Failover and metadata changes stopped", cause),
             Some((first, others)) if others + 1 == self.partitions.len() => {
@@ -212,8 +203,8 @@ impl Cluster<'_> {
     }
 
     fn waiting_for_follower(&self) -> Option<Health> {
-        let (first, others) = self.affected(|partition| self.silent_follower(partition).is_some())?;
-        let follower = self.silent_follower(first)?;
+        let (first, others) = self.affected(|partition| silent_follower(self.view, partition).is_some())?;
+        let follower = silent_follower(self.view, first)?;
         let symptom = format!("Writes with acks=all are waiting on {}", names(first, others));
         let leader = NodeId(first.leader);
         let (silent, cause) = match self.runs(follower) && fenced_in_ms(self.view, leader).is_some() {

@@ -1,17 +1,20 @@
 //! Finds the writes that cannot succeed until a fault is repaired. That is a state, so it is read from the view.
 
 use lab_common::{
-    id::{NodeId, NodeKind, TopicPartition},
+    id::{NodeId, TopicPartition},
     time::Time,
 };
 use lab_runtime::{
     trace::{Event, EventKind, Names},
-    view::{ClusterView, PartitionView, ProcessState},
+    view::{ClusterView, PartitionView},
 };
 
 use super::{
     Harm, HarmKind,
     plot::{Fact, Plot},
+};
+use crate::cluster::{
+    brokers, has_majority, headlines, is_cut, is_internal, is_running, runs, serves, silent_follower,
 };
 
 pub(super) struct Blockage {
@@ -37,17 +40,14 @@ pub(super) fn all(view: &ClusterView) -> Vec<Blockage> {
 
     // Only the active controller can elect a leader or shrink an ISR (KIP-497, KIP-631).
     if !has_majority(view) {
-        let brokers = view.nodes.iter().filter(|it| runs(it.process)).filter_map(|it| it.broker.as_ref());
-        for replica in brokers.flat_map(|it| &it.replicas).filter(|it| !it.name.topic.starts_with("__")) {
-            let followers = replica.isr.iter().copied().filter(|_| replica.is_leader && uses_acks_all(view));
-            let mut needed = followers.chain([NodeId(replica.leader)]);
-            if let Some(silent) = needed.find(|id| view.node(*id).is_some_and(|it| !runs(it.process))) {
-                found.push(Blockage { partition: replica.name.clone(), reason: Reason::NoMajority { silent } });
-            }
+        for partition in headlines(view).into_iter().map(|it| it.partition).filter(|it| !is_internal(it)) {
+            found.extend(
+                without_majority(view, &partition).map(|reason| Blockage { partition: partition.name, reason }),
+            );
         }
     }
 
-    for producer in view.writers().filter(|it| runs(it.process)) {
+    for producer in view.writers().filter(|it| is_running(it.process)) {
         for partition in partitions(view) {
             let leader = NodeId(partition.leader);
             if is_cut(view, producer.id, leader) && producer.batches.iter().any(|it| it.name == partition.name) {
@@ -63,7 +63,7 @@ pub(super) fn all(view: &ClusterView) -> Vec<Blockage> {
 pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) -> Option<Harm> {
     let first = blockages.first()?;
     let mut records = 0;
-    for producer in view.writers().filter(|it| runs(it.process)) {
+    for producer in view.writers().filter(|it| is_running(it.process)) {
         let own = || blockages.iter().filter(|it| it.client().is_none_or(|client| client == producer.id));
         let waiting = producer.batches.iter().filter(|batch| own().any(|it| it.partition == batch.name));
         records += waiting.map(|it| u64::from(it.count)).sum::<u64>();
@@ -80,24 +80,10 @@ pub(super) fn harm(blockages: &[&Blockage], plots: &[Plot], view: &ClusterView) 
     })
 }
 
-/// Whether a running voter reaches a majority of the voters (KIP-595). That is assumed if the view has no controllers.
-pub(super) fn has_majority(view: &ClusterView) -> bool {
-    let controllers = view.nodes.iter().filter(|it| matches!(it.kind, NodeKind::Controller | NodeKind::Combined));
-    let newest = controllers.clone().filter_map(|it| it.controller.as_ref()).max_by_key(|it| it.high_watermark);
-    let voters = newest.map_or_else(|| controllers.map(|it| it.id).collect(), |it| it.voters.clone());
-
-    let running = || voters.iter().filter(|id| view.node(**id).is_none_or(|it| runs(it.process)));
-    voters.is_empty() || running().any(|a| running().filter(|b| !is_cut(view, *a, **b)).count() > voters.len() / 2)
-}
-
 /// Returns the partitions of the user's topics, as the active controller sees them.
 pub(super) fn partitions(view: &ClusterView) -> impl Iterator<Item = &PartitionView> {
     let active = view.active_controller().and_then(|it| it.controller.as_ref()?.active.as_ref());
     active.into_iter().flat_map(|it| &it.partitions).filter(|it| !it.name.topic.starts_with("__"))
-}
-
-pub(super) fn runs(process: ProcessState) -> bool {
-    matches!(process, ProcessState::Alive | ProcessState::Stopping)
 }
 
 impl Blockage {
@@ -140,6 +126,9 @@ impl Blockage {
             Reason::BelowMinIsr(min) => {
                 format!("Writes with acks=all are rejected: the ISR of {partition} is below min.insync.replicas={min}.")
             }
+            Reason::NoMajority { silent } if serves(view, silent) => {
+                format!("Writes to {partition} are blocked: the controllers need a majority to change its ISR.")
+            }
             Reason::NoMajority { silent } => {
                 format!("Writes to {partition} are blocked: the controllers need a majority to fence broker {silent}.")
             }
@@ -162,11 +151,19 @@ fn of_partition(view: &ClusterView, partition: &PartitionView) -> Option<Reason>
         .then_some(Reason::BelowMinIsr(partition.min_insync_replicas))
 }
 
+fn without_majority(view: &ClusterView, partition: &PartitionView) -> Option<Reason> {
+    if serves(view, NodeId(partition.leader)) {
+        let silent = silent_follower(view, partition).filter(|_| uses_acks_all(view))?;
+        return Some(Reason::NoMajority { silent });
+    }
+
+    // Without an active controller, only the followers can name a leader that is down.
+    let logs = brokers(view).filter(|(node, _)| runs(node)).filter_map(|(_, it)| it.replica(&partition.name));
+    let leader = logs.max_by_key(|it| it.leader_epoch).map_or(partition.leader, |it| it.leader);
+    (leader >= 0).then_some(Reason::NoMajority { silent: NodeId(leader) })
+}
+
 /// Unknown producers are assumed to use the default, which is `acks=all` (KIP-679).
 fn uses_acks_all(view: &ClusterView) -> bool {
     view.writers().next().is_none() || view.writers().any(|it| !["0", "1"].contains(&it.acks.as_str()))
-}
-
-fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
-    view.links.iter().any(|link| link.cut && [(a, b), (b, a)].contains(&(link.a, link.b)))
 }

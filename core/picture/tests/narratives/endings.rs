@@ -9,15 +9,15 @@ use lab_picture::{
 use crate::{
     cases::{assert_lines, narrate, narrate_live, of_servers, run},
     history::{self, reported},
-    run::{Run, text},
+    run::{Run, isolate, text},
 };
 
-fn latest(run: &Run) -> Narrative {
+pub fn latest(run: &Run) -> Narrative {
     run.narratives(&run.world.view()).pop().unwrap()
 }
 
 #[track_caller]
-fn assert_ending(run: &Run, lines: &[&str]) {
+pub fn assert_ending(run: &Run, lines: &[&str]) {
     let steps = latest(run).steps;
     let last: Vec<&str> = steps[steps.len() - lines.len()..].iter().map(|it| it.text.as_str()).collect();
     assert_lines(&last.join("\n"), lines);
@@ -26,8 +26,9 @@ fn assert_ending(run: &Run, lines: &[&str]) {
 /// Runs until the latest narrative is over. It must keep its subject, only gain steps, and read the same after a rewind.
 fn finish(run: &mut Run) -> Narrative {
     let mut seen = Vec::new();
-    for _ in 0..90 {
-        run.wait(1000);
+    for sample in 0..40 {
+        // Little happens during a long time-out.
+        run.wait(if sample < 12 { 1000 } else { 3000 });
         let now = latest(run);
         if !now.is_over {
             seen.push((run.world.view(), now));
@@ -95,7 +96,7 @@ fn blocked_writes_stay_in_view_until_they_resume() {
 #[test]
 fn an_abandoned_transaction_is_aborted() {
     for (script, reason) in [("1s", "* exceeded transaction.timeout.ms, *"), ("start:P1 1s", "P1 restarted, so *")] {
-        let mut run = run("transactions", "2s kill:P1 1s");
+        let mut run = run("transactions,P1.transaction.timeout.ms=5000", "2s kill:P1 1s");
         let before = run.world.view();
         assert_ending(&run, &["* read_committed consumers wait at the last stable offset."]);
 
@@ -138,4 +139,14 @@ fn routine_activity_and_a_seek_are_harmless() {
         assert_eq!(run.narratives(&view).len(), narratives, "{scenario}");
         assert_eq!(run.narratives.harms(&view, run.opened), [], "{scenario}");
     }
+}
+
+#[test]
+fn without_a_majority_an_isolated_broker_blocks_writes() {
+    let mut run = run("sandbox", &format!("kill:101 kill:102 4s {} 2s", isolate(1)));
+    assert_ending(&run, &["Writes to * are blocked: the controllers need a majority to change its ISR."]);
+
+    // A broker that has already been replaced blocks nothing, even though it still acts as a leader.
+    run.script("start:101 18s kill:101 4s").unwrap();
+    assert_eq!(run.narratives.harms(&run.world.view(), run.opened), []);
 }

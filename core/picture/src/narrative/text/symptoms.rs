@@ -2,8 +2,8 @@
 
 use lab_common::time::Time;
 
-use super::{Harm, HarmKind, Step, Symptom, Telling, Tone, WIDTH, blockage::runs, words};
-use crate::{cause::groups::group_of, narrative::application::TransactionEnd};
+use super::{Harm, HarmKind, Step, Symptom, Telling, Tone, WIDTH, words};
+use crate::{cause::groups::group_of, cluster::is_running, narrative::application::TransactionEnd};
 
 impl Telling<'_> {
     pub(super) fn symptoms(&self) -> impl Iterator<Item = &(Time, Symptom)> {
@@ -118,8 +118,11 @@ impl Telling<'_> {
             self.view.nodes.iter().filter_map(|it| Some(self.view.replica(it.id, partition)?.log_start_offset));
         let deleted = 0..starts.max().unwrap_or(0);
 
-        let mut positions =
-            self.view.consumers().filter(|it| it.id == *consumer && runs(it.process)).flat_map(|it| &it.positions);
+        let mut positions = self
+            .view
+            .consumers()
+            .filter(|it| it.id == *consumer && is_running(it.process))
+            .flat_map(|it| &it.positions);
         !recurs && positions.any(|it| it.name == *partition && deleted.contains(&it.position))
     }
 }

@@ -9,13 +9,11 @@ use lab_runtime::{
     view::{GroupState, RegistrationView},
 };
 
-use super::{
-    Effect, Step, Symptom, Telling, Tone,
-    blockage::{self, runs},
-    verdict::QUIET_MS,
-    words,
+use super::{Effect, Step, Symptom, Telling, Tone, blockage, verdict::QUIET_MS, words};
+use crate::{
+    cause::groups::group_of,
+    cluster::{has_majority, runs},
 };
-use crate::cause::groups::group_of;
 
 /// The time for reading the first wait, before the second follows.
 const READING_MS: u64 = 3000;
@@ -59,9 +57,8 @@ impl Telling<'_> {
         let last = self.facts.iter().rfind(|it| !it.effect.recurs());
         let quiet_ms = self.view.at.ms_since(last.map_or(self.plot.began, |it| it.event.at));
         let needs_controller = self.awaits_failover() || self.awaits_catch_up();
-        let is_pending = quiet_ms < SETTLING_MS
-            || (needs_controller && blockage::has_majority(self.view))
-            || self.awaits_rebalance();
+        let is_pending =
+            quiet_ms < SETTLING_MS || (needs_controller && has_majority(self.view)) || self.awaits_rebalance();
         !self.awaits_abort() && (!is_pending || quiet_ms > PATIENCE_MS)
     }
 
@@ -118,13 +115,13 @@ impl Telling<'_> {
 
     fn awaits_catch_up(&self) -> bool {
         let is_behind = |node: &NodeId| {
-            self.view.node(*node).is_some_and(|it| runs(it.process))
+            self.view.node(*node).is_some_and(|it| runs(it))
                 && blockage::partitions(self.view).any(|it| it.replicas.contains(node) && !it.isr.contains(node))
         };
         let is_recovering = self.plot.is_repair && self.view.at.ms_since(self.ended()) < QUIET_MS;
-        let has_no_controller = self.view.active_controller().is_none_or(|it| !runs(it.process));
+        let has_no_controller = self.view.active_controller().is_none_or(|it| !runs(it));
         let is_starting = |node: &NodeId| {
-            self.view.node(*node).is_some_and(|it| runs(it.process) && it.broker.as_ref().is_some_and(|it| it.fenced))
+            self.view.node(*node).is_some_and(|it| runs(it) && it.broker.as_ref().is_some_and(|it| it.fenced))
         };
 
         (is_recovering && (has_no_controller || self.plot.nodes().iter().any(|it| is_behind(it) || is_starting(it))))
