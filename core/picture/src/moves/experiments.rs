@@ -35,8 +35,11 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
 
     let candidates = [
         kill_controller(situation).filter(|_| is_quorum),
-        featured.map(|it| kill_consumer(situation, it)),
+        // The members of a share group do not own partitions, so its rebalance shows little (KIP-932).
+        featured.filter(|it| it.share.is_some()).map(|it| kill_consumer(situation, it)),
         featured.and_then(|it| add_consumer(situation, it)),
+        featured.and_then(|_| next_after_failover(situation)),
+        featured.map(|it| kill_consumer(situation, it)),
         featured.map(|it| slow_consumer(situation, it)),
         kill_transactional(situation),
         lose_rack(situation),
@@ -44,7 +47,7 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
         cut_remote_storage(situation),
         kill_leader(situation),
         members().next().filter(|_| featured.is_none()).and_then(|it| add_consumer(situation, it)),
-        kill_controller(situation).filter(|_| !is_quorum),
+        kill_controller(situation),
         lower_acks(situation),
         situation
             .consumers(ProcessState::Alive)
@@ -55,7 +58,20 @@ pub(super) fn all(situation: &Situation<'_>) -> Vec<Move> {
 
     let mut experiments: Vec<Experiment> = candidates.into_iter().flatten().collect();
     experiments.order_by_key(|it| it.tried);
-    experiments.into_iter().map(|it| it.opening).collect()
+
+    let mut moves = Vec::new();
+    for Experiment { opening, .. } in experiments {
+        if !moves.contains(&opening) {
+            moves.push(opening);
+        }
+    }
+    moves
+}
+
+/// Continues a tour that began with a failover, even though a rebalance has made a group the subject.
+fn next_after_failover(situation: &Situation<'_>) -> Option<Experiment> {
+    situation.last_kill(&|id| situation.is_broker(id))?;
+    [kill_controller(situation), lower_acks(situation)].into_iter().flatten().find(|it| it.tried.is_none())
 }
 
 /// The controller elects a new leader from the ISR (`PartitionChangeBuilder`).

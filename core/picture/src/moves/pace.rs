@@ -4,7 +4,7 @@ use lab_common::id::NodeId;
 use lab_runtime::{
     command::ConsumerCommand,
     trace::Event,
-    view::{Action, ClusterView, ConsumerView, PositionView, ProcessState},
+    view::{Action, ClusterView, ConsumerView, ProcessState},
 };
 
 use super::{Move, Situation};
@@ -73,13 +73,11 @@ fn until_overtaken(situation: &Situation<'_>, consumer: &ConsumerView) -> Option
     let is_at_risk =
         retentions.any(|ms| ms <= SHORT_RETENTION_MS) && lag::falls_behind(view, situation.events, consumer);
 
-    // The consumer may have prefetched up to the high watermark that it last saw (`FetchBuffer`).
-    let must_skip =
-        |at: &PositionView| leader_log(view, &at.name).is_some_and(|log| at.high_watermark < log.log_start_offset);
-    let is_overtaken = situation.harm(HarmKind::Skipped).is_some() || consumer.positions.iter().any(must_skip);
+    // A consumer skips only after it has processed what it had prefetched (`FetchBuffer`).
+    let has_skipped = situation.harm(HarmKind::Skipped).is_some();
 
     let hint = format!("Retention deletes old records, even if {} has not read them.", consumer.name);
-    (is_at_risk && !is_overtaken).then(|| Move::skip("Skip ahead 30 s", &hint, 30_000))
+    (is_at_risk && !has_skipped).then(|| Move::skip("Skip ahead 30 s", &hint, 30_000))
 }
 
 fn processing(consumer: NodeId, ms: u64) -> Action {

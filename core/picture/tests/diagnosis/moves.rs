@@ -89,7 +89,11 @@ fn the_first_moves_tour_the_shop() {
         assert!(visit.labels().contains("too, Start broker"), "{}", visit.labels());
         visit.press(0);
         assert_eq!(visit.run.health().problem, Problem::UnderMinIsr);
+
+        visit.press_first_until(|it| it.pressed.iter().any(|label| label == "Add a consumer"));
+        assert!(visit.labels().starts_with("Kill the controller, Kill consumer A"), "{}", visit.labels());
         visit.press_first_until(|it| it.pressed.iter().any(|label| label == "Set acks=all"));
+        assert!(!visit.pressed.iter().any(|it| it.contains(" consumer ")), "{:?}", visit.pressed);
 
         let milestones: [fn(&EventKind) -> bool; 5] = [
             |it| matches!(it, EventKind::PartitionChanged { elected: Some(_), .. }),
@@ -158,7 +162,7 @@ fn faults_that_no_move_injects_have_repairs_too() {
 
 #[test]
 fn a_transaction_timeout_can_be_skipped() {
-    let mut visit = Visit::new("transactions,P1.transaction=30000", 1);
+    let mut visit = Visit::new("transactions,P1.transaction=30000,P1.transaction.timeout.ms=15000", 1);
     visit.press(0);
     assert_eq!(visit.labels(), "Skip ahead, Start P1");
     visit.press(0);
@@ -185,7 +189,23 @@ fn a_slowed_consumer_falls_behind_within_seconds() {
 #[test]
 fn skipping_ahead_lets_retention_delete_unread_records() {
     let mut visit = Visit::new("short-retention", 6);
+    while !visit.labels().starts_with("Speed up") {
+        assert!(visit.pressed.len() < 5, "{:?}", visit.pressed);
+        visit.press(0);
+    }
+    let sentence = visit.run.diagnosis().narratives.pop().unwrap().steps.pop().unwrap().text;
+    assert!(sentence.starts_with("B skipped "), "{sentence}");
+
     visit.press_first_until(Visit::is_repaired);
     visit.run.wait(2000);
     assert!(visit.run.line().contains("records were skipped"), "{}", visit.run.line());
+}
+
+#[test]
+fn a_group_leads_with_a_rebalance() {
+    for scenario in ["groups", "consumer-groups"] {
+        let mut visit = Visit::new(scenario, 1);
+        visit.subject = Subject::Group(visit.run.view.consumers().find_map(|it| it.group_id.clone()).unwrap());
+        assert_eq!(visit.labels(), "Add a consumer, Kill consumer A, Slow consumer A");
+    }
 }
