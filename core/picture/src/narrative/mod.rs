@@ -85,6 +85,8 @@ pub struct Narratives {
 impl Narratives {
     /// Takes every event once, in order, including background events.
     pub fn observe(&mut self, event: &Event) {
+        self.application.transactions.observe_request(event);
+
         let partition = match &event.kind {
             EventKind::Sent(_) => return,
             EventKind::RecordsLost { partition, .. } => Some(partition),

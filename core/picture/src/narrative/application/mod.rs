@@ -18,13 +18,15 @@ use super::{Narratives, plot::Plot};
 /// The most entries in each table of clients, partitions or keys. Further ones are not followed.
 const MAX_ENTRIES: usize = 4096;
 const MAX_SYMPTOMS: usize = 256;
+/// The time within which a request that was sent before a fault takes effect.
+pub(super) const IN_FLIGHT_MS: u64 = 500;
 
 #[derive(Default)]
 pub(super) struct Application {
     pub reads: reads::Reads,
     keys: keys::Keys,
     retention: retention::Retention,
-    transactions: transactions::Transactions,
+    pub transactions: transactions::Transactions,
     writes: writes::Writes,
 }
 
@@ -47,6 +49,10 @@ pub(super) enum Symptom {
         producer: NodeId,
         transactional_id: String,
     },
+    /// A transactional producer went silent between two transactions.
+    NoTransaction(NodeId),
+    /// The interrupted transaction has records in this partition.
+    TransactionWrote(TopicPartition),
     TransactionEnded {
         producer: NodeId,
         end: TransactionEnd,
@@ -59,6 +65,7 @@ pub(super) enum Symptom {
 pub(super) enum TransactionEnd {
     ByProducer,
     ByRestart,
+    BySuccessor,
     ByTimeout,
 }
 

@@ -24,7 +24,7 @@ impl Telling<'_> {
         let group = self.view.consumers().filter(|it| nodes.contains(&it.id)).find_map(|it| it.group_id.clone());
         let has_active_controller = self.plot.active_controller.is_some_and(|it| self.plot.silences(it));
 
-        (self.led().cloned().map(Subject::Partition))
+        (self.held_back().or_else(|| self.led()).cloned().map(Subject::Partition))
             .or(group.map(Subject::Group))
             .or(has_active_controller.then_some(Subject::Quorum))
             .or_else(|| self.requested(self.plot.actions.first()?))
@@ -38,6 +38,15 @@ impl Telling<'_> {
         let is_silenced = self.plot.nodes().iter().any(|it| self.plot.silences(*it));
         let led = self.plot.led.iter().filter(|(_, leader)| !is_silenced || self.plot.silences(*leader));
         led.map(|(partition, _)| partition).max_by_key(|it| *it == self.focus)
+    }
+
+    /// Returns a partition whose last stable offset the interrupted transaction holds back (KIP-98).
+    fn held_back(&self) -> Option<&TopicPartition> {
+        let written = self.symptoms().filter_map(|(_, it)| match it {
+            Symptom::TransactionWrote(partition) => Some(partition),
+            _ => None,
+        });
+        written.min_by_key(|it| *it != self.focus)
     }
 
     fn requested(&self, action: &Event) -> Option<Subject> {

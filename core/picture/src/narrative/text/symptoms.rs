@@ -3,7 +3,11 @@
 use lab_common::time::Time;
 
 use super::{Harm, HarmKind, Step, Symptom, Telling, Tone, WIDTH, words};
-use crate::{cause::groups::group_of, cluster::is_running, narrative::application::TransactionEnd};
+use crate::{
+    cause::groups::group_of,
+    cluster::is_running,
+    narrative::application::{IN_FLIGHT_MS, TransactionEnd},
+};
 
 impl Telling<'_> {
     pub(super) fn symptoms(&self) -> impl Iterator<Item = &(Time, Symptom)> {
@@ -37,6 +41,11 @@ impl Telling<'_> {
                 let text = "Its transaction stays open, so read_committed consumers wait at the last stable offset.";
                 vec![step(*producer, text.into(), Tone::Plain)]
             }
+            Symptom::NoTransaction(producer) if self.view.at.ms_since(at) >= IN_FLIGHT_MS => {
+                let name = name(*producer);
+                let text = format!("{name} had no open transaction, so it does not hold up read_committed consumers.");
+                vec![step(*producer, text, Tone::Good)]
+            }
             Symptom::TransactionEnded { producer, end } => {
                 let name = name(*producer);
                 let text = match end {
@@ -45,6 +54,9 @@ impl Telling<'_> {
                     }
                     TransactionEnd::ByRestart => {
                         format!("{name} restarted, so the coordinator aborted the transaction that it had left open.")
+                    }
+                    TransactionEnd::BySuccessor => {
+                        format!("A new producer epoch fenced {name}, so the coordinator aborted its transaction.")
                     }
                     TransactionEnd::ByTimeout => format!(
                         "The transaction of {name} exceeded transaction.timeout.ms, so the coordinator aborted it."
@@ -58,7 +70,11 @@ impl Telling<'_> {
                 let text = format!("Writes resumed after {delay}, starting with {partition}.");
                 vec![Step { at, event: None, part: format!("partition:{partition}"), text, tone: Tone::Good }]
             }
-            Symptom::WritesResumed(_) | Symptom::HandedOver | Symptom::KeyMoved(_) => Vec::new(),
+            Symptom::WritesResumed(_)
+            | Symptom::HandedOver
+            | Symptom::KeyMoved(_)
+            | Symptom::NoTransaction(_)
+            | Symptom::TransactionWrote(_) => Vec::new(),
         }
     }
 
