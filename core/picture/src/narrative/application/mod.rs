@@ -1,6 +1,7 @@
 //! Follows what producers and consumers experience, and adds it to the narrative of its cause.
 
 mod keys;
+mod locks;
 mod progress;
 mod reads;
 mod retention;
@@ -13,6 +14,7 @@ use lab_common::{
 };
 use lab_runtime::trace::Event;
 
+pub(super) use self::locks::LockChange;
 use super::{Narratives, plot::Plot};
 
 /// The most entries in each table of clients, partitions or keys. Further ones are not followed.
@@ -25,6 +27,7 @@ pub(super) const IN_FLIGHT_MS: u64 = 500;
 pub(super) struct Application {
     pub reads: reads::Reads,
     keys: keys::Keys,
+    locks: locks::Locks,
     retention: retention::Retention,
     pub transactions: transactions::Transactions,
     writes: writes::Writes,
@@ -45,6 +48,12 @@ pub(super) enum Symptom {
         partition: TopicPartition,
     },
     KeyMoved(String),
+    /// Records that a killed share consumer had acquired changed their state.
+    Locks {
+        consumer: NodeId,
+        change: LockChange,
+        records: u64,
+    },
     TransactionAbandoned {
         producer: NodeId,
         transactional_id: String,
@@ -75,6 +84,7 @@ impl Narratives {
         self.observe_reads(event);
         self.observe_retention(event);
         self.observe_key(event);
+        self.observe_locks(event);
         self.observe_transaction(event);
         self.observe_writes(event);
     }

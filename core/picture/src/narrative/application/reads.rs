@@ -45,6 +45,10 @@ impl Reads {
         }
     }
 
+    pub(super) fn is_share_consumer(&self, node: NodeId) -> bool {
+        self.reader(node).is_none()
+    }
+
     pub(super) fn is_consumer(&self, node: NodeId) -> bool {
         self.members.contains_key(&node) || self.progress.keys().any(|(_, reader)| *reader == Reader::Consumer(node))
     }
@@ -87,8 +91,10 @@ impl Reads {
                 self.progress.retain(|(_, reader), _| *reader != Reader::Consumer(event.node));
             }
             EventKind::PartitionsRevoked { partitions, .. } => self.release(event.node, &|it| partitions.contains(it)),
-            EventKind::Group(GroupEvent::Acquired { records, .. }) if self.share_groups.len() < MAX_ENTRIES => {
-                self.share_groups.insert(records.group.clone());
+            EventKind::Group(it @ (GroupEvent::Acquired { .. } | GroupEvent::ShareLoaded { .. }))
+                if self.share_groups.len() < MAX_ENTRIES =>
+            {
+                self.share_groups.insert(it.group().into());
             }
             EventKind::OffsetCommitted { group, member, partition, offset, .. } => {
                 let progress = self.progress.get_mut(&(partition.clone(), Reader::Group(group.clone())))?;

@@ -4,6 +4,7 @@ mod opening;
 
 mod clients;
 mod groups;
+mod locks;
 mod partitions;
 mod quorum;
 mod symptoms;
@@ -77,7 +78,7 @@ pub(super) fn tell(
     harms.extend(blockage::harm(&blockages, plots, view));
 
     let mut steps = telling.course(lasting, is_blocked);
-    let endings = telling.moved_keys().into_iter().chain(telling.clean_handover());
+    let endings = telling.moved_keys().into_iter().chain(telling.clean_handover()).chain(telling.lock_endings());
     for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
     }
@@ -103,7 +104,7 @@ impl<'a> Telling<'a> {
             insert(&mut steps, step);
         }
         self.add_verdict(&mut steps);
-        for step in self.symptoms().flat_map(|(at, it)| self.symptom(*at, it)) {
+        for step in self.symptoms().flat_map(|(at, it)| self.symptom(*at, it)).chain(self.locks()) {
             insert(&mut steps, step);
         }
         steps
