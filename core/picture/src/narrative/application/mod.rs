@@ -69,13 +69,13 @@ pub(super) enum Symptom {
     WritesResumed(TopicPartition),
 }
 
-/// The way in which an abandoned transaction ended.
+/// The cause of the end of an abandoned transaction.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum TransactionEnd {
-    ByProducer,
-    ByRestart,
-    BySuccessor,
-    ByTimeout,
+    Producer,
+    Restart,
+    Successor,
+    Timeout,
 }
 
 impl Narratives {

@@ -147,24 +147,24 @@ impl Narratives {
 
         let Transactions { requests, claimed, .. } = &self.application.transactions;
         let end = if !is_abort || ended.is_ending {
-            TransactionEnd::ByProducer
+            TransactionEnd::Producer
         } else if ended.has_restarted {
-            TransactionEnd::ByRestart
+            TransactionEnd::Restart
         } else if claimed.is_some_and(|it| at.ms_since(it) <= IN_FLIGHT_MS) {
-            TransactionEnd::BySuccessor
+            TransactionEnd::Successor
         } else if is_silent || !requests.is_empty() {
-            TransactionEnd::ByTimeout
+            TransactionEnd::Timeout
         } else {
-            TransactionEnd::ByProducer
+            TransactionEnd::Producer
         };
 
         // A cut link explains only a time-out.
-        if ended.abandoned_in.is_none() && end != TransactionEnd::ByTimeout {
+        if ended.abandoned_in.is_none() && end != TransactionEnd::Timeout {
             return None;
         }
 
         plot.add_symptom(at, Symptom::TransactionEnded { producer, end });
-        if end != TransactionEnd::ByProducer {
+        if end != TransactionEnd::Producer {
             ended.add_partitions(plot, at);
             let harm = Harm {
                 kind: HarmKind::Aborted,

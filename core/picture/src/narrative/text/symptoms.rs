@@ -49,16 +49,16 @@ impl Telling<'_> {
             Symptom::TransactionEnded { producer, end } => {
                 let name = name(*producer);
                 let text = match end {
-                    TransactionEnd::ByProducer => {
+                    TransactionEnd::Producer => {
                         format!("{name} ended its transaction, so the last stable offset can advance.")
                     }
-                    TransactionEnd::ByRestart => {
+                    TransactionEnd::Restart => {
                         format!("{name} restarted, so the coordinator aborted the transaction that it had left open.")
                     }
-                    TransactionEnd::BySuccessor => {
+                    TransactionEnd::Successor => {
                         format!("A new producer epoch fenced {name}, so the coordinator aborted its transaction.")
                     }
-                    TransactionEnd::ByTimeout => format!(
+                    TransactionEnd::Timeout => format!(
                         "The transaction of {name} exceeded transaction.timeout.ms, so the coordinator aborted it."
                     ),
                 };

@@ -115,7 +115,7 @@ impl Telling<'_> {
 
     fn awaits_catch_up(&self) -> bool {
         let is_behind = |node: &NodeId| {
-            self.view.node(*node).is_some_and(|it| runs(it))
+            self.view.node(*node).is_some_and(runs)
                 && blockage::partitions(self.view).any(|it| it.replicas.contains(node) && !it.isr.contains(node))
         };
         let is_recovering = self.plot.is_repair && self.view.at.ms_since(self.ended()) < QUIET_MS;
