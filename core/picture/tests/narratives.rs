@@ -10,6 +10,8 @@ mod history;
 mod cases;
 #[path = "narratives/endings.rs"]
 mod endings;
+#[path = "narratives/silent_clients.rs"]
+mod silent_clients;
 
 #[path = "narratives/oracle.rs"]
 mod oracle;

@@ -45,7 +45,7 @@ fn a_client_is_reported_only_if_it_was_interrupted() {
 
 #[test]
 fn a_slow_consumer_falls_behind_until_retention_overtakes_it() {
-    let mut run = Run::new("short-retention", 1);
+    let mut run = Run::new("short-retention,controllers=1", 1);
     assert_eq!(run.line(), "Consumer B is falling behind: its lag keeps growing");
 
     let mut problems = Vec::new();

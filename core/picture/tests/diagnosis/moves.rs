@@ -189,9 +189,12 @@ fn a_slowed_consumer_falls_behind_within_seconds() {
 #[test]
 fn skipping_ahead_lets_retention_delete_unread_records() {
     let mut visit = Visit::new("short-retention", 6);
-    while !visit.labels().starts_with("Speed up") {
-        assert!(visit.pressed.len() < 5, "{:?}", visit.pressed);
-        visit.press(0);
+    visit.press(0);
+
+    // The skip must stay first for a visitor who hesitates, too.
+    while visit.labels().starts_with("Skip ahead") {
+        assert!(visit.run.view.at.as_ms() < 90_000, "{}", visit.run.line());
+        visit.run.wait(1000);
     }
     let sentence = visit.run.diagnosis().narratives.pop().unwrap().steps.pop().unwrap().text;
     assert!(sentence.starts_with("B skipped "), "{sentence}");

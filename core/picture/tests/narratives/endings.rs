@@ -109,7 +109,7 @@ fn an_abandoned_transaction_is_aborted() {
 
 #[test]
 fn retention_overtakes_a_slow_consumer() {
-    let run = run("short-retention", "150s");
+    let run = run("short-retention,controllers=1", "150s");
     let view = run.world.view();
     let skipped = history::skipped(&run, &view, view.consumers().find(|it| it.name == "B").unwrap());
 
