@@ -147,7 +147,7 @@ fn slow_consumer(situation: &Situation<'_>, consumer: &ConsumerView) -> Experime
         vec![action],
     );
 
-    Experiment { opening, tried: (consumer.processing_ms == pace::FAST_MS).then_some(situation.view.at) }
+    Experiment { opening, tried: situation.narratives.last_change_of_speed(situation.view.at) }
 }
 
 /// An open transaction holds back the last stable offset (KIP-98).

@@ -12,8 +12,6 @@ use crate::{cluster::leader_log, diagnosis::lag, narrative::HarmKind};
 
 /// The processing times of a slowed consumer. Coarse steps keep the choice steady while the measured rate varies.
 const SLOW_MS: [u64; 3] = [2000, 5000, 10_000];
-/// The processing time of a consumer that was sped up. The action has no event, so this is not 0 in order to leave a trace.
-pub(super) const FAST_MS: u64 = 1;
 /// The number of records that should arrive while a slowed consumer processes one.
 const OVERLOAD: u64 = 4;
 /// The longest `retention.ms` that a few skips can outlast.
@@ -41,7 +39,7 @@ pub(super) fn remedies(situation: &Situation<'_>) -> Vec<Move> {
 
     let label = format!("Speed up consumer {}", consumer.name);
     let mut moves = Vec::from_iter(until_overtaken(situation, consumer));
-    moves.push(Move::new(&label, "It processes its backlog without delay.", vec![processing(consumer.id, FAST_MS)]));
+    moves.push(Move::new(&label, "It processes its backlog without delay.", vec![processing(consumer.id, 0)]));
     moves.extend(add_consumer(situation, consumer));
     moves
 }
@@ -62,7 +60,7 @@ fn is_slow(situation: &Situation<'_>, consumer: &ConsumerView) -> bool {
     // An offset reset removes the backlog, but not its cause.
     let has_skipped = situation.harm(HarmKind::Skipped).is_some_and(|it| it.client == Some(consumer.id));
     consumer.processing_ms >= SLOW_MS[0]
-        || (has_skipped && consumer.processing_ms > FAST_MS)
+        || (has_skipped && consumer.processing_ms > 0)
         || lag::falls_behind(situation.view, situation.events, consumer)
 }
 

@@ -10,7 +10,7 @@ use crate::{
     Order, Subject,
     cluster::{headlines, is_internal},
     diagnosis::{Diagnosis, Evidence, evidence::recent},
-    narrative::{Harm, HarmKind},
+    narrative::{Harm, HarmKind, Narratives},
 };
 
 /// A producer counts as writing to a partition for this long after it has sent a batch.
@@ -20,6 +20,7 @@ pub(super) struct Situation<'a> {
     pub view: &'a ClusterView,
     pub diagnosis: &'a Diagnosis,
     pub events: &'a [Event],
+    pub narratives: &'a Narratives,
     pub subject: &'a Subject,
     /// The actions since the page opened the cluster, oldest first.
     pub actions: Vec<Event>,
@@ -38,7 +39,7 @@ impl<'a> Situation<'a> {
         partitions.retain(|it| !is_internal(it) && is_led(it));
         partitions.order_by_key(|it| !matches!(subject, Subject::Partition(name) if *name == it.name));
 
-        Self { view, diagnosis, events, subject, actions, partitions }
+        Self { view, diagnosis, events, narratives: evidence.narratives, subject, actions, partitions }
     }
 
     /// Returns the time of the latest matching action.

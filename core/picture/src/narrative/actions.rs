@@ -44,6 +44,14 @@ impl Narratives {
         }
     }
 
+    /// Returns when a consumer's processing time was last changed before `now`, which no event reports.
+    pub(crate) fn last_change_of_speed(&self, now: Time) -> Option<Time> {
+        let changes_speed = |plot: &&Plot| {
+            matches!(plot.note, Some(Action::TellConsumer { command: ConsumerCommand::Processing { .. }, .. }))
+        };
+        self.plots.iter().filter(changes_speed).map(|plot| plot.began).rfind(|began| *began <= now)
+    }
+
     pub(super) fn observe_action(&mut self, event: &Event) -> Origin {
         let is_simulated = self.ledger.is_simulated;
         let index = self.plots.iter().rposition(|plot| continues(plot, event, is_simulated)).unwrap_or_else(|| {

@@ -69,6 +69,16 @@ fn a_failover_is_reported_as_it_happens_and_then_expires() {
 }
 
 #[test]
+fn the_fencing_is_the_latest_step_until_the_new_leader_knows() {
+    let mut run = run("sandbox", "kill:1 7s");
+    while !run.trace.iter().any(|it| it.at > OPENS && matches!(it.kind, EventKind::BrokerFenced { .. })) {
+        run.wait(1);
+    }
+    let reported = text(&run.narratives(&run.world.view()));
+    assert!(reported.ends_with("fenced it."), "{reported}");
+}
+
+#[test]
 fn a_later_action_is_not_blamed() {
     let lines = [&["You killed controller 103, a standby."], &FAILOVER[..]].concat();
     assert_lines(&narrate("sandbox", "kill:1 6s kill:103 5s"), &lines);

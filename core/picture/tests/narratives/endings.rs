@@ -122,8 +122,8 @@ fn retention_overtakes_a_slow_consumer() {
 
 #[test]
 fn a_paused_leader_takes_writes_only_once_it_is_resumed() {
-    let told = narrate("shop", "pause:3 12s resume:3 5s");
-    assert!(told.find("You resumed broker 3").unwrap() < told.find("Stale leader 3").unwrap(), "{told}");
+    let reported = narrate("shop", "pause:3 12s resume:3 5s");
+    assert!(reported.find("You resumed broker 3").unwrap() < reported.find("Stale leader 3").unwrap(), "{reported}");
 }
 
 #[test]

@@ -51,8 +51,8 @@ fn a_first_transaction_times_out_after_a_kill_or_a_cut() {
 
         run.wait(14_000);
         let view = run.world.view();
-        let told = text(&[latest(&run)]);
-        assert!(told.contains("exceeded transaction.timeout.ms") && told.contains(" aborted: "), "{told}");
+        let lines = text(&[latest(&run)]);
+        assert!(lines.contains("exceeded transaction.timeout.ms") && lines.contains(" aborted: "), "{lines}");
         assert_eq!(reported(&run, &view, HarmKind::Aborted), history::aborted(&run, &before, &view));
         assert_subject_is_held_back(&run, &before);
     }

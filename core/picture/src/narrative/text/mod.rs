@@ -14,7 +14,10 @@ mod subject;
 mod verdict;
 pub(super) mod words;
 
-use lab_common::{id::TopicPartition, time::Time};
+use lab_common::{
+    id::{EventId, TopicPartition},
+    time::Time,
+};
 use lab_runtime::view::ClusterView;
 
 use super::{
@@ -33,6 +36,8 @@ const MAX_EFFECTS: usize = 7;
 const WIDTH: usize = 92;
 /// How long a narrative is reported after its last fact. It is longer than a consumer's default session timeout.
 const LINGER_MS: u64 = 60_000;
+/// The time within which a running broker learns of its election.
+const HANDOVER_MS: u64 = 500;
 
 /// A plot as far as it has come at the time of `view`.
 struct Telling<'a> {
@@ -81,6 +86,9 @@ pub(super) fn tell(
     let endings = telling.moved_keys().into_iter().chain(telling.clean_handover()).chain(telling.lock_endings());
     for ending in endings.chain(harms.iter().filter_map(|it| telling.harm(it))) {
         steps.push(Step { at: steps.last().map_or(ending.at, |last| last.at.max(ending.at)), ..ending });
+    }
+    if let Some(fenced) = telling.fencing_under_way().and_then(|id| steps.iter().position(|it| it.event == Some(id))) {
+        steps.truncate(fenced + 1);
     }
     for step in &mut steps {
         words::fit(&mut step.text);
@@ -146,6 +154,20 @@ impl<'a> Telling<'a> {
             steps.push(step);
         }
         Some(())
+    }
+
+    /// Returns the fencing whose elections are still on their way to the brokers (KIP-631). They are reported once they have
+    /// arrived, or else the fencing would never be the latest step.
+    fn fencing_under_way(&self) -> Option<EventId> {
+        let fenced = &self.all(Effect::Fenced).next_back()?.event;
+        let is_unaware = |fact: &Fact| {
+            fact.event
+                .kind
+                .partition()
+                .is_some_and(|name| self.ledger.epochs(name, self.view.at).all(|epoch| epoch.began < fenced.at))
+        };
+        (self.view.at.ms_since(fenced.at) < HANDOVER_MS && self.all(Effect::Elected).any(is_unaware))
+            .then_some(fenced.id)
     }
 
     /// Returns the time of the latest fact or symptom.
