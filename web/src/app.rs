@@ -174,7 +174,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             } else {
                 <Sandbox snapshot={snapshot.clone()} ui={state.clone()} />
             }
-            if !snapshot.shows_only_metrics() { <Announcer snapshot={snapshot.clone()} /> }
+            if !snapshot.shows_only_metrics() { <Announcer snapshot={snapshot.clone()} focus={(!is_home).then(|| state.partition.clone())} /> }
             <WordCard />
             if let Some(notification) = &*notification { <Message notification={notification.clone()} {dismiss} /> }
             <Dialogs ui={state} snapshot={snapshot} />
@@ -199,12 +199,19 @@ fn subject(snapshot: &Snapshot) -> &str {
 fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
     let is_sandbox = lab.workspace().address.is_some();
     let round = lab.workspace().round.clone();
+    // A shared moment is about what its author did.
+    let is_shared = lab.workspace().shared_at.is_some();
+    let preset = lab.workspace().preset.filter(|_| !is_shared);
     let first = opening_partition(snapshot);
     let ui = use_reducer(|| {
-        let partition = round.as_ref().and_then(|round| round.partition.clone()).or_else(|| first.clone());
+        let featured = || Some(TopicPartition { partition: preset?.partition?, ..first.clone()? });
+        let partition =
+            round.as_ref().and_then(|round| round.partition.clone()).or_else(featured).or_else(|| first.clone());
         let ui = Ui::new(partition.unwrap_or_else(|| TopicPartition::new("orders", 0)));
         let inspecting = round.is_some() || is_sandbox && run::are_tools_open();
-        Ui { inspecting, scene: opening_scene(snapshot, inspecting || snapshot.live.is_some()), ..ui }
+        let scene = preset.and_then(|preset| preset.scene).filter(|_| !inspecting);
+        let scene = scene.or_else(|| opening_scene(snapshot, inspecting || snapshot.live.is_some()));
+        Ui { inspecting, scene, group: preset.and_then(|preset| preset.group).map(str::to_owned), ..ui }
     });
     use_effect_with(ui.inspecting, move |is_open| {
         if is_sandbox {

@@ -10,6 +10,8 @@ pub enum Place {
     Node(NodeId),
     /// A controller, which in a combined cluster has a broker's ID.
     Controller(NodeId),
+    /// The foot of a broker's column, which names the groups and transactions that it coordinates.
+    Coordinator(NodeId),
     /// All controllers, where they are drawn as one.
     Quorum,
     /// A client as a writer. On a real cluster, a producer and a consumer can share a client ID.
@@ -66,6 +68,7 @@ impl fmt::Display for Place {
         match self {
             Self::Node(id) => write!(f, "node:{id}"),
             Self::Controller(id) => write!(f, "voter:{id}"),
+            Self::Coordinator(id) => write!(f, "coordinator:{id}"),
             Self::Quorum => f.write_str("voter:all"),
             Self::Producer(id) => write!(f, "writer:{id}"),
             Self::OtherProducers => f.write_str("other-producers"),

@@ -29,6 +29,8 @@ thread_local! {
     static FOCUSED: RefCell<Option<Place>> = const { RefCell::new(None) };
     /// The neighbour that was given the focus, until the user acts.
     static SUBSTITUTE: RefCell<Option<Element>> = const { RefCell::new(None) };
+    /// Whether an element had the focus when the address last changed.
+    static WAS_LEFT_BEHIND: Cell<bool> = const { Cell::new(false) };
     static USES_KEYBOARD: Cell<bool> = const { Cell::new(false) };
     static IS_RESTORING: Cell<bool> = const { Cell::new(false) };
 }
@@ -38,8 +40,8 @@ pub(crate) fn install() {
     listen("focusin", on_focus);
     listen("keydown", on_key);
     listen("pointerdown", on_pointer);
-    // A new page focuses its own heading.
-    listen("hashchange", |_| FOCUSED.set(None));
+    // A new page chooses its own place for the focus.
+    listen("hashchange", |_| WAS_LEFT_BEHIND.set(FOCUSED.take().is_some()));
 
     // Browsers do not agree on whether a removed or disabled element gets a `focusout` event.
     let options = MutationObserverInit::new();
@@ -55,6 +57,11 @@ pub(crate) fn install() {
 /// Whether a component may take the focus, because no element has it or only this fallback has placed it.
 pub(crate) fn is_unclaimed() -> bool {
     active().is_none_or(|active| SUBSTITUTE.with_borrow(|substitute| substitute.as_ref() == Some(&active)))
+}
+
+/// Whether the focus disappeared with the previous page. After a load, it stays before the skip links.
+pub(crate) fn was_left_behind() -> bool {
+    WAS_LEFT_BEHIND.take() && is_unclaimed()
 }
 
 /// A focused element, and where it was in the document.

@@ -2,6 +2,7 @@
 
 mod bar;
 mod drawer;
+mod presets;
 
 use std::rc::Rc;
 
@@ -10,10 +11,14 @@ use yew::prelude::*;
 use self::{
     bar::{Bar, MainActions},
     drawer::Drawer,
+    presets::Presets,
 };
 use crate::{
-    base::{hooks::use_is_phone, route::Section},
-    pages::{frame::playback::Playback, site::SiteHeader},
+    base::{focus::was_left_behind, hooks::use_is_phone, route::Section},
+    pages::{
+        frame::{action::focus, playback::Playback},
+        site::SiteHeader,
+    },
     state::{
         context::{use_choose, use_lab},
         lab::Snapshot,
@@ -34,6 +39,11 @@ pub(crate) struct SandboxProps {
 #[component]
 pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
     use_saved_dock(ui);
+    use_effect_with((), |()| {
+        if was_left_behind() {
+            focus("#cluster");
+        }
+    });
     let is_phone = use_is_phone();
     let lab = use_lab();
     let is_ready = !snapshot.playing && !snapshot.view.nodes.is_empty();
@@ -49,8 +59,9 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
         None => (Section::Sandbox, "Sandbox"),
     };
     // A phone's bar has space only for the cluster's health.
+    let has_presets = snapshot.live.is_none();
     let actions = html! { <MainActions snapshot={snapshot.clone()} ui={ui.clone()} /> };
-    let title = is_phone.then(|| actions.clone());
+    let title = is_phone.then(|| html! { <>if has_presets { <Presets is_folded=true /> }{ actions.clone() }</> });
     let class = classes!(
         "sb-page",
         ui.inspecting.then_some("has-drawer"),
@@ -60,18 +71,27 @@ pub(crate) fn Sandbox(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
 
     html! {
         <div {class}>
+            { skip("Skip to the brokers", "[data-part^='broker:'] .ct-main") }
+            if controls.can_edit && question.is_none() { { skip("Skip to the next moves", ".mp-moves") } }
+            if snapshot.live.is_none() { { skip("Skip to the playback", ".ls-play") } }
             <SiteHeader {section} {title} />
+            if has_presets && !is_phone { <Presets is_folded=false /> }
             <main class="ls-stage ui-site" id="cluster" tabindex="-1" aria-label="Cluster">
                 <h1 class="hide">{ heading }</h1>
                 <Bar snapshot={snapshot.clone()} ui={ui.clone()} controls={controls.clone()}>if !is_phone { { actions } }</Bar>
                 <div class="sb-picture">
                     <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} {scene} {question} partition={ui.partition.clone()} {controls} has_status=false can_produce=true />
                 </div>
-                <Playback snapshot={snapshot.clone()} is_covered=false />
+                <Playback snapshot={snapshot.clone()} focus={ui.partition.clone()} is_covered=false />
             </main>
             if ui.inspecting { <Drawer snapshot={snapshot.clone()} ui={ui.clone()} /> }
         </div>
     }
+}
+
+/// Draws a button that appears only for the keyboard, and moves its focus to `selector` or else to the stage.
+fn skip(label: &'static str, selector: &'static str) -> Html {
+    html! { <button class="skip" onclick={move |_| ["#cluster", selector].into_iter().for_each(focus)}>{ label }</button> }
 }
 
 /// Remembers, for this cluster, which tool panel is open.

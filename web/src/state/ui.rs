@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::{EventId, NodeId, TopicPartition};
-use lab_lessons::Scene;
+use lab_picture::{Scene, Subject};
 use yew::prelude::*;
 
 use crate::state::{model::RecordId, settings::Settings};
@@ -43,6 +43,14 @@ pub enum Dialog {
     Topic,
 }
 
+/// A number on the map that has a chart.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Measure {
+    /// The lag of this group, or of the consumers without one.
+    Lag(Option<String>),
+    WriteRate,
+}
+
 /// The item that the user has selected, whose details the inspector panel shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Selection {
@@ -59,6 +67,16 @@ pub struct Ui {
     pub selection: Selection,
     /// The partition that is open in the picture. Selecting a node or an event does not change it.
     pub partition: TopicPartition,
+    /// The group that is the map's subject instead of the open partition.
+    pub(crate) group: Option<String>,
+    /// Whether a vote has opened the quorum's scene, which then closes when the vote is over.
+    pub(crate) follows_vote: bool,
+    /// Whether every partition has its colour and its wires, and not only the subject.
+    pub(crate) shows_all: bool,
+    /// The producer whose card is open, if it is not the first.
+    pub(crate) producer: Option<NodeId>,
+    /// The chart that comes first under Metrics.
+    pub(crate) chart: Option<Measure>,
     pub tab: Tab,
     /// Whether the picture shows every topic and replica, instead of folding some into counts.
     pub unfolded: bool,
@@ -84,6 +102,11 @@ pub enum UiAction {
     Open(Selection),
     /// Opens this partition in the picture. An inspector that shows another partition follows.
     Large(TopicPartition),
+    /// Makes this the map's subject. `None` only ends the scene of a vote.
+    Follow(Option<Subject>),
+    ShowAll(bool),
+    Producer(NodeId),
+    Chart(Measure),
     Tab(Tab),
     Unfold(bool),
     /// Opens the Wire tab of the inspector (the details panel), which shows the bytes of a request or response. Holds
@@ -107,6 +130,11 @@ impl Ui {
             scene: None,
             selection: Selection::Partition(partition.clone()),
             partition,
+            group: None,
+            follows_vote: false,
+            shows_all: false,
+            producer: None,
+            chart: None,
             tab: Tab::State,
             unfolded: false,
             frame: None,
@@ -118,9 +146,42 @@ impl Ui {
         }
     }
 
+    pub(crate) fn subject(&self) -> Subject {
+        match &self.group {
+            _ if self.scene == Some(Scene::Quorum) => Subject::Quorum,
+            Some(group) => Subject::Group(group.clone()),
+            None => Subject::Partition(self.partition.clone()),
+        }
+    }
+
+    fn follow(&mut self, subject: Option<Subject>) {
+        if std::mem::take(&mut self.follows_vote) {
+            self.scene = None;
+        }
+
+        match subject {
+            // A scene stays on the partition for which the user has opened it.
+            Some(Subject::Partition(partition)) if self.scene.is_none() => self.open(partition),
+            Some(Subject::Group(group)) => self.group = Some(group),
+            Some(Subject::Quorum) if self.scene.is_none() && !self.shows_all => {
+                self.scene = Some(Scene::Quorum);
+                self.follows_vote = true;
+            }
+            _ => {}
+        }
+    }
+
+    fn open(&mut self, partition: TopicPartition) {
+        if matches!(self.selection, Selection::Partition(_)) {
+            self.selection = Selection::Partition(partition.clone());
+        }
+        self.partition = partition;
+        self.group = None;
+    }
+
     fn select(&mut self, selection: Selection) {
         if let Selection::Partition(partition) | Selection::Record(RecordId { partition, .. }) = &selection {
-            self.partition = partition.clone();
+            self.open(partition.clone());
         }
         if self.tab == Tab::Wire {
             self.tab = Tab::State;
@@ -139,6 +200,7 @@ impl Reducible for Ui {
             action,
             UiAction::Select(_)
                 | UiAction::Tab(_)
+                | UiAction::Chart(_)
                 | UiAction::Frame(_)
                 | UiAction::Why(_)
                 | UiAction::Dock(Some(_))
@@ -146,13 +208,21 @@ impl Reducible for Ui {
         );
         match action {
             UiAction::Inspect(inspecting) => ui.inspecting = inspecting,
-            UiAction::Scene(scene) => ui.scene = scene,
+            UiAction::Scene(scene) => {
+                ui.scene = scene;
+                ui.follows_vote = false;
+            }
             UiAction::Select(selection) | UiAction::Open(selection) => ui.select(selection),
-            UiAction::Large(partition) => {
-                if matches!(ui.selection, Selection::Partition(_)) {
-                    ui.selection = Selection::Partition(partition.clone());
-                }
-                ui.partition = partition;
+            UiAction::Large(partition) => ui.open(partition),
+            UiAction::Follow(subject) => ui.follow(subject),
+            UiAction::ShowAll(shows_all) => {
+                ui.shows_all = shows_all;
+                ui.unfolded &= shows_all;
+            }
+            UiAction::Producer(producer) => ui.producer = Some(producer),
+            UiAction::Chart(chart) => {
+                ui.chart = Some(chart);
+                ui.dock = Some(Dock::Metrics);
             }
             UiAction::Tab(tab) => {
                 ui.wide &= tab == Tab::Wire;

@@ -19,6 +19,8 @@ use crate::{
 
 /// The screen time of a hop to or from a client, whose wire crosses the whole map.
 const CLIENT_HOP_MS: f64 = 900.0;
+/// The screen time of each hop of the record that introduces the map, in which its sentence can be read.
+const INTRODUCTION_HOP_MS: f64 = 2500.0;
 /// If nothing is written for this screen time, any other transfer is followed, such as a read from a backlog.
 const PATIENCE_MS: f64 = 3000.0;
 /// A record is always followed after this much of the cluster's time without any, because there may be no other.
@@ -32,6 +34,9 @@ pub(super) struct Following {
     /// The screen time of the latest transfer that was followed without a record.
     single_at: f64,
     written_at: Time,
+    /// The time after which the next record introduces the map, and that record's hops.
+    introduces_after: Option<Time>,
+    introduction: Vec<Transfer>,
     /// The producers that have found a partition's new leader. Their next batch completes the failover.
     pub expected: SortedSet<(NodeId, TopicPartition)>,
 }
@@ -39,6 +44,7 @@ pub(super) struct Following {
 struct Followed {
     request: Transfer,
     offset: Option<i64>,
+    is_introduction: bool,
     /// Its producer, and the consumers that have received it.
     clients: Vec<NodeId>,
     /// The hops so far, each with its receiver.
@@ -96,6 +102,18 @@ impl Followed {
 }
 
 impl Film {
+    /// Follows the first record after `time` slowly enough for each hop to be explained.
+    pub fn introduce_after(&mut self, time: Time) {
+        self.following.introduces_after = Some(time);
+    }
+
+    /// Returns the hops that the introducing record has begun at `time`, or none once it has arrived.
+    pub fn introduction(&self, time: Time) -> &[Transfer] {
+        let hops = &self.following.introduction;
+        let is_over = hops.iter().all(|hop| time.ms_since(hop.arrives_at) as f64 > HOP_MS);
+        if is_over { &[] } else { &hops[..hops.partition_point(|hop| hop.sent_at <= time)] }
+    }
+
     /// Lets a routine `transfer` travel if it belongs to the followed record, or if it is time to choose another.
     pub(super) fn follow(&mut self, transfer: Transfer) {
         let is_hurried = self.is_sped_up || matches!(self.source, Source::Simulated { rate: 2.. });
@@ -106,19 +124,25 @@ impl Film {
         }
 
         let screen = self.screen();
-        let ms = if transfer.channel == Channel::Replicate { HOP_MS } else { CLIENT_HOP_MS };
+        let mut ms = if transfer.channel == Channel::Replicate { HOP_MS } else { CLIENT_HOP_MS };
         let following = &mut self.following;
         if transfer.channel == Channel::Write {
             let is_expected =
                 transfer.partition.clone().is_some_and(|it| following.expected.remove(&(transfer.sender, it)));
             let is_sparse = self.now.ms_since(following.written_at) >= SPARSE_MS;
             following.written_at = self.now;
-            if !is_expected && !is_sparse && screen < following.rests_until {
+            let is_introduction = following.introduces_after.take_if(|after| *after < self.now).is_some();
+            if !is_expected && !is_introduction && !is_sparse && screen < following.rests_until {
                 return;
             }
             let clients = vec![transfer.sender];
-            following.record =
-                Some(Followed { request: transfer.clone(), offset: None, clients, hops: SortedSet::new() });
+            following.record = Some(Followed {
+                request: transfer.clone(),
+                offset: None,
+                is_introduction,
+                clients,
+                hops: SortedSet::new(),
+            });
         } else if !following.record.as_mut().is_some_and(|record| record.try_add(&transfer)) {
             if screen >= following.rests_until.max(following.single_at) + PATIENCE_MS {
                 following.single_at = screen;
@@ -127,8 +151,15 @@ impl Film {
             return;
         }
 
+        let is_explained =
+            transfer.channel != Channel::Commit && following.record.as_ref().is_some_and(|it| it.is_introduction);
+        if is_explained {
+            following.introduction.push(transfer.clone());
+            ms = INTRODUCTION_HOP_MS;
+        }
+
         let arrives_at = transfer.arrives_at;
-        let held_ms = self.send(transfer, ms);
+        let held_ms = self.send(transfer, ms).min(CLIENT_HOP_MS);
         // A slow link or a lost frame holds nothing, and is still not overtaken by the next record.
         let landed = self.clock().screen(arrives_at).max(screen + ms) + HOP_MS;
         self.following.rests_until = (self.following.rests_until.max(screen) + 2.0 * held_ms).max(landed);

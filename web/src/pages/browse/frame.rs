@@ -195,7 +195,7 @@ pub(super) fn Heading(props: &HeadingProps) -> Html {
         document().set_title(&format!("{title} · Kafka Lab"));
         gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
         // The link that led here may have disappeared with the focus.
-        if document().active_element().is_none_or(|active| active.tag_name() == "BODY") {
+        if crate::base::focus::is_unclaimed() {
             heading.cast::<HtmlElement>().iter().for_each(|heading| drop(heading.focus()));
         }
         || document().set_title("Kafka Lab")

@@ -149,7 +149,7 @@ pub(super) fn exists(selector: &str) -> bool {
     matches!(gloo::utils::document().query_selector(selector), Ok(Some(_)))
 }
 
-pub(super) fn focus(selector: &str) {
+pub(crate) fn focus(selector: &str) {
     let found = gloo::utils::document().query_selector(selector).ok().flatten();
     found.and_then(|it| it.dyn_into::<HtmlElement>().ok()).into_iter().for_each(|it| drop(it.focus()));
 }
@@ -244,8 +244,7 @@ pub(super) fn offers(lab: &Lab, course: &CourseView) -> Html {
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase, Option<Verdict>, Option<bool>)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));
     use_effect_with(place, move |_| {
-        let document = gloo::utils::document();
-        let is_lost = document.active_element().is_none_or(|active| active.tag_name() == "BODY");
+        let is_lost = crate::base::focus::is_unclaimed();
         if let Some(button) = button.cast::<HtmlElement>().filter(|_| !is_first.replace(false) && is_lost) {
             let _ = button.focus();
         }

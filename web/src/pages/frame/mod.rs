@@ -1,7 +1,7 @@
 //! The page layout of a scene lesson: the text pane with its primary button, the scene, and the drawer with the
 //! inspection tools.
 
-mod action;
+pub(crate) mod action;
 mod alert;
 pub(crate) mod directed;
 mod earlier;
@@ -86,7 +86,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
                     <ClusterPicture snapshot={snapshot.clone()} ui={ui.clone()} {scene} {partition} {highlights} pointed={(*pointed).clone()}
                         controls={Controls::of_step(&step.verbs, &step.targets)} {callouts} {has_status} />
                     { side }
-                    <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
+                    <Playback snapshot={snapshot.clone()} focus={ui.partition.clone()} is_covered={is_inspecting} />
                 }
             </main>
             if is_inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }

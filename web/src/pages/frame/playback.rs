@@ -28,6 +28,9 @@ pub(crate) struct PlaybackProps {
     /// Whether the Inspect overlay covers the playback bar. A covered bar is empty but keeps its space, so that the
     /// diagram above it does not move.
     pub is_covered: bool,
+    /// The partition that is open in the picture.
+    #[prop_or_default]
+    pub focus: TopicPartition,
 }
 
 #[component]
@@ -49,7 +52,7 @@ pub(crate) fn Playback(props: &PlaybackProps) -> Html {
                 { button("Previous event", "prev", "ls-step", |lab| lab.step(Step::Previous)) }
                 { if snapshot.playing { button("Pause", "pause", "ls-play", Lab::toggle) } else { button("Play", "play", "ls-play", Lab::toggle) } }
                 { button("Next event", "next", "ls-step", |lab| lab.step(Step::Next)) }
-                { slider(&lab, snapshot) }
+                { slider(&lab, snapshot, &props.focus) }
                 { pace_label(snapshot) }
                 <span class="ls-clock" title="Simulated time">{ clock(snapshot) }</span>
                 { speed_menu(&lab, snapshot) }
@@ -88,7 +91,7 @@ pub(crate) fn speed_menu(lab: &Lab, snapshot: &Snapshot) -> Html {
 }
 
 /// Draws the slider. It measures screen time, so that an election has as much of it as a long wait.
-fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
+fn slider(lab: &Lab, snapshot: &Snapshot, focus: &TopicPartition) -> Html {
     let playhead = &snapshot.playhead;
     let start = lab.lesson().map_or(snapshot.from, |lesson| lesson.begins_at).min(snapshot.now);
     let first = playhead.screen_of(start);
@@ -101,16 +104,19 @@ fn slider(lab: &Lab, snapshot: &Snapshot) -> Html {
         let actions = recent.filter(|event| event.kind.is_action()).take(MAX_MARKS);
         actions.map(|event| html! { <i style={format!("left:{}", place(event.at))}></i> }).collect()
     });
-    let narration = lab.narration(snapshot, &TopicPartition::default());
+    let narration = lab.narration(snapshot, focus);
     let is_reported = snapshot.course.as_ref().is_none_or(|course| course.active.is_none());
-    let numbers = narration.callouts().zip(1..).filter(|_| is_reported).filter_map(|(callout, number)| {
+    let numbers = narration.latest().iter().zip(1..).filter(|_| is_reported).filter_map(|(callout, number)| {
         let at = callout.at.filter(|at| *at >= start)?;
         // A number makes way to the left for those that follow it closely.
-        let mut later: Vec<Time> = narration.callouts().zip(1..).filter(|(it, other)| (it.at, *other) >= (Some(at), number)).filter_map(|(it, _)| it.at).collect();
-        later.sort_unstable();
-        let bounds = Vec::from_iter(later.iter().zip(0..).map(|(at, rank)| format!("{} - {}px", place(*at), 20 * rank)));
-        let style = format!("left:min({})", bounds.join(","));
-        Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={number.to_string()} aria-hidden="true" /> })
+        let later = narration.latest()[number - 1..].iter().filter_map(|it| it.at);
+        let bounds = Vec::from_iter(later.zip(0..).map(|(at, rank)| format!("{} - {}px", place(at), 20 * rank)));
+        let style = format!("left:max({}px,min({}))", 8 * (number - 1), bounds.join(","));
+
+        // The keyboard reaches the same sentences in the strip.
+        let lab = lab.clone();
+        let onclick = move |_| lab.seek(at);
+        Some(html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} {onclick} title={callout.text.clone()} data-number={number.to_string()} aria-hidden="true" /> })
     });
 
     let lab = lab.clone();

@@ -110,6 +110,6 @@ fn results(lab: &Lab, lesson: &Lesson, course: &CourseView, view: &DirectedView)
 }
 
 fn score(moves: usize, fewest: usize) -> String {
-    let solved = format!("Solved in {}", crate::state::model::health::count(moves, "move"));
+    let solved = format!("Solved in {}", crate::state::model::count(moves, "move"));
     if moves <= fewest { format!("{solved}, the minimum.") } else { format!("{solved}. It can be done in {fewest}.") }
 }

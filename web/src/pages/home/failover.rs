@@ -7,7 +7,7 @@ use lab_runtime::{
     view::{ClusterView, PartitionView, ProcessState},
 };
 
-use crate::state::{history::EventHistory, model::health::runs};
+use crate::state::{history::EventHistory, model::runs};
 
 /// The least simulated time between the election and the result, in which the waiting records are seen to arrive.
 const MIN_RESULT_MS: u64 = 3000;

@@ -22,10 +22,7 @@ use crate::{
         context::use_lab,
         lab::{Lab, Snapshot},
         memory::{Memory, use_memory},
-        model::{
-            self,
-            health::{count, runs},
-        },
+        model::{self, count, runs},
     },
     views::{
         motion::{pace_label, use_focus, use_revision},

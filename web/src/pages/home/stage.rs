@@ -16,10 +16,7 @@ use super::failover::{self, Failover, Outcome};
 use crate::{
     base::{icon::Glyph, pace},
     state::lab::Snapshot,
-    state::model::{
-        self,
-        health::{count, runs},
-    },
+    state::model::{self, count, runs},
     views::{
         directed::{Handle, PictureView},
         motion::{Layer, Routing, Wire, ring},

@@ -42,7 +42,8 @@ pub(super) fn Bar(BarProps { snapshot, ui, controls, children }: &BarProps) -> H
         true => "live",
     });
     // The map has its own form, and a button for each partition.
-    let is_map = matches!(ui.scene, None | Some(Scene::Flow | Scene::Replication | Scene::Group));
+    let is_map = matches!(ui.scene, None | Some(Scene::Flow | Scene::Replication | Scene::Group | Scene::Log))
+        || ui.follows_vote;
 
     html! {
         <div class="sb-bar">
@@ -59,7 +60,7 @@ pub(super) fn Bar(BarProps { snapshot, ui, controls, children }: &BarProps) -> H
                     <ProduceForm partition={ui.partition.clone()} controls={controls.clone()} />
                 </div>
             }
-            <button class="ui-button is-primary" id="quiz-me" onclick={move |_| lab.quiz_me()}>{ "Quiz me" }</button>
+            <button class="ui-button" id="quiz-me" onclick={move |_| lab.quiz_me()}>{ "Quiz me" }</button>
             { children.clone() }
             <MoreActions seed={snapshot.seed} has_background={snapshot.background} />
         </div>
@@ -90,12 +91,7 @@ fn MoreActions(props: &MoreActionsProps) -> Html {
     let lab = use_lab();
     let choose = use_choose();
     let has_run = lab.workspace().address.is_some();
-    let when_open = html! {
-        <>
-            if !lab.is_live() && !has_cluster() { <a href="#live">{ "Live cluster" }</a> }
-            if let Some(seed) = props.seed { <hr /><p><small>{ format!("Seed {seed:X}") }</small></p> }
-        </>
-    };
+    let offers_live = !lab.is_live() && !has_cluster();
 
     let open = |dialog: Dialog| {
         let choose = choose.clone();
@@ -105,11 +101,13 @@ fn MoreActions(props: &MoreActionsProps) -> Html {
     let hint = format!("{} heartbeats and empty fetches", if is_shown { "Hide" } else { "Show" });
 
     html! {
-        <Menu label="More actions" class="ui-button" {when_open}>
+        <Menu label="More actions" class="ui-button">
             if has_run { <MenuItem label="Reset" hint="Discard this run and start again" onclick={open(Dialog::Reset)} /> }
             <MenuItem label="Background traffic" {hint} onclick={move |_| lab.set_background(!is_shown)} />
             <MenuItem label="Settings" onclick={open(Dialog::Settings)} />
             <MenuItem label="Help and shortcuts" onclick={open(Dialog::Help)} />
+            if offers_live { <a href="#live">{ "Live cluster" }</a> }
+            if let Some(seed) = props.seed { <hr /><p><small>{ format!("Seed {seed:X}") }</small></p> }
         </Menu>
     }
 }

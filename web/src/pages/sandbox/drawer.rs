@@ -44,7 +44,7 @@ pub(super) fn Drawer(SandboxProps { snapshot, ui }: &SandboxProps) -> Html {
                 <div ref={timeline}><Timeline snapshot={snapshot.clone()} partition={ui.partition.clone()} has_playback=false /></div>
                 <div ref={guide}><Guide snapshot={snapshot.clone()} /></div>
             </div>
-            <DockBar snapshot={snapshot.clone()} dock={ui.dock} partition={ui.partition.clone()} theme={ui.settings.theme} />
+            <DockBar snapshot={snapshot.clone()} dock={ui.dock} chart={ui.chart.clone()} partition={ui.partition.clone()} theme={ui.settings.theme} />
         </section>
     }
 }

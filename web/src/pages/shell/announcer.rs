@@ -1,72 +1,103 @@
-//! An `aria-live="polite"` log of events for screen readers: at most one message per 1.5 s while playing, and one per
-//! step otherwise.
+//! The log for screen readers. It announces each callout once, and single events only while the user steps through them.
 
 use std::rc::Rc;
 
+use lab_common::id::TopicPartition;
+use lab_runtime::machine::Time;
 use yew::prelude::*;
 
-use crate::state::{context::use_lab, lab::Snapshot};
+use crate::state::{
+    context::use_lab,
+    lab::{Callout, Lab, Snapshot},
+};
 
-/// The minimum wall-clock milliseconds between two screen reader announcements during playback.
-const QUIET_MS: f64 = 1500.0;
 /// The maximum number of announcements kept in the screen reader's live region. The oldest are removed.
 const KEPT: usize = 20;
+/// The wall-clock time after which a callout is announced again if only its count has changed.
+const RECOUNT_MS: f64 = 15_000.0;
 
 #[derive(Properties, PartialEq)]
 pub struct AnnouncerProps {
     pub snapshot: Rc<Snapshot>,
+    /// The partition that is open in the picture, or `None` if the page has a live region of its own.
+    pub focus: Option<TopicPartition>,
 }
 
 #[derive(Default)]
-struct Memory {
-    position: usize,
+struct Log {
+    announcements: Vec<(usize, AttrValue)>,
+    /// The callouts on screen as they were announced, each with the wall-clock time of that.
+    announced: Vec<(Callout, f64)>,
     jumps: u64,
-    last_ms: f64,
-    count: usize,
+    now: Time,
+}
+
+impl Log {
+    fn add(&mut self, text: String) {
+        let number = self.announcements.last().map_or(0, |(number, _)| number + 1);
+        self.announcements.push((number, text.into()));
+        self.announcements.drain(..self.announcements.len().saturating_sub(KEPT));
+    }
+
+    /// Announces those of `callouts` that are new. A count that keeps growing must not drown out the rest.
+    fn follow(&mut self, callouts: &[Callout], is_moving: bool) {
+        let now_ms = js_sys::Date::now();
+        let words = |callout: &Callout| callout.text.replace(|letter: char| letter.is_ascii_digit(), "");
+        let before = std::mem::take(&mut self.announced);
+
+        for callout in callouts {
+            let known = before.iter().find(|(earlier, announced_ms)| {
+                let is_recent = is_moving && now_ms - announced_ms < RECOUNT_MS;
+                earlier.event == callout.event
+                    && (earlier.text == callout.text
+                        || is_recent
+                            && earlier.part.is_some()
+                            && earlier.part == callout.part
+                            && words(earlier) == words(callout))
+            });
+            if known.is_none() {
+                self.add(callout.text.replace('`', ""));
+            }
+            self.announced.push(known.cloned().unwrap_or_else(|| (callout.clone(), now_ms)));
+        }
+    }
 }
 
 #[component]
-pub fn Announcer(props: &AnnouncerProps) -> Html {
+pub fn Announcer(AnnouncerProps { snapshot, focus }: &AnnouncerProps) -> Html {
     let lab = use_lab();
-    let announcements = use_state(Vec::<(usize, AttrValue)>::new);
-    let memory = use_mut_ref(Memory::default);
+    let log = use_mut_ref(|| Log { now: snapshot.now, ..Log::default() });
+    let mut log = log.borrow_mut();
+
+    let has_stepped = snapshot.jumps != log.jumps && snapshot.now != log.now && !snapshot.is_animated;
+    log.jumps = snapshot.jumps;
+    log.now = snapshot.now;
+    if has_stepped
+        && let Some(text) = lab.history(|history| Some(history.until(snapshot.now).last()?.text(&*snapshot.view)))
     {
-        let announcements = announcements.clone();
-        use_effect_with(props.snapshot.clone(), move |s: &Rc<Snapshot>| {
-            let mut memory = memory.borrow_mut();
-            let now_ms = js_sys::Date::now();
-            let stepped = s.jumps != memory.jumps;
-            if !stepped && now_ms - memory.last_ms < QUIET_MS {
-                return;
-            }
-            let names = s.view.as_ref();
-            let text = lab.history(|history| {
-                let events = history.until(s.now);
-                if stepped && !s.playing {
-                    return events.last().map(|event| event.text(names));
-                }
-                let new = events.get(memory.position.min(events.len())..).unwrap_or_default();
-                let notable: Vec<_> = new.iter().filter(|e| e.kind.is_interesting()).collect();
-                let last = notable.last()?;
-                let more = notable.len() - 1;
-                Some(if more > 0 { format!("{}; {more} more changes", last.text(names)) } else { last.text(names) })
-            });
-            memory.position = s.position.0;
-            memory.jumps = s.jumps;
-            if let Some(text) = text {
-                memory.last_ms = now_ms;
-                memory.count += 1;
-                let mut all = (*announcements).clone();
-                all.push((memory.count, text.into()));
-                let surplus = all.len().saturating_sub(KEPT);
-                all.drain(..surplus);
-                announcements.set(all);
-            }
-        });
+        log.add(text);
     }
+    if let Some(focus) = focus {
+        log.follow(&callouts(&lab, snapshot, focus), snapshot.is_animated);
+    }
+
     html! {
         <div class="hide" role="log" aria-label="Announcements" aria-live="polite">
-            { for announcements.iter().map(|(i, text)| html! { <p key={*i}>{ text }</p> }) }
+            { for log.announcements.iter().map(|(number, text)| html! { <p key={*number}>{ text }</p> }) }
         </div>
     }
+}
+
+/// Returns the callouts on screen: those of a directed step, or else those of the diagnosis.
+fn callouts(lab: &Lab, snapshot: &Snapshot, focus: &TopicPartition) -> Vec<Callout> {
+    let Some(step) = snapshot.course.as_ref().and_then(|course| course.directed.as_ref()) else {
+        // A question's premise must not be explained. Its form announces the verdict.
+        let has_question =
+            snapshot.interview.is_some() || snapshot.course.as_ref().is_some_and(|course| course.active.is_some());
+        return if has_question { Vec::new() } else { lab.narration(snapshot, focus).narratives.concat() };
+    };
+    let notes = step.picture.rows.iter().flat_map(|row| &row.notes).filter(|note| note.is_due);
+    notes
+        .map(|note| Callout { part: None, text: note.text.clone(), tone: note.tone, event: None, at: Some(note.at) })
+        .collect()
 }

@@ -26,9 +26,9 @@ use lab_lessons::{
     stand_in,
 };
 pub use lab_sim::sim::{
-    Choice, Draft, Line, MEASURES, Measure, Session,
+    Choice, Draft, Line, MEASURES, Measure, Scenario, Session,
     compare::{Comparison, Side},
-    settings, starts,
+    settings,
 };
 
 pub use live::{Live, LiveState};
@@ -102,6 +102,12 @@ pub(crate) fn action_label(view: &ClusterView, action: &Action) -> String {
         Action::Produce { .. } => "produce".into(),
         other => super::model::with_names(view, &lab_sim::sim::print_action(other)),
     }
+}
+
+/// Returns the text, with its comments, of the built-in scenario that [`Backend::scenario`] writes as `written`.
+pub(crate) fn built_in_text(written: &str) -> Option<&'static str> {
+    let mut texts = Scenario::built_in().iter().map(|(_, text)| *text);
+    texts.find(|text| Scenario::parse(text).is_ok_and(|scenario| write(&scenario.lines()) == written))
 }
 
 impl Backend {

@@ -9,6 +9,7 @@ mod clip;
 mod commands;
 mod course;
 mod demonstration;
+mod diagnosis;
 mod directed;
 mod draft;
 mod frames;
@@ -149,6 +150,11 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
+    /// Whether the learner has yet to name a fault that the view masks.
+    pub(crate) fn hides_fault(&self) -> bool {
+        self.mystery.as_ref().is_some_and(Mystery::is_secret)
+    }
+
     /// Whether the learner has to diagnose the cluster from a dashboard, so that nothing else may describe it.
     pub(crate) fn shows_only_metrics(&self) -> bool {
         self.course.as_ref().is_some_and(|course| course.scene.scene == Scene::Dashboard && !course.passed)
@@ -405,6 +411,7 @@ struct Inner {
     state: RefCell<State>,
     listeners: Listeners,
     workspace: RefCell<sandbox::Workspace>,
+    diagnosed: RefCell<Option<diagnosis::Diagnosed>>,
 }
 
 #[derive(Clone)]
@@ -419,7 +426,12 @@ impl PartialEq for Lab {
 impl Lab {
     fn new(backend: Backend) -> Self {
         let state = RefCell::new(State::new(backend));
-        Self(Rc::new(Inner { state, listeners: Listeners::default(), workspace: RefCell::default() }))
+        Self(Rc::new(Inner {
+            state,
+            listeners: Listeners::default(),
+            workspace: RefCell::default(),
+            diagnosed: RefCell::default(),
+        }))
     }
 
     pub fn listen(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {

@@ -2,10 +2,18 @@
 
 use lab_common::id::{EventId, TopicPartition};
 use lab_lessons::Part;
-use lab_picture::{Order, narrative::Step, rows::Tone};
+use lab_picture::{
+    Subject,
+    motion::Stage,
+    narrative::{Narrative, Step},
+    rows::Tone,
+};
 use lab_runtime::machine::Time;
 
-use super::{Lab, Snapshot};
+use super::{Lab, QuizStage, Snapshot};
+
+/// The time for which the result of a vote stays in the quorum's scene.
+const VOTE_RESULT_MS: u64 = 4000;
 
 /// A numbered sentence on a part of the picture.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,13 +35,19 @@ pub(crate) enum Aside {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Narration {
-    /// The narratives, in the order in which they began.
+    /// The narratives, with the one that has the latest step last. Only that one is numbered.
     pub narratives: Vec<Vec<Callout>>,
     pub aside: Option<Aside>,
+    /// The subject of the latest narrative or of the learner's record, with the time at which that began.
+    pub lead: Option<(Time, Subject)>,
 }
 
 impl Narration {
-    /// Returns the callouts in the order of their numbers.
+    /// Returns the callouts that have numbers, in their order.
+    pub(crate) fn latest(&self) -> &[Callout] {
+        self.narratives.last().map_or(&[], Vec::as_slice)
+    }
+
     pub(crate) fn callouts(&self) -> impl Iterator<Item = &Callout> {
         self.narratives.iter().flatten()
     }
@@ -43,14 +57,22 @@ impl Lab {
     /// Returns what is reported at `snapshot`. Of several partitions that changed alike, `focus` is named.
     pub(crate) fn narration(&self, snapshot: &Snapshot, focus: &TopicPartition) -> Narration {
         // A hidden fault must be found in the cluster's state.
-        if snapshot.mystery.as_ref().is_some_and(|it| it.named.is_none()) || snapshot.shows_only_metrics() {
+        if snapshot.hides_fault() || snapshot.shows_only_metrics() {
             return Narration::default();
         }
         let film = snapshot.playhead.film.borrow();
         let since = snapshot.acts_from.max(snapshot.from);
 
-        let mut narratives = self.narratives(|narratives| narratives.at(&snapshot.view, since, focus));
-        narratives.retain(|narrative| !narrative.steps.is_empty());
+        let mut narratives = self.diagnosis(snapshot, focus).narratives.clone();
+        if snapshot.quiz.as_ref().is_some_and(|quiz| quiz.stage == QuizStage::Open) {
+            // A step without an event explains a wait or a harm, which may be the answer.
+            narratives.iter_mut().for_each(|narrative| narrative.steps.retain(|step| step.event.is_some()));
+        }
+        // In an incident, a harm that no action or event has led to is for the learner to find.
+        let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
+        let is_giveaway = |opening: &Step| is_exercise && opening.event.is_none() && opening.tone == Tone::Bad;
+        narratives.retain(|narrative| narrative.steps.first().is_some_and(|opening| !is_giveaway(opening)));
+
         let hidden_at = snapshot.mystery.as_ref().map(|mystery| mystery.at);
         let is_staged = |step: &Step| {
             Some(step.at) == hidden_at || snapshot.quiz.as_ref().is_some_and(|quiz| quiz.staged.contains(&step.at))
@@ -59,7 +81,16 @@ impl Lab {
             opening.text = opening.text.replacen("You ", "The lab ", 1);
         }
 
-        let journey = film.journey(snapshot.view.at).map(|(journey, _)| (journey.at, Aside::Journey));
+        let journey = film.journey(snapshot.view.at);
+        let latest_step_at = narratives.last().and_then(|narrative| narrative.steps.last()).map(|step| step.at);
+        let lead = match &journey {
+            Some((own, stages)) if Some(own.at) >= latest_step_at && stages.contains(&Stage::Assigned) => {
+                Some((own.at, Subject::Partition(own.partition.clone())))
+            }
+            _ => narratives.last().and_then(|narrative| lead(narrative, snapshot.view.at)),
+        };
+
+        let journey = journey.map(|(journey, _)| (journey.at, Aside::Journey));
         let ballots = film.history(snapshot.view.at).ballots().last().map(|ballot| (ballot.at, Aside::Ballots));
         let rival =
             narratives.iter().nth_back(1).and_then(|narrative| narrative.steps.last()).map_or(since, |step| step.at);
@@ -69,7 +100,6 @@ impl Lab {
         let aside = aside.filter(|_| snapshot.quiz.is_none());
         narratives
             .drain(..narratives.len().saturating_sub(if aside.is_some() || snapshot.quiz.is_some() { 1 } else { 2 }));
-        narratives.order_by_key(|narrative| narrative.steps[0].at);
         let callout = |Step { at, event, part, text, tone }| Callout {
             part: Some(Part::parse(&part)),
             text,
@@ -83,6 +113,13 @@ impl Lab {
                 .map(|narrative| narrative.steps.into_iter().map(callout).collect())
                 .collect(),
             aside: aside.map(|(_, aside)| aside),
+            lead,
         }
     }
+}
+
+fn lead(narrative: &Narrative, now: Time) -> Option<(Time, Subject)> {
+    let subject = narrative.subject.clone()?;
+    let has_been_read = narrative.is_over && now.ms_since(narrative.steps.last()?.at) > VOTE_RESULT_MS;
+    (subject != Subject::Quorum || !has_been_read).then_some((narrative.steps[0].at, subject))
 }

@@ -1,6 +1,6 @@
 //! The Sandbox's cluster. It stays in memory while the user visits other pages, together with the state of its panels.
 
-use std::cell::{RefCell, RefMut};
+use std::cell::{Cell, RefCell, RefMut};
 
 use lab_runtime::machine::Time;
 
@@ -8,9 +8,9 @@ use super::{Lab, autosave::Autosave, open::SEED, round::ReplayedRound, run_until
 use crate::{
     base::route::SANDBOX,
     state::{
-        backend::{Backend, Session, Sim},
+        backend::{Backend, Scenario, Session, Sim},
         memory::run,
-        model::screen::Screen,
+        model::{preset::Preset, screen::Screen},
         settings::{Settings, less_motion},
         ui::Dock,
     },
@@ -23,6 +23,8 @@ thread_local! {
     /// The cluster that the Sandbox page showed last. It is kept so that the user can visit another page and return to
     /// the same run.
     static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
+    /// The preset whose link the user has just pressed.
+    static CHOSEN: Cell<Option<&'static Preset>> = const { Cell::new(None) };
 }
 
 /// UI state that belongs to one cluster, such as the console's scrollback and which panels are open. It is stored with
@@ -37,6 +39,7 @@ pub(crate) struct Workspace {
     pub shared_at: Option<Time>,
     /// The round of a challenge that this cluster replays, if any.
     pub round: Option<ReplayedRound>,
+    pub preset: Option<&'static Preset>,
     pub dock: Option<Dock>,
     pub console: Screen,
     /// The user's unapplied edits to the scenario text in the Build dialog, where the user defines a cluster.
@@ -46,6 +49,18 @@ pub(crate) struct Workspace {
 impl Lab {
     pub(crate) fn workspace(&self) -> RefMut<'_, Workspace> {
         self.0.workspace.borrow_mut()
+    }
+
+    /// Returns the preset that the cluster runs, until an action may have changed what it does.
+    pub(crate) fn untouched_preset(&self) -> Option<&'static Preset> {
+        let has_acted = self.read(|state| state.backend.world().is_some_and(|world| !world.actions().is_empty()));
+        self.workspace().preset.filter(|_| !has_acted)
+    }
+
+    /// Lets `preset` open on its subject, and play. Opened by its address alone, a scenario stays paused for scripts.
+    pub(crate) fn play_when_opened(preset: &'static Preset) {
+        CHOSEN.set(Some(preset));
+        run::set_tools_open(false);
     }
 
     /// Opens the Sandbox page at the URL fragment `address`, and starts the simulation that this fragment describes
@@ -120,22 +135,34 @@ impl Lab {
     /// under the URL fragment `address`.
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
-        // A run in which the user has acted stays at the moment where it was left.
-        let plays = address == SANDBOX && Session::from_link(&session).is_ok_and(|it| it.actions.is_empty());
-
         let lab = Self::new(Backend::Sim(Box::new(sim)));
+        let recorded = Session::from_link(&session).ok();
+        let preset = recorded.as_ref().and_then(|it| preset_of(&it.scenario));
+        let is_chosen = CHOSEN.take().is_some_and(|chosen| Some(chosen) == preset);
+        // A run in which the user has acted stays at the moment where it was left.
+        let plays = (address == SANDBOX || is_chosen) && recorded.is_some_and(|it| it.actions.is_empty());
+
         lab.0.state.borrow_mut().autosave = Some(Autosave::new(address, session));
         if let Some(cursor) = unreached {
             lab.0.state.borrow_mut().playback.run_to(RunTarget::at(cursor));
         } else if plays && allows_motion() {
             let state = &mut *lab.0.state.borrow_mut();
             state.playback.press(true, state.backend.now());
+            if preset.is_some_and(|preset| preset.name == DEFAULT_SCENARIO) {
+                state.timeline.player.playhead.film.borrow_mut().introduce_after(state.backend.now());
+            }
         }
 
         *lab.workspace() =
-            Workspace { address: Some(address.into()), shared_at: shared_at(address), ..Workspace::default() };
+            Workspace { address: Some(address.into()), shared_at: shared_at(address), preset, ..Workspace::default() };
         lab
     }
+}
+
+/// Returns the preset whose name or unedited text is `scenario`.
+fn preset_of(scenario: &str) -> Option<&'static Preset> {
+    let built_in = Scenario::built_in().iter().find(|(_, text)| *text == scenario);
+    Preset::named(built_in.map_or(scenario, |(name, _)| name))
 }
 
 fn allows_motion() -> bool {

@@ -24,6 +24,8 @@ pub(super) struct Playback {
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
     target: Option<RunTarget>,
+    /// Whether playback continues at the target.
+    is_skipping: bool,
     /// The time at which an embedded clip ends.
     end: Option<Time>,
 }
@@ -38,6 +40,7 @@ impl Playback {
             idle_at: None,
             for_tool: false,
             target: None,
+            is_skipping: false,
 
             end: None,
         }
@@ -176,7 +179,16 @@ impl Playback {
 
     /// Starts fast-forwarding to `target`.
     pub fn run_to(&mut self, target: RunTarget) {
-        (self.playing, self.target) = (true, Some(target));
+        self.playing = true;
+        self.target = Some(target);
+        self.is_skipping = false;
+    }
+
+    /// Fast-forwards to `time`, and plays on from there.
+    pub fn skip_to(&mut self, time: Time) {
+        self.run_to(RunTarget::at(time));
+        self.is_skipping = true;
+        self.note_activity(time);
     }
 
     /// Continues any fast-forward for at most `most_ms` of wall-clock time, and pauses playback if it finishes. Returns
@@ -189,7 +201,7 @@ impl Playback {
                 Ok(())
             }
             RunOutcome::Finished(result) => {
-                self.pause();
+                self.playing = self.is_skipping;
                 result
             }
         }

@@ -8,6 +8,7 @@ pub mod group;
 pub(crate) mod key;
 mod lifecycle;
 mod pending;
+pub(crate) mod preset;
 pub(crate) mod rack;
 pub(crate) mod reassign;
 pub mod record;
@@ -115,6 +116,15 @@ pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();
     let alone = |c: &&ConsumerView| c.group_id.is_none() && ran(c);
     view.consumers().filter(alone).cloned().collect()
+}
+
+/// Returns the lag of a consumer without a group. A busy one does not fetch, so its own high watermark is out of date.
+pub(crate) fn lag_of(view: &ClusterView, consumer: &ConsumerView) -> i64 {
+    let lags = consumer.positions.iter().filter(|it| it.position >= 0).map(|it| {
+        let end = view.furthest_replica(&it.name).map_or(0, |log| log.high_watermark);
+        (end.max(it.high_watermark) - it.position).max(0)
+    });
+    lags.sum()
 }
 
 /// Returns (node id, display name) for each client and each simulated external system, such as a database. A name is

@@ -13,7 +13,7 @@ use self::part::{LineEdit, Part};
 use crate::{
     base::icon::Icon,
     state::{
-        backend::{Draft, begin, starts},
+        backend::{Draft, Scenario, begin, built_in_text},
         context::{use_choose, use_lab},
         lab::Lab,
         memory::run,
@@ -110,7 +110,8 @@ pub fn Builder(props: &BuilderProps) -> Html {
 /// or else the `sandbox` preset.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
-    edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
+    let running = || lab.scenario().map(|text| built_in_text(&text).map_or(text, str::to_owned));
+    edits.or_else(running).unwrap_or_else(|| "sandbox".into())
 }
 
 /// Returns the callback for the "Start this cluster" button. The callback receives (scenario text, URL fragment), and
@@ -177,13 +178,13 @@ fn Starts(props: &StartsProps) -> Html {
         html! { <button key={name} type="button" class="btn low" aria-pressed={chosen.to_string()} {onclick}>{ title }</button> }
     };
     // The description applies only to an unedited preset.
-    let is_start = starts().any(|(_, text)| text == props.text);
+    let is_start = Scenario::built_in().iter().any(|(_, text)| *text == props.text);
     let about = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_start);
     html! {
         <div class="begin">
             <div class="starts" role="group" aria-label="Start from">
                 <span class="small dim">{ "Start from" }</span>
-                { for starts().map(start) }
+                { for Scenario::built_in().iter().copied().map(start) }
             </div>
             <p class="mid">{ about.unwrap_or("A custom cluster.") }</p>
         </div>

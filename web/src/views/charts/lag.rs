@@ -14,9 +14,15 @@ use crate::state::model::{self, group::Group};
 
 type Points = Vec<(f64, f64)>;
 
-/// Returns (title, points) for each consumer lag chart: one per group, and one for all consumers without a group. Each
-/// point is (seconds, lag in records).
-pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, Points)> {
+pub(super) struct Lag {
+    pub group: Option<String>,
+    pub title: String,
+    /// Each is (seconds, lag in records).
+    pub points: Points,
+}
+
+/// Returns the lag of each group, and that of all consumers without a group.
+pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<Lag> {
     // Take the last point from the view, unless the view is from a later time. Events can differ from it, because an
     // offset commit's event slightly precedes its effect.
     let ending_at = |mut points: Points, lag: Option<i64>| {
@@ -26,14 +32,15 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, P
     let of_group = |group: &Group| {
         // No event reports an offset commit inside a transaction, so the history of such a group is unknown.
         if past.view.applications().any(|it| it.exactly_once && it.consumer.group_id.as_ref() == Some(&group.id)) {
-            return (format!("Lag of group {}, current value only", group.id), ending_at(Points::new(), group.lag));
+            let title = format!("Lag of group {}, current value only", group.id);
+            return Lag { group: Some(group.id.clone()), title, points: ending_at(Points::new(), group.lag) };
         }
         let title = format!("Lag of group {}, all partitions", group.id);
         let points = match group.group_type {
             GroupType::Share => share_lag(events, past, group),
             GroupType::Classic | GroupType::Consumer | GroupType::Streams => group_lag(events, group),
         };
-        (title, ending_at(points, group.lag))
+        Lag { group: Some(group.id.clone()), title, points: ending_at(points, group.lag) }
     };
     let mut series: Vec<_> = model::group::groups(past.view, events).iter().map(of_group).collect();
     let consumers = model::without_group(past.view);
@@ -42,9 +49,8 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, P
         let title =
             format!("Lag of consumer{} {} (no group)", if names.len() == 1 { "" } else { "s" }, names.join(", "));
         let ids: Vec<NodeId> = consumers.iter().map(|consumer| consumer.id).collect();
-        let lag =
-            consumers.iter().flat_map(|it| &it.positions).map(|it| (it.high_watermark - it.position).max(0)).sum();
-        series.push((title, ending_at(fetch_lag(events, &ids), Some(lag))));
+        let lag = consumers.iter().map(|consumer| model::lag_of(past.view, consumer)).sum();
+        series.push(Lag { group: None, title, points: ending_at(fetch_lag(events, &ids), Some(lag)) });
     }
     series
 }
@@ -106,19 +112,25 @@ fn share_lag(events: &[Event], past: &ChartWindow<'_>, group: &Group) -> Points 
     points
 }
 
-/// Returns the total lag of `consumers` over time, as (seconds, records) points. Lag is measured at each fetch as the
-/// high watermark minus the consumer's position, like the client metric `records-lag`.
+/// Returns the total lag of `consumers` over time: each partition's high watermark minus the consumer's position.
 fn fetch_lag(events: &[Event], consumers: &[NodeId]) -> Points {
-    let (mut high_watermarks, mut lags, mut points) = (SortedMap::new(), SortedMap::new(), Points::new());
+    let mut high_watermarks = SortedMap::new();
+    let mut positions = SortedMap::new();
+    let mut points = Points::new();
     for event in events {
-        high_watermarks.extend(high_watermark(event));
-        if let EventKind::RecordsRead { partition, to, .. } = &event.kind
+        if let Some((partition, offset)) = high_watermark(event) {
+            high_watermarks.insert(partition, offset);
+        } else if let EventKind::RecordsRead { partition, to, .. } = &event.kind
             && consumers.contains(&event.node)
         {
-            let lag = high_watermarks.get(partition).map_or(0, |end| (end - to - 1).max(0));
-            lags.insert((event.node, partition), lag);
-            points.push((secs(event.at), lags.values().sum::<i64>() as f64));
+            positions.insert((event.node, partition), to + 1);
+        } else {
+            continue;
         }
+
+        let lags =
+            positions.iter().filter_map(|((_, name), position)| Some((high_watermarks.get(name)? - position).max(0)));
+        points.push((secs(event.at), lags.sum::<i64>() as f64));
     }
     points
 }
@@ -165,7 +177,7 @@ mod tests {
         assert!(card > 100, "{card}");
         assert_eq!(group_lag(&events, group).last().map(|(_, lag)| *lag), Some(card as f64));
         let past = ChartWindow { from: Time::ZERO, now: sim.now(), view: &view, after: &[], until_view: &[] };
-        assert_eq!(series(&events, &past)[0].0, "Lag of group billing, all partitions");
+        assert_eq!(series(&events, &past)[0].title, "Lag of group billing, all partitions");
         assert_eq!(describe(&mut sim), card);
     }
 }

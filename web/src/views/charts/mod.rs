@@ -14,6 +14,7 @@ use crate::state::{
     context::use_lab,
     lab::{Lab, Snapshot},
     settings::Theme,
+    ui::Measure,
 };
 use plot::ChartFormat;
 use series::{Chart, ChartWindow};
@@ -29,15 +30,20 @@ pub struct MetricsProps {
     /// The current colour theme. Charts read their colours from the stylesheet, so they must be redrawn when it
     /// changes.
     pub theme: Theme,
+    /// The chart that comes first.
+    #[prop_or_default]
+    pub(crate) first: Option<Measure>,
 }
 
 /// Renders the charts of the partition's log, consumer lag, throughput and the ISR, side by side.
 #[component]
 pub fn Metrics(props: &MetricsProps) -> Html {
     let charts = use_charts(&props.snapshot, &props.partition, props.theme);
+    let (first, others): (Vec<_>, Vec<_>) =
+        charts.iter().partition(|(chart, _)| props.first.is_some() && chart.measure == props.first);
     html! {
         <div class="metrics" role="group" aria-label={format!("Metrics of {}", props.partition)} tabindex="0">
-            { for charts.iter().map(|(chart, svg)| figure(chart, svg)) }
+            { for first.into_iter().chain(others).map(|(chart, svg)| figure(chart, svg)) }
         </div>
     }
 }

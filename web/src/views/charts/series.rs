@@ -8,7 +8,7 @@ use lab_runtime::{
 };
 
 use super::lag;
-use crate::state::model;
+use crate::state::{model, ui::Measure};
 
 /// The maximum number of points in one line of a chart. More would be too close together to see.
 const MAX_POINTS: usize = 600;
@@ -59,6 +59,8 @@ pub struct Line {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chart {
     pub title: String,
+    /// The number on the map that opens it.
+    pub(crate) measure: Option<Measure>,
     pub lines: Vec<Line>,
     /// This chart's lines as they were in the original simulation run, before the user reran it with a changed setting.
     /// They are drawn dashed for comparison. Empty if the page is not showing a rerun.
@@ -87,7 +89,7 @@ impl ChartWindow<'_> {
     }
 
     fn chart(&self, title: String, lines: Vec<Line>, least_top: f64) -> Chart {
-        Chart { title, lines, before: Vec::new(), seconds: self.seconds(), least_top }
+        Chart { title, measure: None, lines, before: Vec::new(), seconds: self.seconds(), least_top }
     }
 
     fn seconds(&self) -> (f64, f64) {
@@ -108,11 +110,13 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWind
 /// size. `past` is the time range to show, and `events` must not extend beyond it.
 pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
-    for (title, points) in lag::series(events, past) {
-        charts.push(past.chart(title, vec![past.line("records", Ink::Warn, points, true)], 5.0));
+    for lag::Lag { group, title, points } in lag::series(events, past) {
+        let chart = past.chart(title, vec![past.line("records", Ink::Warn, points, true)], 5.0);
+        charts.push(Chart { measure: Some(Measure::Lag(group)), ..chart });
     }
     let throughput = past.line("records/s", Ink::Ok, acked(events, past.now), true);
-    charts.push(past.chart("Acknowledged writes, all topics".into(), vec![throughput], 4.0));
+    let chart = past.chart("Acknowledged writes, all topics".into(), vec![throughput], 4.0);
+    charts.push(Chart { measure: Some(Measure::WriteRate), ..chart });
     charts.push(isr(events, partition, past));
     charts
 }

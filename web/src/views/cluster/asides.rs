@@ -6,7 +6,7 @@ use lab_picture::{
 };
 use lab_runtime::{
     trace::Names,
-    view::{ClusterView, LinkView},
+    view::{ClusterView, GroupType, LinkView},
 };
 use yew::prelude::*;
 
@@ -19,15 +19,16 @@ pub(super) fn draw(aside: Aside, snapshot: &Snapshot) -> Html {
     let film = snapshot.playhead.film.borrow();
     let now = snapshot.view.at;
     let (label, content) = match aside {
-        Aside::Journey => {
-            ("Your record", film.journey(now).map(|(it, stages)| journey(it, &stages)).unwrap_or_default())
-        }
+        Aside::Journey => (
+            "Your record",
+            film.journey(now).map(|(it, stages)| journey(&snapshot.view, it, &stages)).unwrap_or_default(),
+        ),
         Aside::Ballots => ("Votes", ballots(film.history(now).ballots())),
     };
     html! { <div class="mp-aside" role="group" aria-label={label} tabindex="0">{ content }</div> }
 }
 
-fn journey(journey: &Journey, stages: &[Stage]) -> Html {
+fn journey(view: &ClusterView, journey: &Journey, stages: &[Stage]) -> Html {
     let partition = &journey.partition;
     let destination = match &journey.record.key {
         _ if !stages.contains(&Stage::Assigned) => "it waits in the producer".to_owned(),
@@ -35,8 +36,10 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
         None => format!("it has no key, and goes to {partition}"),
     };
 
+    let replicas = view.nodes.iter().filter(|node| view.replica(node.id, partition).is_some()).count();
+    let committed = if replicas == 1 { "Committed" } else { "Replicated" };
     let mut steps =
-        ["Sent", "Appended", "Replicated", "Acknowledged", "Read", "Offset committed"].map(|it| (it.to_owned(), ""));
+        ["Sent", "Appended", committed, "Acknowledged", "Read", "Offset committed"].map(|it| (it.to_owned(), ""));
     for stage in stages {
         let (index, text, class) = match stage {
             Stage::Assigned | Stage::Lost => continue,
@@ -52,7 +55,9 @@ fn journey(journey: &Journey, stages: &[Stage]) -> Html {
         steps[index] = (text.unwrap_or_else(|| steps[index].0.clone()), class);
     }
 
-    let mut steps = steps.to_vec();
+    // Only a consumer group commits offsets.
+    let has_group = view.groups().iter().any(|group| group.group_type != GroupType::Share);
+    let mut steps = steps[..steps.len() - usize::from(!has_group)].to_vec();
     if stages.contains(&Stage::Lost) {
         steps.retain(|(_, class)| !class.is_empty());
         steps.push(("Lost".into(), "is-bad"));
@@ -131,13 +136,13 @@ pub(super) fn links(view: &ClusterView, has_space: bool) -> Html {
     }
 }
 
-/// Explains the marks while there is no narrative to tell.
+/// Explains the marks.
 pub(super) fn key(view: &ClusterView, can_edit: bool) -> Html {
     let has_transactions = view.nodes.iter().flat_map(|node| &node.broker).any(|it| !it.transactions.is_empty());
     let mark = |class: &'static str, text: &'static str| html! { <span><i {class} />{ text }</span> };
     html! {
         <div class="mp-key">
-            if can_edit { <p>{ "Kill a broker, add a consumer, or press a wire to cut it." }</p> }
+            if can_edit { <p>{ "Press a partition or a group to follow it, or a wire to cut it." }</p> }
             <p>
                 { mark("mp-tile key-1", "Record") }{ mark("mp-tile key-1 is-open", "Not committed") }
                 { mark("mp-pin is-watermark", "High watermark") }{ mark("mp-pin is-position", "Position") }

@@ -67,6 +67,9 @@ pub(super) struct ProcessButtonsProps {
     pub process: ProcessState,
     #[prop_or_default]
     pub is_consumer: bool,
+    /// Whether there is space only for the menu, which then has Kill too.
+    #[prop_or_default]
+    pub is_folded: bool,
     /// Further items of the menu.
     #[prop_or_default]
     pub children: Html,
@@ -134,7 +137,8 @@ pub(super) fn ProcessButtons(props: &ProcessButtonsProps) -> Html {
     // A real cluster can cut only the links between its own nodes.
     let has_links = controls.can_edit && !(props.is_consumer && lab.is_live());
     let has_menu = offers.len() > if has_links { 0 } else { MAX_DIRECT };
-    let (direct, in_menu) = offers.split_at(if has_menu { 1 } else { offers.len() });
+    let is_folded = props.is_folded && props.process == ProcessState::Alive;
+    let (direct, in_menu) = offers.split_at(if has_menu { usize::from(!is_folded) } else { offers.len() });
 
     let label = |offer: &Offer| format!("{} {}", offer.word, props.name);
     let press = |offer: &Offer| {
@@ -155,15 +159,15 @@ pub(super) fn ProcessButtons(props: &ProcessButtonsProps) -> Html {
         html! { <button {class} aria-label={label(offer)} title={offer.hint} onclick={press(offer)}>{ offer.word }</button> }
     };
     let item = |offer: &Offer| html! { <MenuItem key={offer.verb} label={label(offer)} hint={offer.hint} onclick={press(offer)} /> };
-    let when_open = html! { if has_links { <links::LinkItems {node} name={&props.name} /> } };
 
     html! {
         <span class="cl-buttons ct-pair" ref={place}>
             <>{ for direct.iter().map(button) }</>
             if has_menu {
-                <Menu label={format!("More actions for {}", props.name)} class="cl-button" {when_open}>
+                <Menu label={format!("More actions for {}", props.name)} class="cl-button">
                     <>{ for in_menu.iter().map(item) }</>
                     { props.children.clone() }
+                    if has_links { <links::LinkItems {node} name={&props.name} /> }
                 </Menu>
             }
         </span>

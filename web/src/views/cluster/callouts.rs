@@ -12,9 +12,13 @@ use crate::{
     state::{
         context::use_choose,
         lab::{Callout, Narration, Snapshot},
-        ui::UiAction,
+        ui::{UiAction, UiDispatcher},
     },
-    views::{directed::tone_class, motion::places::select, widgets::text::filled},
+    views::{
+        directed::tone_class,
+        motion::places::{Bounds, select},
+        widgets::text::filled,
+    },
 };
 
 const BADGE_PX: i32 = 22;
@@ -46,22 +50,13 @@ pub(super) fn Strip(
         panes.iter().for_each(|pane| pane.set_scroll_top(pane.scroll_height()));
     });
 
-    let note = |(it, number): (&Callout, usize)| {
-        let content = html! { <><b class={classes!("mp-number", tone_class(it.tone))}>{ number }</b><span>{ filled(&it.text) }</span></> };
-        let choose = choose.clone();
-        html! {
-            <div class={classes!("mp-note", tone_class(it.tone))} role="note" aria-label={it.text.replace('`', "")}>
-                if let Some(event) = it.event {
-                    <button title="Show its causes" onclick={move |_| choose.dispatch(UiAction::Why(event))}>{ content }</button>
-                } else { <p>{ content }</p> }
-            </div>
-        }
+    let narrative = |(steps, rank): (&Vec<Callout>, usize)| {
+        let is_numbered = rank == narration.narratives.len();
+        let notes =
+            steps.iter().zip(1..).map(|(step, number)| note(step, is_numbered.then_some(number), Some(&choose)));
+        html! { <div class="mp-narrative">{ for notes }</div> }
     };
-    let mut numbers = 1..;
-    let narratives = narration.narratives.iter().map(
-        |narrative| html! { <div class="mp-narrative">{ for narrative.iter().zip(&mut numbers).map(note) }</div> },
-    );
-    let narratives: Vec<Html> = narratives.collect();
+    let narratives: Vec<Html> = narration.narratives.iter().zip(1..).map(narrative).collect();
 
     let has_space = narratives.len() < 2 && narration.aside.is_none() && question.is_none();
     html! {
@@ -75,20 +70,37 @@ pub(super) fn Strip(
     }
 }
 
+/// Draws a callout's sentence. With `choose`, pressing it shows its causes.
+pub(super) fn note(callout: &Callout, number: Option<usize>, choose: Option<&UiDispatcher>) -> Html {
+    let tone = tone_class(callout.tone);
+    let content = html! { <>if let Some(number) = number { <b class={classes!("mp-number", tone)}>{ number }</b> }<span>{ filled(&callout.text) }</span></> };
+    html! {
+        <div class={classes!("mp-note", tone)} role="note" aria-label={callout.text.replace('`', "")}>
+            if let Some((event, choose)) = callout.event.zip(choose.cloned()) {
+                <button title="Show its causes" onclick={move |_| choose.dispatch(UiAction::Why(event))}>{ content }</button>
+            } else { <p>{ content }</p> }
+        </div>
+    }
+}
+
 #[derive(Properties, PartialEq)]
 pub(super) struct BadgesProps {
     pub narration: Rc<Narration>,
+    /// Whether only the latest sentence has its number on the picture.
+    pub is_single: bool,
     /// A number that changes whenever the parts may have moved.
     pub revision: u64,
 }
 
 /// Draws each callout's number on the corner of its part, which must be in the same parent.
 #[component]
-pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html {
+pub(super) fn Badges(BadgesProps { narration, is_single, revision }: &BadgesProps) -> Html {
     let origin = use_node_ref();
     let size = use_size(&origin);
     let corners = use_state_eq(Vec::<Option<(i32, i32)>>::new);
-    let parts: Vec<Option<Part>> = narration.callouts().map(|callout| callout.part.clone()).collect();
+    let first = if *is_single { narration.latest().len().saturating_sub(1) } else { 0 };
+    let callouts = &narration.latest()[first..];
+    let parts: Vec<Option<Part>> = callouts.iter().map(|callout| callout.part.clone()).collect();
     use_effect_with((parts, *revision, size), {
         let origin = origin.clone();
         let corners = corners.setter();
@@ -100,10 +112,10 @@ pub(super) fn Badges(BadgesProps { narration, revision }: &BadgesProps) -> Html 
         let later = corners[index + 1..].iter().filter(|it| **it == Some((x, y))).count() as i32;
         let style = format!("left:{}px;top:{}px", x - 4 - later * BADGE_PX, y - 3);
         Some(
-            html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(index + 1).to_string()} /> },
+            html! { <b class={classes!("mp-number", tone_class(callout.tone))} {style} data-number={(first + index + 1).to_string()} /> },
         )
     };
-    html! { <div class="mp-badges" ref={origin} aria-hidden="true">{ for narration.callouts().enumerate().filter_map(badge) }</div> }
+    html! { <div class="mp-badges" ref={origin} aria-hidden="true">{ for callouts.iter().enumerate().filter_map(badge) }</div> }
 }
 
 /// Returns the upper right corner of `part`. Where a replica is not drawn, its broker or its partition stands for it.
@@ -118,6 +130,6 @@ fn corner(origin: &Element, part: &Part) -> Option<(i32, i32)> {
         let is_it = |it: &Element| it.get_attribute("data-part").is_some_and(|it| name.matches(&Part::parse(&it)));
         select(&parent, &format!("[data-part^='{}']", name.kind)).into_iter().find(is_it)
     })?;
-    let [rect, origin] = [&found, origin].map(Element::get_bounding_client_rect);
-    Some(((rect.right() - origin.left()) as i32, (rect.top() - origin.top()) as i32))
+    let bounds = Bounds::within(origin)(&found);
+    Some((bounds.right as i32, bounds.top as i32))
 }

@@ -9,7 +9,7 @@ use lab_picture::{
     replica::{self, Standing},
     rows::TileKind,
 };
-use lab_runtime::view::{Headline, NodeView, ProcessState, ReplicaView};
+use lab_runtime::view::{Headline, InTransaction, NodeView, ProcessState, ReplicaView};
 use yew::prelude::*;
 
 use super::Cx;
@@ -33,7 +33,9 @@ impl Cx<'_> {
         let standing = Standing::of(self.view, headline, node.id);
         let is_elected = self.history.former(name, &Mark::Leader, node.id).is_some();
         let crown = self.frame.slide(name, &Mark::Leader).is_none().then_some("crown");
-        let is_chip = self.layout.tiles == 0;
+        let tiles = self.row_of(name).tiles;
+        let is_chip = tiles < 3;
+        let is_quiet = self.is_replica_quiet(headline, node.id);
         let (class, glyph, word) = match standing {
             Standing::Elected => ("is-leader", crown, "Elected"),
             Standing::Outgoing => ("", Some("crown-hollow"), "Outgoing"),
@@ -54,18 +56,21 @@ impl Cx<'_> {
         let detail = match timer {
             Some(timer) => format!("Lags, {} left", pace::tenths(timer.left_ms)),
 
+            None if is_quiet && standing == Standing::Leader => String::new(),
             None => replica.map(|replica| self.detail(headline, standing, replica, leader)).unwrap_or_default(),
         };
 
+        let is_routine = is_quiet && tiles > 0 && standing == Standing::InSync && timer.is_none();
+        let onclick = is_quiet.then(|| self.on_open(name));
         let place = Place::Replica(name.clone(), node.id).to_string();
         html! {
-            <div class={classes!("mp-cell", "cl-replica", class)} data-place={place.clone()} data-part={place}
+            <div class={classes!("mp-cell", "cl-replica", class, is_quiet.then_some("is-quiet"))} {onclick} data-place={place.clone()} data-part={place}
                 data-replica={self.props.controls.can_edit.then(|| name.to_string())}>
                 <p title={format!("{word}. {detail}")}>
                     if let Some(timer) = timer { { ring(timer, "replica.lag.time.max.ms") } } else if let Some(name) = glyph { <Glyph {name} /> }
-                    <b>{ word }</b><span>{ &detail }</span>
+                    <b class={classes!(is_routine.then_some("hide"))}>{ word }</b><span>{ &detail }</span>
                 </p>
-                if let Some(replica) = replica.filter(|_| !is_chip) { { self.newest(headline, node.id, replica, standing) } }
+                if let Some(replica) = replica.filter(|_| tiles > 0) { { self.newest(headline, node.id, replica, standing) } }
             </div>
         }
     }
@@ -87,6 +92,9 @@ impl Cx<'_> {
             Standing::Leader if replica.high_watermark < replica::committed_to(self.history, headline, replica) => {
                 format!("High watermark {}, lagging", replica.high_watermark)
             }
+            Standing::Leader if self.is_calm() && has_transactions(replica) => {
+                format!("Last stable offset {}", replica.last_stable_offset)
+            }
             Standing::Leader => format!("High watermark {}", replica.high_watermark),
             _ if diverged > 0 => {
                 format!("{diverged}{} diverged", if diverged == replica.tail.len() { "+" } else { "" })
@@ -99,7 +107,8 @@ impl Cx<'_> {
     /// Draws a replica's newest records. One that arrives fills the slot at the right, and then the log scrolls.
     fn newest(&self, headline: &Headline, broker: NodeId, replica: &ReplicaView, standing: Standing) -> Html {
         let end = replica.log_end_offset;
-        let places = self.layout.tiles as f64;
+        let places = self.row_of(&replica.name).tiles as f64;
+        let is_quiet = self.is_replica_quiet(headline, broker);
         // Scrolling past several rows of records would only flicker.
         let left =
             self.frame.position(&replica.name, &Mark::LogEnd(broker), end).max(end as f64 - places) + 1.0 - places;
@@ -119,16 +128,21 @@ impl Cx<'_> {
                 (tile.kind == TileKind::Open).then_some("is-transactional"),
                 is_own.then_some("is-own")
             );
+            let text = match record.map(|it| it.transaction) {
+                Some(InTransaction::CommitMarker) => "✓".to_owned(),
+                Some(InTransaction::AbortMarker) => "✕".to_owned(),
+                _ => short(offset),
+            };
             Some(html! {
-                <li key={offset} {class} style={format!("--at:{:.2}", offset as f64 - left)} data-offset={short(offset)} data-record={offset.to_string()}>
+                <li key={offset} {class} style={format!("--at:{:.2}", offset as f64 - left)} data-offset={text} data-record={offset.to_string()}>
                     <span class="hide">{ format!("Offset {offset}: {tile}") }</span>
-                    { record.map(|record| self.record_button(broker, replica, record, offset + 1 == end)) }
+                    { record.filter(|_| !is_quiet).map(|record| self.record_button(broker, replica, record, offset + 1 == end)) }
                 </li>
             })
         };
 
         let mut pins = Vec::new();
-        if standing == Standing::Leader {
+        if standing == Standing::Leader && !is_quiet {
             let ReplicaView { high_watermark, last_stable_offset: stable, .. } = *replica;
             let line = self.frame.position(&replica.name, &Mark::Committed, high_watermark);
             pins.push(("is-watermark", "High watermark", high_watermark, line));
@@ -176,6 +190,11 @@ impl Cx<'_> {
             requests.flat_map(|it| &it.payloads).filter(|it| it.name == *partition).map(|it| i64::from(it.count));
         Some(sent - on_wires.sum::<i64>()).filter(|count| *count > 0)
     }
+}
+
+fn has_transactions(replica: &ReplicaView) -> bool {
+    (0..replica.high_watermark).contains(&replica.last_stable_offset)
+        || replica.tail.iter().any(|it| it.transaction != InTransaction::None)
 }
 
 /// Returns an offset's last digits, which fit a tile.

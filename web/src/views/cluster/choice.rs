@@ -54,10 +54,8 @@ pub(crate) fn SceneChoice(props: &SceneChoiceProps) -> Html {
         choose.dispatch(UiAction::Scene(Scene::named(&event.target_unchecked_into::<HtmlSelectElement>().value())));
     };
     let option = |scene: Scene| {
-        let (initial, rest) = scene.name().split_at(1);
-        // These open from their part of the map. A hidden option is not listed, but can be the current value.
-        let hidden = matches!(scene, Scene::Flow | Scene::Replication | Scene::Group | Scene::Quorum);
-        html! { <option value={scene.name()} {hidden}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
+        let (initial, rest) = if scene == Scene::Flow { "records" } else { scene.name() }.split_at(1);
+        html! { <option value={scene.name()}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
     };
     html! {
         <select class="field" aria-label="Scene" title="What the picture shows (V)" ref={select} {onchange}>

@@ -12,10 +12,13 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{Cx, buttons::ProcessButtons, groups::consumer_buttons};
+use super::{Cx, buttons::ProcessButtons};
 use crate::{
     base::icon::Glyph,
-    state::model::{self, application, health::count, tiered},
+    state::{
+        model::{self, application, count, tiered},
+        ui::Measure,
+    },
     views::directed::{Handle, tone_class, who},
 };
 
@@ -30,7 +33,7 @@ struct Card {
     label: String,
     node: Option<NodeId>,
     party: Party,
-    lines: Vec<String>,
+    lines: Vec<Html>,
     buttons: Html,
 }
 
@@ -38,6 +41,10 @@ struct Card {
 pub(super) fn party(part: String, name: String, process: ProcessState, state: (String, Tone)) -> Party {
     let (state, tone) = marks::process_state(process).map_or(state, |(state, tone)| (state.into(), tone));
     Party { part, name, state, tone }
+}
+
+fn texts(lines: Vec<String>) -> Vec<Html> {
+    lines.into_iter().map(Html::from).collect()
 }
 
 fn capitalized(text: &str) -> String {
@@ -71,8 +78,12 @@ impl Cx<'_> {
         let alone = model::without_group(self.view);
         let card = |consumer: &ConsumerView| {
             let label = format!("Consumer {}", consumer.name);
-            let lag: i64 = consumer.positions.iter().map(|it| (it.high_watermark - it.position).max(0)).sum();
-            let state = (format!("{} read, lag {lag}", consumer.read), Tone::Plain);
+            let lag = model::lag_of(self.view, consumer);
+            let charted =
+                self.charted(Measure::Lag(None), format!("the lag of {}", consumer.name), format!("lag {lag}").into());
+            let counts = html! { <>{ format!("{} read, ", consumer.read) }{ charted }</> };
+            let knows_of_more = consumer.positions.iter().any(|it| it.position < it.high_watermark);
+            let error = consumer.last_error.clone().filter(|_| knows_of_more || consumer.read == 0);
             let isolation = consumer.reads_committed.then(|| "read_committed".to_owned());
             Card {
                 node: Some(consumer.id),
@@ -80,19 +91,16 @@ impl Cx<'_> {
                     format!("consumer:{}", consumer.name),
                     self.title(&consumer.name, &label),
                     consumer.process,
-                    state,
+                    (String::new(), Tone::Plain),
                 ),
-                lines: isolation
-                    .into_iter()
-                    .chain(consumer.last_error.as_ref().filter(|_| lag > 0 || consumer.read == 0).cloned())
-                    .collect(),
-                buttons: if consumer.foreign { Html::default() } else { consumer_buttons(consumer) },
+                lines: [counts].into_iter().chain(isolation.into_iter().chain(error).map(Html::from)).collect(),
+                buttons: if consumer.foreign { Html::default() } else { self.consumer_buttons(consumer) },
                 label,
             }
         };
         let another = alone.first().filter(|_| self.props.controls.can_edit && !self.lab.is_live()).map(|first| {
             let action = Action::AnotherConsumer { like: first.id };
-            self.button("Add a consumer", "plus", action)
+            self.button("Another consumer", "plus", action)
         });
         let has_others = self.lab.is_live() && self.props.snapshot.no_faults.is_none();
         html! {
@@ -165,7 +173,7 @@ impl Cx<'_> {
             lines.truncate(1);
         }
         let buttons = html! { <ProcessButtons node={consumer.id} name={format!("application {}", consumer.name)} process={consumer.process} /> };
-        Card { label, node: Some(consumer.id), party, lines, buttons }
+        Card { label, node: Some(consumer.id), party, lines: texts(lines), buttons }
     }
 
     /// Returns what stopped an application or, if an attempt has failed, its latest exception. A running consumer's own
@@ -196,7 +204,7 @@ impl Cx<'_> {
         };
         let party = Party { part: "external:remote".into(), name: "Remote storage".into(), state: String::new(), tone };
         let buttons = html! { if self.props.controls.can_edit { { self.button(label, "cloud", Action::RemoteStorage { fault }) } } };
-        Card { label: party.name.clone(), node: None, party, lines: tiered::summary(self.view, store), buttons }
+        Card { label: party.name.clone(), node: None, party, lines: texts(tiered::summary(self.view, store)), buttons }
     }
 
     fn button(&self, label: &'static str, glyph: &'static str, action: Action) -> Html {
@@ -253,7 +261,7 @@ fn external(external: &ExternalView) -> Card {
             external.process,
             ("Outside Kafka".into(), Tone::Plain),
         ),
-        lines: application::contents(external),
+        lines: texts(application::contents(external)),
         buttons: html! { <ProcessButtons node={external.id} name={kind} process={external.process} /> },
         label,
     }

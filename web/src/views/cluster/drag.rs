@@ -109,7 +109,7 @@ pub(super) fn ReplicaDrag() -> Html {
     html! {
         <>
             <style>{ drag.targets.iter().map(outline).collect::<String>() }</style>
-            <div class="sb-dragged" style={format!("left:{x}px;top:{y}px")} aria-hidden="true">
+            <div class="sb-dragged" style={format!("--x:{x}px;--y:{y}px")} aria-hidden="true">
                 { drag.over.map_or_else(|| name.to_string(), |to| format!("Move {name} to broker {to}")) }
             </div>
         </>

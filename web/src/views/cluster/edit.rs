@@ -4,6 +4,7 @@ mod acks;
 mod topic;
 
 use lab_common::id::NodeId;
+use lab_picture::moves;
 use lab_runtime::{command::ConsumerCommand, view::Action};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -38,9 +39,12 @@ pub(crate) fn AddBroker(props: &AddBrokerProps) -> Html {
     let action = Action::AddBroker { rack: props.rack.clone() };
     // The broker registers with the controller only while time runs.
     let onclick = move |_| lab.act_on_scene(&action);
-    let label =
-        props.rack.as_ref().map_or_else(|| "Add broker".to_owned(), |rack| format!("Add broker to rack {rack}"));
-    html! { <button class="cl-button cl-add" aria-label={label.clone()} title={label} {onclick}>if props.rack.is_some() { <Glyph name="plus" /> } else { { "+ Broker" } }</button> }
+    let Some(rack) = &props.rack else {
+        return html! { <MenuItem label="Add broker" hint="It is empty until you drag a replica onto it" {onclick} /> };
+    };
+
+    let label = format!("Add broker to rack {rack}");
+    html! { <button class="cl-button cl-add" aria-label={label.clone()} title={label} {onclick}><Glyph name="plus" /></button> }
 }
 
 #[derive(Properties, PartialEq)]
@@ -50,17 +54,29 @@ pub(crate) struct SlowConsumerProps {
     pub processing_ms: u64,
 }
 
-/// The menu item that opens the dialog for setting a consumer's processing time per record.
+/// The menu items that slow a consumer until its lag grows, restore its speed, or ask for its processing time.
 #[component]
-pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
-    let (choose, consumer) = (use_choose(), props.consumer);
+pub(crate) fn SlowConsumer(SlowConsumerProps { consumer, name, processing_ms }: &SlowConsumerProps) -> Html {
     let lab = use_lab();
-    if !use_controls().can_edit || lab.is_live() {
+    let choose = use_choose();
+    let controls = use_controls();
+    if !controls.can_edit || lab.is_live() {
         return Html::default();
     }
-    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dialog(Some(Dialog::Slow(consumer)))));
-    let hint = format!("Processing time: {} ms per record", props.processing_ms);
-    html! { <MenuItem label={format!("Slow consumer {}", props.name)} {hint} {onclick} /> }
+
+    let consumer = *consumer;
+    let view = lab.view();
+    let slow = lab.history(|history| moves::slowing(&view, history.until(view.at), consumer));
+    let fast = Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms: 0 } };
+    let act = Callback::from(move |action: Action| controls.act(&lab, &action));
+    html! {
+        <>
+            <MenuItem label={format!("Slow consumer {name}")} hint="Make it slower than its records arrive" onclick={act.reform(move |_| slow.clone())} />
+            if *processing_ms > 0 { <MenuItem label={format!("Run consumer {name} at full speed")} onclick={act.reform(move |_| fast.clone())} /> }
+            <MenuItem label="Set the processing time" hint={format!("Now {processing_ms} ms per record")}
+                onclick={move |_| choose.dispatch(UiAction::Dialog(Some(Dialog::Slow(consumer))))} />
+        </>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -89,7 +105,7 @@ pub(crate) fn ProcessingForm(props: &ProcessingFormProps) -> Html {
             <p>{ format!("Consumer {} spends {} ms on each record. ", current.name, current.processing_ms) }
                 { "Its lag grows when it is slower than the producers." }</p>
             <label>{ "Processing time per record (ms)" }
-                <input class="field" ref={field} type="number" min="0" max="600000" required=true placeholder="1000" />
+                <input class="field" ref={field} type="number" min="0" max="600000" required=true />
             </label>
             <button class="btn main">{ "Apply" }</button>
         </form>

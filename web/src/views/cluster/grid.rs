@@ -1,19 +1,20 @@
 //! The map's grid, in which brokers are columns and partitions are rows.
 
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::Scene;
-use lab_picture::place::Place;
+use lab_picture::{Subject, activity::Mark, place::Place};
 use lab_runtime::view::{Headline, NodeView};
 use yew::prelude::*;
 
 use super::{
     Cx,
-    edit::{AddPartition, AddTopic},
+    layout::Row,
     nodes::buttons,
     rack::RackGroup,
     topics::{open_label, problem},
 };
 use crate::{
+    base::icon::Glyph,
     state::{
         model::{self, rack::Rack},
         ui::Selection,
@@ -32,14 +33,18 @@ impl Cx<'_> {
         if ui.unfolded || all.len() <= self.layout.rows {
             return all;
         }
+        if self.layout.rows == 1 {
+            return Vec::from_iter(self.open());
+        }
         if let Selection::Node(id) = &ui.selection
             && all.iter().any(|it| it.partition.replicas.contains(id))
         {
-            all.retain(|it| it.partition.replicas.contains(id));
+            all.retain(|it| it.partition.replicas.contains(id) || self.is_subject(&it.partition.name));
             return all;
         }
 
-        let subjects = self.subjects();
+        let mut subjects = self.subjects();
+        subjects.truncate(self.layout.rows);
         let is_subject = |it: &Headline| subjects.contains(&it.partition.name);
         let folded = all.split_off(self.layout.rows);
         let free = all.iter_mut().rev().filter(|it| !is_subject(it));
@@ -47,7 +52,28 @@ impl Cx<'_> {
         all
     }
 
-    /// Returns the open partition, that of the learner's record, and those that a callout is about.
+    pub(super) fn has_column(&self, broker: NodeId) -> bool {
+        !self.layout.has_other_brokers || self.open().is_some_and(|open| open.partition.replicas.contains(&broker))
+    }
+
+    pub(super) fn row_of(&self, partition: &TopicPartition) -> Row {
+        if self.is_subject(partition) { self.layout.subject_row } else { self.layout.row }
+    }
+
+    /// Draws the part of a partition's row that lies in one column.
+    fn row(&self, partition: &TopicPartition, content: Html) -> Html {
+        let row = self.row_of(partition);
+        let class = classes!(
+            "mp-row",
+            (!row.is_tall()).then_some("is-low"),
+            (row.tiles == 0).then_some("has-chips"),
+            self.is_quiet(partition).then_some("is-aside")
+        );
+        html! { <div key={partition.to_string()} {class} style={format!("--row:{}px;--tiles:{}", row.px, row.tiles)}>{ content }</div> }
+    }
+
+    /// Returns the open partition, that of the learner's record, those that a callout is about, and those whose
+    /// leader is silent or new.
     pub(super) fn subjects(&self) -> Vec<TopicPartition> {
         let reported = self.callouts.iter().filter_map(|callout| {
             let part = callout.part.as_ref().filter(|part| ["partition", "replica"].contains(&part.kind.as_str()))?;
@@ -55,48 +81,69 @@ impl Cx<'_> {
             Some(TopicPartition::new(topic, index.parse().ok()?))
         });
         let own = self.film.journey(self.view.at).map(|(journey, _)| journey.partition.clone());
-        [self.props.partition.clone()].into_iter().chain(own).chain(reported).collect()
+        let failing_over = self.headlines.iter().map(|it| &it.partition).filter(|it| {
+            let leader = NodeId(it.leader);
+            let is_new = self.history.former(&it.name, &Mark::Leader, leader).is_some();
+            !model::is_internal(it) && (is_new || !self.view.node(leader).is_some_and(model::runs))
+        });
+        let failing_over = failing_over.take(self.layout.rows).map(|it| it.name.clone());
+
+        let mut subjects = vec![self.props.partition.clone()];
+        for partition in own.into_iter().chain(failing_over).chain(reported) {
+            if !subjects.contains(&partition) {
+                subjects.push(partition);
+            }
+        }
+        subjects
     }
 
     pub(super) fn grid(&self) -> Html {
         let rows = self.grid_rows();
         let mut racks = model::rack::racks(self.view);
-        racks.retain(|it| it.name.is_some() || !it.brokers.is_empty());
+        racks.retain(|it| {
+            it.name.is_some() && it.brokers.is_empty() || it.brokers.iter().any(|id| self.has_column(*id))
+        });
         let class = classes!(
             "mp-grid",
             racks.iter().any(|rack| rack.name.is_some()).then_some("has-racks"),
             (!self.layout.is_column_wide).then_some("is-slim"),
-            (!self.layout.is_tall()).then_some("is-low"),
-            (self.layout.tiles == 0).then_some("has-chips"),
         );
 
         let rack = |rack: Rack| {
-            let columns: Html =
-                rack.brokers.iter().filter_map(|id| Some(self.column(self.view.node(*id)?, &rows))).collect();
-            let style = format!("flex-grow:{}", rack.brokers.len().max(1));
+            let columns: Html = rack
+                .brokers
+                .iter()
+                .filter(|id| self.has_column(**id))
+                .filter_map(|id| Some(self.column(self.view.node(*id)?, &rows)))
+                .collect();
+            let style = format!("flex-grow:{}", rack.brokers.iter().filter(|id| self.has_column(**id)).count().max(1));
             let key = rack.name.clone().unwrap_or_default();
             html! { <div {key} class="mp-rack" {style}><RackGroup {rack}><div class="mp-columns">{ columns }</div></RackGroup></div> }
         };
         html! {
-            <div {class} style={format!("--row:{}px;--tiles:{}", self.layout.row_px, self.layout.tiles)}>
+            <div {class}>
                 <div class="mp-labels">
-                    <div class="mp-head">if !self.is_narrow { { self.topic_buttons() } }</div>
-                    <>{ for rows.iter().map(|row| self.label(row)) }</>
+                    <div class="mp-head">{ self.next_partition() }</div>
+                    <>{ for rows.iter().map(|row| self.row(&row.partition.name, self.label(row))) }</>
                 </div>
                 <>{ for racks.into_iter().map(rack) }</>
             </div>
         }
     }
 
-    pub(super) fn topic_buttons(&self) -> Html {
-        let topic = &self.props.partition.topic;
-        let partitions = self.headlines.iter().filter(|it| it.partition.name.topic == *topic).count() as i32;
-        html! {
-            <>
-                <AddTopic />
-                if partitions > 0 && !model::is_internal_topic(topic) { <AddPartition topic={topic.clone()} {partitions} /> }
-            </>
-        }
+    /// Draws the button that changes the partition, where only one has a row.
+    fn next_partition(&self) -> Option<Html> {
+        let ours = self.headlines.iter().map(|it| &it.partition.name).filter(|it| !model::is_internal_topic(&it.topic));
+        let open = &self.props.partition;
+        let next = ours
+            .clone()
+            .skip_while(|it| *it != open)
+            .chain(ours)
+            .find(|it| *it != open)
+            .filter(|_| self.layout.rows == 1 && !self.props.ui.unfolded)?;
+        Some(
+            html! { <button class="cl-button mp-next" aria-label={format!("Next partition, {next}")} onclick={self.on_open(next)}>{ "Next" }<Glyph name="right" /></button> },
+        )
     }
 
     fn label(&self, row: &Headline) -> Html {
@@ -111,16 +158,19 @@ impl Cx<'_> {
         let replicas = format!("Replicas {}", model::list(&partition.replicas, ", "));
         let facts = format!("{replicas}, high watermark {}", row.high_watermark);
 
+        let purpose = match self.subject.is_none() || self.is_subject(name) {
+            true => format!("Show the replicas of {name} side by side"),
+            false => format!("Follow {name}"),
+        };
+
         let class = classes!("mp-label", problem(partition).map(|_| "is-bad"), self.emphasis(&part));
         html! {
-            <div key={name.to_string()} class="mp-row">
-                <div {class} data-part={part} aria-current={(*name == self.props.partition).then_some("true")}>
-                    <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
-                    <small class="mp-replicas">{ replicas }</small>
-                    <small class="mp-isr">{ isr }</small>
-                    <button aria-label={open_label(name, problem(partition))} onclick={self.on_select(Some(Scene::Replication), Some(name))}
-                        title={format!("Show the replicas of {name} side by side. {facts}, leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
-                </div>
+            <div {class} data-part={part} aria-current={(*name == self.props.partition).then_some("true")}>
+                <b><span>{ &name.topic }</span>{ format!("-{}", name.partition) }</b>
+                if !self.is_calm() { <small class="mp-replicas">{ replicas }</small> }
+                if !self.is_quiet(name) || problem(partition).is_some() { <small class="mp-isr">{ isr }</small> }
+                <button aria-label={open_label(name, problem(partition))} onclick={self.on_press(Subject::Partition(name.clone()), Scene::Replication, Some(name))}
+                    title={format!("{purpose}. {facts}, leader epoch {}.", model::number_or_unknown(partition.leader_epoch))} />
             </div>
         }
     }
@@ -144,9 +194,9 @@ impl Cx<'_> {
                     { self.selectable(id, &party, self.session_ring(id)) }{ buttons(node, "broker") }
                 </div>
                 { self.heartbeats(node) }
-                <>{ for rows.iter().map(|row| html! { <div key={row.partition.name.to_string()} class="mp-row">{ self.cell(row, node) }</div> }) }</>
-                <div class="mp-foot">
-                    if !folded.is_empty() { { self.folded(id, folded.len(), late) } }
+                <>{ for rows.iter().map(|row| self.row(&row.partition.name, self.cell(row, node))) }</>
+                <div class="mp-foot" data-place={Place::Coordinator(id).to_string()}>
+                    if !folded.is_empty() && !self.layout.is_compact && (late > 0 || !self.is_calm()) { { self.folded(id, folded.len(), late) } }
                     { for self.remarks(node).into_iter().map(|remark| html! { <small title={remark.clone()}>{ remark }</small> }) }
                 </div>
             </div>
@@ -161,6 +211,7 @@ impl Cx<'_> {
             None if !self.layout.is_column_wide || self.props.snapshot.no_faults.is_some() => return Html::default(),
             None if self.view.running_controller().is_none() => ("No active controller".into(), false),
             None if model::fenced(self.view, node.id) => ("No session".into(), true),
+            None if self.is_calm() => return Html::default(),
             None => ("Heartbeats".into(), false),
         };
         html! { <small class={classes!("mp-beat", is_bad.then_some("is-bad"))}>{ text }</small> }

@@ -8,16 +8,22 @@ use lab_lessons::{
         picture::{Party, Tone},
     },
 };
-use lab_picture::{Order, place::Place};
-use lab_runtime::view::{Action, ConsumerView, DeadlineKind, GroupType, ProcessState};
+use lab_picture::{Order, Subject, activity::Channel, place::Place};
+use lab_runtime::{
+    metrics::LagStatus,
+    view::{Action, ConsumerView, DeadlineKind, GroupType, ProcessState},
+};
 use yew::prelude::*;
 
 use super::{Cx, Section, buttons::ProcessButtons, edit::SlowConsumer};
 use crate::{
     base::icon::Glyph,
-    state::model::{
-        self,
-        group::{Group, Member, PartitionProgress},
+    state::{
+        model::{
+            self,
+            group::{Group, Member, PartitionProgress},
+        },
+        ui::Measure,
     },
     views::{
         directed::{FULL_PILE, tone_class, who},
@@ -64,16 +70,16 @@ impl Cx<'_> {
                 <div class="dr-head">
                     <div class="cl-name" title={party.state.clone()}>
                         { who(&party) }
-                        if self.can_select() { <button aria-label={format!("Open group {}", group.id)} onclick={self.on_select(Some(Scene::Group), partition)} /> }
+                        if self.can_select() { <button aria-label={format!("Open group {}", group.id)} onclick={self.on_press(Subject::Group(group.id.clone()), Scene::Group, partition)} /> }
                     </div>
-                    <b class="cl-lag" data-part="lag" data-word="lag">{ format!("lag {}", count(lag)) }</b>
+                    <b class="cl-lag" data-part="lag" data-word="lag">{ self.charted(Measure::Lag(Some(group.id.clone())), format!("the lag of {}", group.id), format!("lag {}", count(lag)).into()) }</b>
                     { self.add_button(group, is_first) }
                 </div>
                 <ul aria-label={format!("Members of {}", group.id)}>{ for members.iter().map(|member| self.member(member)) }</ul>
                 <>{ for self.stopped(group).map(|consumer| self.former(consumer)) }</>
                 <div class="cl-rest">
-                    { more }{ group.status.map(|it| status(it, "dr-chip", "is-bad")) }
-                    if !group.unread.is_empty() && !self.shown.contains(&Section::Queues) {
+                    { more }{ group.status.filter(|it| *it != LagStatus::Ok || !self.is_calm()).map(|it| status(it, "dr-chip", "is-bad")) }
+                    if !group.unread.is_empty() && (!self.is_calm() || group.step.is_empty()) && !self.shown.contains(&Section::Queues) {
                         <div class="cl-unread"><b>{ "No consumer" }</b>{ self.lines(&group.unread, MEMBER_LINES) }</div>
                     }
                 </div>
@@ -88,6 +94,7 @@ impl Cx<'_> {
         let state = match working {
             _ if !member.words.is_empty() => member.words.clone(),
             Some((partition, offset)) => format!("processing offset {offset} of {partition}"),
+            None if !self.is_about(Channel::Membership) => String::new(),
             None if member.is_classic => "classic protocol".to_owned(),
             None if member.shares.len() == MEMBER_LINES => String::new(),
             None if member.leads => "group leader".to_owned(),
@@ -101,7 +108,7 @@ impl Cx<'_> {
             tone,
         };
 
-        let session = self.timers.get(DeadlineKind::MemberSession, member.node);
+        let session = self.timers.get(DeadlineKind::MemberSession, member.node).filter(|timer| self.shows_timer(timer));
         let session = session.map(|timer| ring(timer, "Session, which each heartbeat renews"));
         // The lab does not control an external client, and an application's buttons are on its own card.
         let own = consumer.filter(|_| !member.is_application);
@@ -110,7 +117,7 @@ impl Cx<'_> {
         html! {
             <li key={member.name.clone()} {class} style={order(member.consumer)} aria-label={party.name.clone()} aria-description={member_description(member)}
                 data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)} data-part={party.part.clone()} data-place={Place::Node(member.node).to_string()}>
-                <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(consumer_buttons) }</div>
+                <div class="dr-head"><div class="cl-name">{ session }{ who(&party) }</div>{ own.map(|it| self.consumer_buttons(it)) }</div>
                 { self.lines(&member.shares, MEMBER_LINES - usize::from(!state.is_empty())) }
                 if !state.is_empty() { <small>{ state }</small> }
             </li>
@@ -121,16 +128,18 @@ impl Cx<'_> {
     fn lines(&self, all: &[PartitionProgress], most: usize) -> Html {
         let mut shown: Vec<&PartitionProgress> = all.iter().collect();
         if all.len() > most && !self.props.ui.unfolded {
-            shown.order_by_key(|it| std::cmp::Reverse(it.lag().filter(|lag| *lag >= FULL_PILE)));
+            shown.order_by_key(|it| {
+                std::cmp::Reverse((self.is_subject(&it.partition), it.lag().filter(|lag| *lag >= FULL_PILE)))
+            });
             shown.truncate(most - 1);
         }
         let more = all.len() - shown.len();
 
         let line = |it: &PartitionProgress| {
             html! {
-                <p class={classes!("cl-line", (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
+                <p class={classes!("cl-line", self.is_quiet(&it.partition).then_some("is-quiet"), (it.lag() >= Some(FULL_PILE)).then_some("is-bad"))} title={format!("{}: {}", it.partition, offsets(it))}>
                     <b>{ it.partition.to_string() }</b>
-                    if it.committed >= 0 { <span>{ format!("committed {},", it.committed) }</span> }
+                    if it.committed >= 0 && !self.layout.is_compact { <span>{ format!("committed {},", it.committed) }</span> }
                     <span>{ format!("lag {}", count(it.lag())) }</span>
                 </p>
             }
@@ -173,7 +182,7 @@ impl Cx<'_> {
     /// Returns the position and the committed offset in `partition` of the first group that reads it, or else of a consumer
     /// without a group. An unknown offset is -1.
     pub(super) fn group_offsets(&self, partition: &TopicPartition) -> Option<[i64; 2]> {
-        let of_group = self.groups.iter().find_map(|group| {
+        let of_group = self.subject_group().into_iter().chain(&self.groups).find_map(|group| {
             let it = progress(group).find(|it| it.partition == *partition)?;
             Some([it.position, it.committed])
         });
@@ -204,8 +213,18 @@ impl Cx<'_> {
         html! {
             <div key={consumer.id.0} class={classes!("cl-member", "dr-part", "is-absent", self.emphasis(&part))} style={order(Some(consumer.id))}
                 data-place={Place::Node(consumer.id).to_string()} data-node={consumer.id.to_string()} data-part={part.clone()}>
-                <div class="dr-head">{ who(&party) }{ consumer_buttons(consumer) }</div><small>{ "not running" }</small>
+                <div class="dr-head">{ who(&party) }{ self.consumer_buttons(consumer) }</div><small>{ "not running" }</small>
             </div>
+        }
+    }
+
+    pub(super) fn consumer_buttons(&self, consumer: &ConsumerView) -> Html {
+        html! {
+            <ProcessButtons node={consumer.id} name={format!("consumer {}", consumer.name)} process={consumer.process} is_consumer=true is_folded={self.layout.is_compact}>
+                if consumer.process == ProcessState::Alive {
+                    <SlowConsumer consumer={consumer.id} name={consumer.name.clone()} processing_ms={consumer.processing_ms} />
+                }
+            </ProcessButtons>
         }
     }
 
@@ -223,7 +242,9 @@ impl Cx<'_> {
         }
         let topic = group.partitions().next().map_or("TOPIC", |name| &name.topic);
         let command = match (group.group_type, &group.id) {
-            (GroupType::Share, id) => format!("kafka-lab kafka-console-share-consumer --topic {topic} --group {id}"),
+            (GroupType::Share, id) => {
+                format!("kafka-lab tool kafka-console-share-consumer --topic {topic} --group {id}")
+            }
             (_, id) => format!("kafka-lab consume {topic} --group {id}"),
         };
         let controls = self.props.controls.clone();
@@ -253,14 +274,4 @@ fn offsets(it: &PartitionProgress) -> String {
 /// Returns the style by which a consumer keeps its place when it leaves its group. Other members follow the lab's own.
 fn order(consumer: Option<NodeId>) -> Option<String> {
     consumer.map(|id| format!("order:{id}"))
-}
-
-pub(super) fn consumer_buttons(consumer: &ConsumerView) -> Html {
-    html! {
-        <ProcessButtons node={consumer.id} name={format!("consumer {}", consumer.name)} process={consumer.process} is_consumer=true>
-            if consumer.process == ProcessState::Alive {
-                <SlowConsumer consumer={consumer.id} name={consumer.name.clone()} processing_ms={consumer.processing_ms} />
-            }
-        </ProcessButtons>
-    }
 }

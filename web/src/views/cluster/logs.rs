@@ -39,6 +39,9 @@ const MAX_LOGS: usize = 6;
 const WIDE_PX: f64 = 760.0;
 /// The most lines over which the log scene continues its log, unless it is unfolded.
 const MAX_LINES: i64 = 5;
+/// The height of such a line, and of the log's extent with its newest line.
+const LINE_PX: f64 = 135.0;
+const EXTENT_PX: f64 = 350.0;
 /// The most events that are searched for a consumer's latest records.
 const SEARCHED_EVENTS: usize = 2000;
 
@@ -78,7 +81,7 @@ impl Cx<'_> {
 
     /// Returns the columns of the newest records in any replica of `partition`. On the map, the last is the next one's slot.
     fn axis(&self, partition: &TopicPartition) -> Axis {
-        let has_slot = self.lesson.is_none() && super::is_map(self.props.scene);
+        let has_slot = self.lesson.is_none() && self.is_map();
         let end = (self.longest(partition) + i64::from(has_slot)).max(self.columns() as i64);
         let mut first = end - self.columns() as i64;
         // The evidence for an answer is about the records that went wrong, which later ones must not displace.
@@ -143,6 +146,12 @@ impl Cx<'_> {
         }
     }
 
+    /// Whether a group's scene is about the deliveries of the open partition, and only lists the others.
+    pub(super) fn follows_share_partition(&self) -> bool {
+        self.is_calm()
+            && self.groups.iter().flat_map(|group| &group.share_partitions).any(|it| it.name == self.props.partition)
+    }
+
     /// Returns the partitions whose logs the scene draws, the open one first if not all fit, and the number of the others.
     pub(super) fn logged(&self) -> (Vec<&Headline>, usize) {
         let open = &self.props.partition;
@@ -152,7 +161,9 @@ impl Cx<'_> {
             Some(Scene::Pipeline | Scene::Services) => !model::is_internal(&it.partition) && it.log_end_offset > 0,
             Some(Scene::Flow) => it.partition.name.topic == open.topic,
             // A group's row lists every partition.
-            Some(Scene::Group) => it.partition.name.topic == open.topic && in_topic <= 2,
+            Some(Scene::Group) => {
+                it.partition.name.topic == open.topic && in_topic <= 2 && !self.follows_share_partition()
+            }
             _ => false,
         };
         let mut chosen: Vec<&Headline> = self.headlines.iter().filter(is_subject).collect();
@@ -171,7 +182,7 @@ impl Cx<'_> {
         html! {
             <>
                 { self.rows(rows.collect()) }
-                if more > 0 { <span class="dr-nothing">{ format!("+{}", model::health::count(more, "partition")) }</span> }
+                if more > 0 { <span class="dr-nothing">{ format!("+{}", model::count(more, "partition")) }</span> }
             </>
         }
     }
@@ -183,10 +194,10 @@ impl Cx<'_> {
         let replica = self.leader_log(name);
         let newest = self.axis(name);
         let mut axes = vec![newest];
-        if let Some(oldest) = replica.and_then(|log| log.tail.first()).filter(|_| self.props.scene == Some(Scene::Log))
-        {
+        let has_lines = self.props.scene == Some(Scene::Log) && (self.props.ui.unfolded || self.log_lines() > 0);
+        if let Some(oldest) = replica.and_then(|log| log.tail.first()).filter(|_| has_lines) {
             let columns = self.columns() as i64;
-            let most = if self.props.ui.unfolded { RecordView::KEPT as i64 } else { MAX_LINES * columns };
+            let most = if self.props.ui.unfolded { RecordView::KEPT as i64 } else { self.log_lines() * columns };
             let first = oldest.offset.max(newest.end - most) / columns * columns;
             let firsts = (first..newest.end).step_by(self.columns());
             axes = firsts.map(|first| Axis { first, subject: first, end: first + columns }).collect();
@@ -223,7 +234,13 @@ impl Cx<'_> {
         axes.iter().enumerate().map(row).chain(self.share_lanes(name, newest)).collect()
     }
 
-    fn leader_log(&self, partition: &TopicPartition) -> Option<&ReplicaView> {
+    /// Returns the number of full lines before the newest in the log scene. Below the log's extent, all must be in view.
+    fn log_lines(&self) -> i64 {
+        let fitting = ((self.layout.height_px - EXTENT_PX) / LINE_PX) as i64;
+        if self.shown.contains(&Section::Extent) { fitting.clamp(0, MAX_LINES) } else { MAX_LINES }
+    }
+
+    pub(super) fn leader_log(&self, partition: &TopicPartition) -> Option<&ReplicaView> {
         let leader =
             self.headlines.iter().find(|it| it.partition.name == *partition).map(|it| NodeId(it.partition.leader));
         leader.and_then(|leader| self.view.replica(leader, partition)).or_else(|| self.view.furthest_replica(partition))

@@ -2,7 +2,8 @@
 //!
 //! It is a map: controllers above, producers on the left, consumers on the right, and a board between them. The board holds
 //! the `grid` of brokers and partitions, or the sections of a selection or a scene. `views::motion` draws the wires and
-//! what travels on them, and `callouts` tells what happened. The other modules are the parts and their controls.
+//! what travels on them. On the user's own cluster, one `subject` has the colour and one `sentence` tells what happened.
+//! Beside a question, the map shows everything, and `callouts` lists it. The other modules are the parts and their controls.
 
 mod asides;
 mod buttons;
@@ -13,6 +14,7 @@ mod choice;
 mod clients;
 mod drag;
 mod edit;
+mod extent;
 mod grid;
 mod groups;
 mod layout;
@@ -26,6 +28,8 @@ mod rack;
 mod reassign;
 mod sections;
 mod selection;
+mod sentence;
+mod subject;
 mod topics;
 mod wiring;
 
@@ -34,6 +38,7 @@ use std::rc::Rc;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_lessons::{Lesson, Part, Scene};
 use lab_picture::{
+    Subject,
     activity::History,
     frame::{Frame, Timers},
     motion::Film,
@@ -54,16 +59,17 @@ pub(crate) use self::{
 };
 use self::{
     callouts::{Badges, Strip},
-    layout::{CONSUMERS_PX, Layout, PRODUCERS_PX},
+    layout::{CONSUMERS_PX, Demand, Layout, PRODUCERS_PX},
     sections::{Section, is_map},
+    sentence::Sentence,
 };
 use crate::{
     base::hooks::use_size,
     state::{
         context::{Marked, use_choose, use_lab, use_marked},
         lab::{Callout, Lab, Narration, Snapshot},
-        model::{self, group::Group, subject::Subject},
-        ui::{Ui, UiAction, UiDispatcher},
+        model::{self, group::Group},
+        ui::{Measure, Ui, UiAction, UiDispatcher},
     },
     views::{
         directed::NARROW_PX,
@@ -77,7 +83,7 @@ use crate::{
 pub(crate) struct ClusterProps {
     pub snapshot: Rc<Snapshot>,
     pub ui: Rc<Ui>,
-    /// The subject, or `None` for the whole cluster.
+    /// The scene, or `None` for the whole cluster.
     pub scene: Option<Scene>,
     /// The partition that is open.
     pub partition: TopicPartition,
@@ -113,6 +119,9 @@ struct Cx<'a> {
     headlines: Vec<Headline>,
     groups: Vec<Group>,
 
+    /// Whether the picture says where to look, which it must not while the learner has to find that out.
+    is_guided: bool,
+    subject: Option<Subject>,
     callouts: Vec<Callout>,
     shown: Vec<Section>,
     layout: Layout,
@@ -129,11 +138,19 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
     let ClusterProps { snapshot, partition, .. } = props;
     let is_form = props.highlights.iter().any(|part| part.kind == "calculator" || part.kind == "schema-editor");
     let narration = Rc::new(match &props.callouts {
-        Some(callouts) if !callouts.is_empty() => Narration { narratives: vec![callouts.clone()], aside: None },
+        Some(callouts) if !callouts.is_empty() => {
+            Narration { narratives: vec![callouts.clone()], ..Narration::default() }
+        }
         None if !is_form => lab.narration(snapshot, partition),
         _ => Narration::default(),
     });
+    let is_guided =
+        lab.lesson().is_none() && props.callouts.is_none() && props.question.is_none() && !snapshot.hides_fault();
+    subject::use_lead(narration.lead.clone().filter(|_| lab.lesson().is_none()));
     let strip = |is_reserved: bool| {
+        if is_guided {
+            return html! { <Sentence snapshot={snapshot.clone()} ui={props.ui.clone()} narration={narration.clone()} /> };
+        }
         html! {
             <Strip snapshot={snapshot.clone()} narration={narration.clone()} {is_reserved} has_links={lab.lesson().is_none()} can_edit={props.controls.can_edit} question={props.question.clone()} />
         }
@@ -146,18 +163,18 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
     let content = match scene.filter(|scene| has_editor || sections::of_scene(Some(*scene)).is_empty()) {
         Some(scene) => html! {
             <>
-                <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, partition.clone())} highlights={props.highlights.clone()}
+                <SceneView snapshot={snapshot.clone()} subject={model::subject::Subject::new(scene, partition.clone())} highlights={props.highlights.clone()}
                     pointed={props.pointed.clone()} verbs={props.controls.verbs.clone()} targets={props.controls.targets.clone()}
                     has_status={props.has_status} theme={props.ui.settings.theme} />
-                if !narration.narratives.is_empty() {
-                    <Badges narration={narration.clone()} revision={snapshot.history_version} />{ strip(false) }
+                if is_guided || !narration.narratives.is_empty() {
+                    <Badges narration={narration.clone()} is_single={is_guided} revision={snapshot.history_version} />{ strip(false) }
                 }
             </>
         },
         None => html! {
             <>
                 if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={partition.clone()} has_why=true /> }
-                <Map cluster={ClusterProps { scene, ..props.clone() }} narration={narration.clone()} />
+                <Map cluster={ClusterProps { scene, ..props.clone() }} narration={narration.clone()} {is_guided} />
                 { strip(props.callouts.is_none() && (lab.lesson().is_none() || scene.is_none())) }
             </>
         },
@@ -169,10 +186,11 @@ pub(crate) fn ClusterPicture(props: &ClusterProps) -> Html {
 struct MapProps {
     cluster: ClusterProps,
     narration: Rc<Narration>,
+    is_guided: bool,
 }
 
 #[component]
-fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
+fn Map(MapProps { cluster: props, narration, is_guided }: &MapProps) -> Html {
     let area = use_node_ref();
     let stage = use_node_ref();
     let (width, _) = use_size(&area);
@@ -191,18 +209,28 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
     let open = headlines.iter().find(|it| it.partition.name == props.partition);
     let replicas = open.map(|open| open.partition.replicas.clone()).unwrap_or_default();
     let callouts: Vec<Callout> = narration.callouts().cloned().collect();
+    let subject = subject::of(props, &groups).filter(|_| *is_guided);
     let shown = sections::shown(props.scene, lesson.is_none(), brokers.len() > replicas.len(), &callouts);
 
     let is_narrow = width < NARROW_PX;
     let sides_px = match () {
-        () if !is_map(props.scene) || !shown.contains(&Section::Consumers) => 0.0,
+        () if !is_map(props.scene, lesson.is_none()) || !shown.contains(&Section::Consumers) => 0.0,
         () if shown.contains(&Section::Producers) => PRODUCERS_PX + CONSUMERS_PX,
         () => CONSUMERS_PX,
     };
     let columns = if props.scene.is_none() { brokers.len() } else { 0 };
     let rows = headlines.iter().filter(|it| !model::is_internal(&it.partition) || it.partition.name == props.partition);
-    let rack_px = if view.nodes.iter().any(|node| node.rack.is_some()) { 46.0 } else { 0.0 };
-    let layout = Layout::new((width, height - rack_px), is_narrow, sides_px, columns, rows.count());
+    let rack_px = if view.nodes.iter().any(|node| node.rack.is_some()) { 40.0 } else { 0.0 };
+    let layout = Layout::new(&Demand {
+        width,
+        height: height - rack_px,
+        is_narrow,
+        sides_px,
+        brokers: columns,
+        partitions: rows.count(),
+        replicas: replicas.len(),
+        subject: subject.as_ref(),
+    });
 
     let drawn = match () {
         () if shown.contains(&Section::Brokers) => brokers,
@@ -221,6 +249,8 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
         headlines,
         groups,
 
+        is_guided: *is_guided,
+        subject,
         callouts,
         shown,
         layout,
@@ -239,7 +269,11 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
         "dr-picture",
         "cl-picture",
         if layout.has_sides { "has-sides" } else { "is-stacked" },
-        is_narrow.then_some("is-narrow")
+        is_narrow.then_some("is-narrow"),
+        layout.is_compact.then_some("is-compact"),
+        cx.is_calm().then_some("is-calm"),
+        props.ui.follows_vote.then_some("is-voting"),
+        cx.subject_group().map(|_| "is-about-group")
     );
     html! {
         <div class="cl-stage" data-scene={props.scene.map_or("cluster", Scene::name)} ref={stage}>
@@ -254,8 +288,9 @@ fn Map(MapProps { cluster: props, narration }: &MapProps) -> Html {
                         <>{ for cx.shown.iter().filter(|it| !sections::AROUND.contains(it)).map(|it| cx.section(it)) }</>
                     </div>
                     { cx.section(&Section::Consumers) }
+                    if layout.is_compact && !layout.has_sides { <div class="cl-section mp-rest">{ cx.rest() }</div> }
                     <Layer frame={with_frames_in_flight(snapshot)} {routing} {revision} view={view.clone()} {choose} />
-                    <Badges narration={narration.clone()} {revision} />
+                    <Badges narration={narration.clone()} is_single={*is_guided} {revision} />
                 }
             </div>
             <WholeMirror snapshot={snapshot.clone()} {drawn} has_groups={!cx.shown.contains(&Section::Consumers)} />
@@ -270,7 +305,7 @@ impl Cx<'_> {
         if self.props.ui.unfolded || items.len() <= most {
             return Html::default();
         }
-        let text = format!("+{}", model::health::count(items.len() - most, noun));
+        let text = format!("+{}", model::count(items.len() - most, noun));
         items.truncate(most);
         let choose = self.choose.clone();
         html! { <button class="dr-chip cl-more" onclick={move |_| choose.dispatch(UiAction::Unfold(true))}>{ text }</button> }
@@ -288,7 +323,9 @@ impl Cx<'_> {
             Section::Producers => self.producers(),
             Section::Brokers if self.layout.is_grid => self.grid(),
             Section::Brokers => self.brokers(),
-            Section::Topics => self.topics(),
+            Section::Topics if self.layout.is_compact && !self.layout.has_sides => Html::default(),
+            Section::Topics => self.rest(),
+            Section::Extent => self.extent().unwrap_or_default(),
             Section::Replicas => self.replicas(),
             Section::Logs => self.logs(),
             Section::Queues => self.queues(),
@@ -297,6 +334,24 @@ impl Cx<'_> {
             Section::Applications => self.applications(),
             Section::Stores => self.stores(),
         }
+    }
+
+    /// Draws the partitions without a row and the brokers without a column. On a phone, they follow the consumers.
+    fn rest(&self) -> Html {
+        html! { <>{ self.topics() }if self.layout.has_other_brokers { { self.brokers() } }</> }
+    }
+
+    fn is_map(&self) -> bool {
+        is_map(self.props.scene, self.lesson.is_none())
+    }
+
+    /// Draws a lag or a rate. On the user's own cluster, pressing it opens its chart.
+    fn charted(&self, measure: Measure, name: String, content: Html) -> Html {
+        if !self.props.can_produce {
+            return content;
+        }
+        let choose = self.choose.clone();
+        html! { <button class="mp-charted" title={format!("Open the chart of {name}")} onclick={move |_| choose.dispatch(UiAction::Chart(measure.clone()))}>{ content }</button> }
     }
 
     /// Returns the partition that is open, if it exists.

@@ -2,6 +2,7 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_picture::{
+    activity::Channel,
     marks,
     place::Place,
     rows::{Chip, Party, Tone},
@@ -13,7 +14,7 @@ use super::{Cx, buttons::ProcessButtons, rack::RackGroup};
 use crate::{
     base::pace,
     state::{
-        model::{self, health::count, rack::Rack},
+        model::{self, count, rack::Rack},
         ui::{Selection, UiAction},
     },
     views::{
@@ -36,6 +37,11 @@ impl Cx<'_> {
 
     pub(super) fn brokers(&self) -> Html {
         let is_crowded = self.is_crowded();
+        if self.layout.has_other_brokers {
+            let others = model::brokers(self.view).filter(|(node, _)| !self.has_column(node.id));
+            return html! { <div class="cl-deck">{ for others.map(|(node, _)| self.broker(node, is_crowded)) }</div> };
+        }
+
         let rack = |rack: Rack| {
             let cards =
                 rack.brokers.iter().filter_map(|id| self.view.node(*id)).map(|node| self.broker(node, is_crowded));
@@ -90,7 +96,9 @@ impl Cx<'_> {
         let leads = ours().filter(|it| it.leader == id.0).count();
         let (state, tone) = self.condition(node).unwrap_or_else(|| match ours().count() {
             0 => ("No replicas".to_owned(), Tone::Plain),
-            all if self.layout.is_grid && self.layout.tiles == 0 => (format!("Leads {leads}/{all}"), Tone::Plain),
+            all if self.layout.is_grid && self.layout.subject_row.tiles < 3 => {
+                (format!("Leads {leads}/{all}"), Tone::Plain)
+            }
             all => (format!("Leads {leads} of {all}"), Tone::Plain),
         });
         Party { part: format!("broker:{id}"), name: format!("Broker {id}"), state, tone }
@@ -131,6 +139,7 @@ impl Cx<'_> {
     pub(super) fn session_ring(&self, broker: NodeId) -> Option<Html> {
         self.timers
             .get(DeadlineKind::BrokerSession, broker)
+            .filter(|timer| self.shows_timer(timer))
             .map(|timer| ring(timer, "Broker session, which each heartbeat renews"))
     }
 
@@ -142,8 +151,11 @@ impl Cx<'_> {
             failed.map(|it| format!("{} {}", it.path, model::directories::state(it))).collect();
         remarks.extend(broker.storage_error.clone());
         remarks.extend(node.wrong_address.as_ref().map(|address| format!("Advertises {address}")));
-        let groups =
-            self.groups.iter().filter(|group| group.coordinator == Some(node.id)).map(|group| group.id.clone());
+        let groups = self
+            .groups
+            .iter()
+            .filter(|group| group.coordinator == Some(node.id) && self.is_about(Channel::Membership))
+            .map(|group| group.id.clone());
         let coordinated: Vec<String> = groups.chain(broker.transactions.iter().map(model::state_label)).collect();
         match &coordinated[..] {
             [] => {}

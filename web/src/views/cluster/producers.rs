@@ -11,7 +11,10 @@ use super::{
     edit::AcksChoice,
 };
 use crate::{
-    state::model::{self, key::KeyStyle},
+    state::{
+        model::{self, key::KeyStyle},
+        ui::{Measure, UiAction},
+    },
     views::directed::{tone_class, who},
 };
 
@@ -22,6 +25,9 @@ impl Cx<'_> {
     pub(super) fn producers(&self) -> Html {
         let mut producers: Vec<&ProducerView> = self.view.producers().collect();
         let more = self.fold(&mut producers, MAX_CARDS, "client");
+        let open =
+            producers.iter().find(|it| Some(it.id) == self.props.ui.producer).or(producers.first()).map(|it| it.id);
+        let card = |it: &ProducerView| self.producer(it, self.is_calm() && Some(it.id) != open);
         let bootstrap = self.props.snapshot.live.as_ref().map(|live| &live.bootstrap);
         html! {
             <>
@@ -32,16 +38,17 @@ impl Cx<'_> {
                     </p>
                 }
                 if !producers.is_empty() {
-                    <div class="cl-deck" role="group" aria-label="Producers"><>{ for producers.into_iter().map(|it| self.producer(it)) }</>{ more }</div>
+                    <div class="cl-deck" role="group" aria-label="Producers"><>{ for producers.into_iter().map(card) }</>{ more }</div>
                 }
-                if self.props.can_produce && super::is_map(self.props.scene) {
+                if self.props.can_produce && self.is_map() {
                     <ProduceForm partition={self.props.partition.clone()} controls={self.props.controls.clone()} />
                 }
             </>
         }
     }
 
-    fn producer(&self, producer: &ProducerView) -> Html {
+    /// Draws a producer. One that `is_folded` takes a line, and opens when it is pressed.
+    fn producer(&self, producer: &ProducerView, is_folded: bool) -> Html {
         let name = &producer.name;
         let label = format!("Producer {name}");
         let tone = if producer.failed > 0 { Tone::Bad } else { Tone::Plain };
@@ -53,16 +60,37 @@ impl Cx<'_> {
         let exception = producer.failure.as_ref().map(|it| &it.exception).or(producer.last_error.as_ref());
         let error = when.zip(exception).map(|(when, exception)| format!("{when}: {exception}"));
 
-        let class = classes!("mp-producer", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
+        let acks = html! { <AcksChoice producer={producer.id} name={name.clone()} acks={producer.acks.clone()} /> };
+        let has_acks_in_menu = self.layout.is_compact && !self.layout.has_sides && self.props.controls.can_edit;
+        let choose = self.choose.clone();
+        let id = producer.id;
+
+        let class = classes!(
+            "mp-producer",
+            is_folded.then_some("is-folded"),
+            "dr-card",
+            "dr-part",
+            tone_class(party.tone),
+            self.emphasis(&party.part)
+        );
         html! {
             <div key={producer.id.0} {class} role="group" aria-label={label} data-node={producer.id.to_string()} data-part={party.part.clone()} data-place={Place::Producer(producer.id).to_string()}>
                 <div class="dr-head">
-                    <div data-word="producer">{ who(&party) }</div>
-                    if !producer.foreign { <ProcessButtons node={producer.id} name={format!("producer {name}")} process={producer.process} /> }
+                    <div class="cl-name" data-word={(!is_folded).then_some("producer")}>
+                        { who(&party) }
+                        if is_folded { <button aria-label={format!("Open producer {name}")} onclick={move |_| choose.dispatch(UiAction::Producer(id))} /> }
+                    </div>
+                    if !producer.foreign {
+                        <ProcessButtons node={id} name={format!("producer {name}")} process={producer.process} is_folded={self.layout.is_compact || is_folded}>
+                            if has_acks_in_menu { <p>{ acks.clone() }</p> }
+                        </ProcessButtons>
+                    }
                 </div>
                 // An external client's settings and counters are unknown.
-                if producer.acks.is_empty() { <small>{ "External" }</small> } else {
-                    <AcksChoice producer={producer.id} name={name.clone()} acks={producer.acks.clone()} />
+                if producer.acks.is_empty() { <small>{ "External" }</small> }
+                else if is_folded { { self.main_count(producer) } }
+                else {
+                    if !has_acks_in_menu { { acks } }
                     { self.counts(producer) }
                     { model::transactional_label(producer).map(|text| html! { <small>{ text }</small> }) }
                     <small class="mp-error" title={error.clone()}>{ error }</small>
@@ -71,15 +99,32 @@ impl Cx<'_> {
         }
     }
 
-    fn counts(&self, producer: &ProducerView) -> Html {
+    fn lost(&self, producer: &ProducerView) -> Option<u64> {
         let lost = self.lab.narratives(|narratives| narratives.lost(self.view.at, Some(producer.id)));
         // In a question or an incident, the loss may be what the learner has to work out.
-        let lost = lost.filter(|_| self.lesson.is_none());
+        lost.filter(|_| self.lesson.is_none())
+    }
+
+    /// Draws the most alarming count that is not zero.
+    fn main_count(&self, producer: &ProducerView) -> Html {
+        let counts = [
+            (self.lost(producer).unwrap_or_default(), "lost", true),
+            (producer.failed, "failed", true),
+            (producer.waiting, "waiting", false),
+        ];
+        let main = counts.into_iter().find(|(count, ..)| *count > 0);
+        html! { <div class="mp-counts">if let Some((count, word, is_bad)) = main { <p class={classes!(is_bad.then_some("is-bad"))}>{ format!("{count} {word}") }</p> }</div> }
+    }
+
+    fn counts(&self, producer: &ProducerView) -> Html {
+        let lost = self.lost(producer);
+        let acknowledged =
+            html! { <><b>{ producer.acked }</b>{ if producer.acks == "0" { " sent" } else { " acknowledged" } }</> };
         let waiting = producer.batches.iter().flat_map(|batch| &batch.records).take(MAX_WAITING);
         let waiting = waiting.map(|record| html! { <i class={KeyStyle::of(record.key.as_deref()).class} /> });
         html! {
             <div class="mp-counts">
-                <p><b>{ producer.acked }</b>{ if producer.acks == "0" { " sent" } else { " acknowledged" } }</p>
+                <p>{ self.charted(Measure::WriteRate, "the write rate".into(), acknowledged) }</p>
                 <p><b>{ producer.waiting }</b>{ " waiting " }<>{ for waiting }</></p>
                 <p>
                     if let Some(lost) = lost { <span class={classes!((lost > 0).then_some("is-bad"))}><b>{ lost }</b>{ " lost " }</span> }

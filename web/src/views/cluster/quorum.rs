@@ -1,7 +1,7 @@
 //! The controllers: a row above the map or, when the quorum is selected, the whole stage with their metadata logs.
 
 use lab_picture::{
-    marks,
+    Scene, marks,
     place::Place,
     rows::{Party, Tile, Tone},
 };
@@ -11,12 +11,15 @@ use lab_runtime::{
 };
 use yew::prelude::*;
 
-use super::{Cx, nodes::buttons};
+use super::{Cx, asides, buttons::ProcessButtons};
 use crate::{
     base::pace,
-    state::model::{self, key::KeyStyle},
+    state::{
+        lab::Aside,
+        model::{self, key::KeyStyle},
+    },
     views::{
-        directed::{tile_class, tone_class},
+        directed::{tile_class, tone_class, who},
         motion::ring,
     },
 };
@@ -28,20 +31,34 @@ impl Cx<'_> {
             let timer = self
                 .timers
                 .get(DeadlineKind::Election, node.id)
+                .filter(|timer| has_logs || self.shows_timer(timer))
                 .map(|timer| ring(timer, "Time until it asks for votes"));
+            let name = match self.is_calm() && !has_logs {
+                true => html! {
+                    <div class="cl-name">
+                        { timer }{ who(&party) }
+                        <button aria-label={format!("Open controller {} in the quorum", node.id)} title={party.state.clone()} onclick={self.on_select(Some(Scene::Quorum), None)} />
+                    </div>
+                },
+                false => self.selectable(node.id, &party, timer),
+            };
+
             let class = classes!("mp-voter", "dr-card", "dr-part", tone_class(party.tone), self.emphasis(&party.part));
             html! {
                 <div key={node.id.0} {class} style={format!("--index:{index};--side:{}", index % 2 + 1)} role="group" aria-label={party.name.clone()}
                     aria-description={voter_description(node)} data-node={node.id.to_string()} data-part={party.part.clone()} data-place={Place::Controller(node.id).to_string()}>
-                    <div class="dr-head">{ self.selectable(node.id, &party, timer) }{ buttons(node, "controller") }</div>
+                    <div class="dr-head">{ name }<ProcessButtons node={node.id} name={format!("controller {}", node.id)} process={node.process} is_folded={self.layout.is_compact} /></div>
                     if let Some(log) = node.controller.as_ref().filter(|_| has_logs) { { self.metadata_log(node, log) } }
                 </div>
             }
         };
         html! {
-            <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
-                { for model::controllers(self.view).zip(1..).map(card) }
-            </div>
+            <>
+                <div class={if has_logs { "mp-quorum" } else { "mp-voters" }} role="group" aria-label="Controllers" aria-description={quorum_description(self.view)} data-part="quorum">
+                    { for model::controllers(self.view).zip(1..).map(card) }
+                </div>
+                if has_logs && self.is_guided && !self.history.ballots().is_empty() { { asides::draw(Aside::Ballots, &self.props.snapshot) } }
+            </>
         }
     }
 
@@ -53,19 +70,20 @@ impl Cx<'_> {
             return party;
         };
         let ControllerView { role, epoch, .. } = *log;
+        let in_epoch = if self.layout.is_compact { String::new() } else { format!(", epoch {epoch}") };
         let votes = log.votes.len().max(1);
         let dots = "●".repeat(votes) + &"○".repeat(log.voters.len().saturating_sub(votes));
 
         let (state, tone) = match (role, log.voted_for.filter(|it| *it != node.id)) {
             // It becomes active once the first record of its epoch is committed (`KafkaRaftClient.maybeFireLeaderChange`).
-            (QuorumRole::Leader, _) if log.active.is_none() => (format!("Elected, epoch {epoch}"), Tone::Leader),
-            (QuorumRole::Leader, _) => (format!("Active, epoch {epoch}"), Tone::Leader),
-            (QuorumRole::Follower, _) => (format!("Standby, epoch {epoch}"), Tone::Plain),
+            (QuorumRole::Leader, _) if log.active.is_none() => (format!("Elected{in_epoch}"), Tone::Leader),
+            (QuorumRole::Leader, _) => (format!("Active{in_epoch}"), Tone::Leader),
+            (QuorumRole::Follower, _) => (format!("Standby{in_epoch}"), Tone::Plain),
             (QuorumRole::Prospective, _) => (format!("Pre-vote {dots}"), Tone::Bad),
             (QuorumRole::Candidate, _) => (format!("Candidate {dots}"), Tone::Bad),
             (QuorumRole::Unattached, Some(candidate)) => (format!("Voted for {candidate}"), Tone::Plain),
-            (QuorumRole::Unattached, None) => (format!("No leader, epoch {epoch}"), Tone::Bad),
-            (QuorumRole::Resigned, _) => (format!("Resigned, epoch {epoch}"), Tone::Bad),
+            (QuorumRole::Unattached, None) => (format!("No leader{in_epoch}"), Tone::Bad),
+            (QuorumRole::Resigned, _) => (format!("Resigned{in_epoch}"), Tone::Bad),
         };
         Party { state, tone, ..party }
     }

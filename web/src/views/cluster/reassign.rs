@@ -79,7 +79,7 @@ pub(crate) fn MoveForm(props: &MoveFormProps) -> Html {
 fn details(view: &ClusterView, broker: NodeId) -> String {
     let Some(node) = view.node(broker) else { return String::new() };
     let replicas = node.broker.as_ref().map_or(0, |broker| broker.replicas.len());
-    let mut details = vec![model::health::count(replicas, "replica")];
+    let mut details = vec![model::count(replicas, "replica")];
     details.extend(node.rack.as_ref().map(|rack| format!("rack {rack}")));
     details.extend(Some(view.state_of(node)).filter(|it| *it != NodeState::Alive).map(|it| it.name().into()));
     details.join(", ")

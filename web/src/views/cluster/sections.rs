@@ -3,8 +3,8 @@
 use lab_lessons::Scene;
 
 use self::Section::{
-    Applications, Brokers, Consumers, Controllers, Logs, MetadataLogs, Producers, Queues, Received, Replicas, Stores,
-    Topics,
+    Applications, Brokers, Consumers, Controllers, Extent, Logs, MetadataLogs, Producers, Queues, Received, Replicas,
+    Stores, Topics,
 };
 use crate::state::lab::Callout;
 
@@ -17,6 +17,8 @@ pub(super) enum Section {
     Topics,
     /// The open partition on each of its brokers.
     Replicas,
+    /// The open partition's whole log to scale, with its readers.
+    Extent,
     /// The logs of the partitions that the scene is about.
     Logs,
     /// The groups' progress in each partition.
@@ -32,9 +34,10 @@ pub(super) enum Section {
 /// The sections around the board.
 pub(super) const AROUND: [Section; 3] = [Controllers, Producers, Consumers];
 
-/// Whether `scene` is the whole map or a selection on it.
-pub(super) fn is_map(scene: Option<Scene>) -> bool {
+/// Whether `scene` is the whole map or a selection on it. A log is one only if it `is_selection` by the user.
+pub(super) fn is_map(scene: Option<Scene>, is_selection: bool) -> bool {
     matches!(scene, None | Some(Scene::Flow | Scene::Replication | Scene::Group | Scene::Quorum))
+        || is_selection && scene == Some(Scene::Log)
 }
 
 /// Returns the sections of a scene. One with a layout of its own has none.
@@ -60,7 +63,9 @@ pub(super) fn shown(
     callouts: &[Callout],
 ) -> Vec<Section> {
     let mut shown = of_scene(scene).to_vec();
-    if is_selection && is_map(scene) && scene != Some(Scene::Quorum) {
+    if is_selection && scene == Some(Scene::Log) {
+        shown = vec![Producers, Extent, Logs, Consumers];
+    } else if is_selection && is_map(scene, is_selection) && scene != Some(Scene::Quorum) {
         shown.extend(AROUND);
     } else if scene == Some(Scene::Replication) && has_other_brokers {
         shown.insert(0, Brokers);

@@ -6,10 +6,17 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use super::{Cx, edit::AddBroker};
+use super::{
+    Cx, PartitionChoice,
+    edit::{AddBroker, AddPartition, AddTopic},
+};
 use crate::{
     base::icon::Glyph,
-    state::ui::{Selection, UiAction},
+    state::{
+        model,
+        ui::{Selection, UiAction},
+    },
+    views::widgets::menu::Menu,
 };
 
 impl Cx<'_> {
@@ -35,25 +42,52 @@ impl Cx<'_> {
     /// Draws the buttons in the map's corner. The first is one element in every selection, so that it keeps the focus.
     pub(super) fn navigation(&self) -> Html {
         let is_whole = self.props.scene.is_none();
-        if !is_whole && (self.lesson.is_some() || !super::is_map(self.props.scene)) {
+        if !is_whole && (self.lesson.is_some() || !self.is_map()) {
             return Html::default();
         }
-        let is_unfolded = self.props.ui.unfolded;
-        let choose = self.choose.clone();
+
+        let ui = &self.props.ui;
+        let is_log = self.props.scene == Some(Scene::Log);
+        let toggle = |action: fn(bool) -> UiAction, is_on: bool| {
+            let choose = self.choose.clone();
+            Callback::from(move |_| choose.dispatch(action(!is_on)))
+        };
+        let (onclick, text, title) = match is_whole {
+            false => (self.on_select(None, None), "Whole cluster", None),
+            true if ui.shows_all => {
+                (toggle(UiAction::ShowAll, true), "Show one", Some("Follow one partition or group"))
+            }
+            true => {
+                (toggle(UiAction::ShowAll, false), "Show all", Some("Show all partitions, wires, timers and buttons"))
+            }
+        };
+
         html! {
             <div class="mp-nav">
-                <button class="cl-button" onclick={self.on_select(is_whole.then_some(Scene::Quorum), None)}>
-                    if is_whole { { "Quorum" } } else { <Glyph name="left" />{ "Whole cluster" } }
-                </button>
-                if is_whole {
-                    <button class="cl-button" title={format!("Show the keys and values in {}", self.props.partition.topic)}
-                        onclick={self.on_select(Some(Scene::Flow), None)}>{ "Records" }</button>
-                    <button class="cl-button" aria-expanded={is_unfolded.to_string()} title="Show or fold every topic and replica, also internal ones (+ and −)"
-                        onclick={move |_| choose.dispatch(UiAction::Unfold(!is_unfolded))}>{ if is_unfolded { "Fold" } else { "Unfold" } }</button>
-                    <AddBroker />
-                    if self.is_narrow || !self.layout.is_grid { { self.topic_buttons() } }
+                if !is_whole || self.is_guided { <button class="cl-button" {title} {onclick}>if !is_whole { <Glyph name="left" /> }{ text }</button> }
+                if is_whole && self.props.controls.can_edit { { self.add_menu() } }
+                // An embedded view has no list of scenes.
+                if is_whole && self.is_guided && !self.props.can_produce { <button class="cl-button" onclick={self.on_select(Some(Scene::Flow), None)}>{ "Records" }</button> }
+                if is_log || is_whole && (!self.is_calm() || ui.unfolded) {
+                    <button class="cl-button" aria-expanded={ui.unfolded.to_string()} title="Show or fold all records, replicas and topics, also internal ones (+ and −)"
+                        onclick={toggle(UiAction::Unfold, ui.unfolded)}>{ if ui.unfolded { "Fold" } else { "Unfold" } }</button>
+                }
+                if (is_log || self.props.scene == Some(Scene::Group)) && self.headlines.len() > 1 {
+                    <PartitionChoice view={self.props.snapshot.view.clone()} partition={self.props.partition.clone()} />
                 }
             </div>
+        }
+    }
+
+    fn add_menu(&self) -> Html {
+        let topic = &self.props.partition.topic;
+        let partitions = self.headlines.iter().filter(|it| it.partition.name.topic == *topic).count() as i32;
+        html! {
+            <Menu label="Add to the cluster" class="cl-button" face={html! { <><Glyph name="plus" />{ "Add" }</> }}>
+                <AddBroker />
+                <AddTopic />
+                if partitions > 0 && !model::is_internal_topic(topic) { <AddPartition topic={topic.clone()} {partitions} /> }
+            </Menu>
         }
     }
 }

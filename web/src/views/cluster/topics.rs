@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::Cx;
 use crate::state::{
     context::use_choose,
-    model::{self, health::count},
+    model::{self, count},
     ui::{Selection, UiAction},
 };
 

@@ -23,7 +23,7 @@ impl Cx<'_> {
     fn placed(&self) -> Vec<&Headline> {
         match () {
             () if self.layout.is_grid => self.grid_rows(),
-            () if self.shown.contains(&Section::Queues) => {
+            () if self.shown.contains(&Section::Queues) && !self.follows_share_partition() => {
                 self.headlines.iter().filter(|it| !model::is_internal(&it.partition)).collect()
             }
             () if self.shown.contains(&Section::Logs) => self.logged().0,
@@ -52,7 +52,12 @@ impl Cx<'_> {
 
         let channels =
             channels.into_iter().filter(|(is_drawn, _)| *is_drawn).flat_map(|(_, channels)| channels).copied();
-        let partitions = self.placed().into_iter().map(|headline| headline.partition.name.clone());
+        let channels = channels.filter(|channel| self.is_about(*channel));
+        let partitions = self
+            .placed()
+            .into_iter()
+            .map(|headline| headline.partition.name.clone())
+            .filter(|name| !self.is_quiet(name));
         Focus { channels: Some(channels.collect()), partitions: Some(partitions.collect()) }
     }
 
@@ -62,7 +67,9 @@ impl Cx<'_> {
 
     pub(super) fn wires(&self) -> Vec<Wire> {
         let mut wires = self.control_wires();
-        for headline in self.placed().into_iter().take(MAX_WIRED) {
+        let mut placed = self.placed();
+        placed.order_by_key(|headline| self.is_quiet(&headline.partition.name));
+        for headline in placed.into_iter().take(MAX_WIRED) {
             let name = &headline.partition.name;
             // An application also knows the leaders of the partitions that it only reads.
             let applications = self.view.applications().map(|it| &it.producer);
@@ -85,7 +92,7 @@ impl Cx<'_> {
                 followers.into_iter().map(|id| Wire::new(self.view, Channel::Replicate, Some(name), leader, id)),
             );
         }
-        wires
+        self.of_subject(wires)
     }
 
     fn control_wires(&self) -> Vec<Wire> {
@@ -95,6 +102,7 @@ impl Cx<'_> {
 
         if let Some(active) = self.view.running_controller().filter(|_| self.has_heartbeats()) {
             let mut beats: Vec<Wire> = model::brokers(self.view)
+                .filter(|(it, _)| self.has_column(it.id))
                 .map(|(it, _)| Wire::new(self.view, Channel::ToController, None, it.id, active.id))
                 .collect();
             // They share a stretch, which works if any of them does.

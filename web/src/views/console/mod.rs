@@ -20,7 +20,7 @@ use crate::{
         context::{use_choose, use_lab},
         lab::Snapshot,
         settings::Theme,
-        ui::{Dock, UiAction},
+        ui::{Dock, Measure, UiAction},
     },
     views::charts::Metrics,
 };
@@ -34,6 +34,8 @@ pub struct DockProps {
     pub dock: Option<Dock>,
     pub partition: TopicPartition,
     pub theme: Theme,
+    #[prop_or_default]
+    pub(crate) chart: Option<Measure>,
 }
 
 #[component]
@@ -71,7 +73,7 @@ pub fn DockBar(props: &DockProps) -> Html {
                 }
             </div>
             if props.dock == Some(Dock::Console) { <div class="open sb-console"><Terminal typed={props.snapshot.typed.clone()} /></div> }
-            if props.dock == Some(Dock::Metrics) { <div class="open"><Metrics snapshot={props.snapshot.clone()} partition={props.partition.clone()} theme={props.theme} /></div> }
+            if props.dock == Some(Dock::Metrics) { <div class="open"><Metrics first={props.chart.clone()} snapshot={props.snapshot.clone()} partition={props.partition.clone()} theme={props.theme} /></div> }
             if props.dock == Some(Dock::Compare) { <div class="open"><Compare key={props.snapshot.branches.len()} snapshot={props.snapshot.clone()} /></div> }
             if props.dock == Some(Dock::Events) { <div class="open"><EventList snapshot={props.snapshot.clone()} /></div> }
         </section>

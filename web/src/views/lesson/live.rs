@@ -17,7 +17,7 @@ pub(super) fn Live(GuideProps { snapshot }: &GuideProps) -> Html {
             }
             if let Some(command) = missing_topic(snapshot) {
                 <p class="text">
-                    { "This cluster has no topic yet, so there is no partition leader to elect. Press + Topic, or run: " }
+                    { "This cluster has no topic yet, so there is no partition leader to elect. Press Add and then New topic, or run: " }
                     <code>{ command }</code>
                 </p>
             }

@@ -8,7 +8,7 @@ pub(super) type Point = (f64, f64);
 
 /// A box, in pixels from the layer's upper left corner.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Bounds {
+pub(crate) struct Bounds {
     pub left: f64,
     pub top: f64,
     pub right: f64,
@@ -18,6 +18,19 @@ pub(super) struct Bounds {
 }
 
 impl Bounds {
+    /// Returns the function that measures an element from the corner of `layer`.
+    pub fn within(layer: &Element) -> impl Fn(&Element) -> Self {
+        let origin = layer.get_bounding_client_rect();
+        // A very large window zooms the page.
+        let scale = f64::from(layer.client_width()) / origin.width().round().max(1.0);
+        move |element: &Element| {
+            let rect = element.get_bounding_client_rect();
+            let [left, right] = [rect.left(), rect.right()].map(|x| ((x - origin.left()) * scale).round());
+            let [top, bottom] = [rect.top(), rect.bottom()].map(|y| ((y - origin.top()) * scale).round());
+            Self { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
+        }
+    }
+
     pub fn x(&self) -> f64 {
         (self.left + self.right) / 2.0
     }
@@ -37,16 +50,7 @@ pub(super) struct Places {
 impl Places {
     /// Measures the places in the parent of `layer`. An element can have several names, separated by spaces.
     pub fn measure(layer: &Element) -> Self {
-        let origin = layer.get_bounding_client_rect();
-        // A very large window zooms the page.
-        let scale = f64::from(layer.client_width()) / origin.width().round().max(1.0);
-        let measure = |element: &Element| {
-            let rect = element.get_bounding_client_rect();
-            let [left, right] = [rect.left(), rect.right()].map(|x| ((x - origin.left()) * scale).round());
-            let [top, bottom] = [rect.top(), rect.bottom()].map(|y| ((y - origin.top()) * scale).round());
-            Bounds { left, top, right, bottom, slot: ((right - 22.0).max((left + right) / 2.0), (top + bottom) / 2.0) }
-        };
-
+        let measure = Bounds::within(layer);
         let mut places = Vec::new();
         for element in layer.parent_element().iter().flat_map(|parent| select(parent, "[data-place]")) {
             let mut place = measure(&element);

@@ -36,7 +36,7 @@ impl Route {
                 return Self::of(places, Channel::ToController, to, from).map(Self::reversed);
             }
             (Channel::Handover, ..) => arc(start, end()?),
-            _ => direct(start, end()?, board),
+            _ => below_brokers(places, from, to, board).or_else(|| Some(direct(start, end()?, board)))?,
         };
         Some(Self(points))
     }
@@ -204,6 +204,33 @@ fn between_voters(from: Bounds, to: Bounds, voters: &[Bounds]) -> Vec<Point> {
         () => (if it.x() < other.x() { it.right } else { it.left }, it.top + 30.0),
     };
     vec![end(from, to), end(to, from)]
+}
+
+/// A client reaches its coordinator at the foot of that broker's column, where it cannot seem to visit the controllers.
+fn below_brokers(places: &Places, from: &Place, to: &Place, board: Bounds) -> Option<Vec<Point>> {
+    let foot = |place: &Place| if let Place::Node(id) = place { places.get(&Place::Coordinator(*id)) } else { None };
+    let (client, broker) = match (foot(from), foot(to)) {
+        (None, Some(broker)) => (from, broker),
+        (Some(broker), None) => (to, broker),
+        _ => return None,
+    };
+    let is_log = matches!(client, Place::Replica(..));
+    let client = places.on_map(client).filter(|card| !is_log && !places.voters.contains(card))?;
+
+    let y = broker.bottom - 2.0;
+    let beside = |edge: f64, x: f64| vec![(edge, client.top + 16.0), (x, client.top + 16.0), (x, y)];
+    let mut points = match () {
+        () if client.left >= board.right => beside(client.left, board.right + 16.0),
+        () if client.right <= board.left => beside(client.right, board.left - 8.0),
+        () if client.top >= broker.bottom => vec![(client.x(), client.top), (client.x(), y)],
+        () => beside(client.left, board.left - 5.0),
+    };
+    points.push((broker.x(), y));
+
+    if foot(to).is_none() {
+        points.reverse();
+    }
+    Some(points)
 }
 
 /// A client beside or below the logs reaches a broker over the brokers' heads.

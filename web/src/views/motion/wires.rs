@@ -23,8 +23,8 @@ pub(crate) enum WireState {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Wire {
-    channel: Channel,
-    partition: Option<TopicPartition>,
+    pub channel: Channel,
+    pub partition: Option<TopicPartition>,
     pub from: NodeId,
     pub to: NodeId,
     /// The mark that moves the end `to`, and where that end was until recently.

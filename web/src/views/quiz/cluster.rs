@@ -45,7 +45,7 @@ pub(crate) fn ClusterQuestion(ClusterQuestionProps { snapshot, quiz }: &ClusterQ
     use_effect_with((quiz.about.clone(), quiz.stage.clone()), |(about, _)| scroll_to(about.as_ref()));
     use_effect_with((quiz.stage.clone(), is_solved, panel.clone()), |(stage, _, panel)| {
         // Each stage replaces the controls. But a learner who has acted on the map stays there.
-        let is_lost = gloo::utils::document().active_element().is_none_or(|it| it.tag_name() == "BODY");
+        let is_lost = crate::base::focus::is_unclaimed();
         let first = panel.cast::<Element>().and_then(|it| it.query_selector("input, select, .is-primary").ok()?);
         if let Some(first) = first.filter(|_| is_lost || *stage == QuizStage::Open) {
             let _ = first.unchecked_ref::<HtmlElement>().focus();

@@ -13,7 +13,7 @@ use super::{
     controls, producers, widgets,
 };
 use crate::{
-    state::model::health::count,
+    state::model::count,
     views::widgets::geometry::{Rect, Wire, rect},
 };
 

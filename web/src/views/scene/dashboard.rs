@@ -94,8 +94,14 @@ fn charts(PanelsProps { samples, brokers, groups, shows_clients, .. }: &PanelsPr
     };
     let now = samples.last().map_or(0.0, |sample| sample.seconds);
     let seconds = ((now - DASHBOARD_SECONDS as f64).max(0.0).floor(), now.max(1.0));
-    let chart =
-        |title: &str, lines, least_top| Chart { title: title.into(), lines, before: Vec::new(), seconds, least_top };
+    let chart = |title: &str, lines, least_top| Chart {
+        measure: None,
+        title: title.into(),
+        lines,
+        before: Vec::new(),
+        seconds,
+        least_top,
+    };
     let partitions = vec![
         line("under-replicated", Ink::Leader, &|it| it.under_replicated),
         line("below min ISR", Ink::Plain, &|it| it.under_min_isr),

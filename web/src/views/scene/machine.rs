@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     base::icon::Glyph,
-    state::model::health::count,
+    state::model::count,
     views::widgets::{
         geometry::{Axis, Point, Rect, Wire, rect},
         mirror,

@@ -12,7 +12,7 @@ use self::calculator::Calculator;
 use super::{canvas::Canvas, context::Cx, controls, widgets};
 use crate::{
     base::icon::Glyph,
-    state::model::{self, health::count},
+    state::model::{self, count},
 };
 
 /// The share of a limit above which too little capacity is left for a broker to catch up.

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     base::units::duration,
-    state::model::{health::count, tiered},
+    state::model::{count, tiered},
     views::widgets::{
         geometry::{Rect, Wire, rect},
         mirror,

@@ -16,7 +16,7 @@ use super::{
     controls, producers, widgets,
 };
 use crate::{
-    state::model::{self, health::count, phase_label},
+    state::model::{self, count, phase_label},
     views::widgets::{
         geometry::{Rect, Wire, rect},
         log::record::Shape,

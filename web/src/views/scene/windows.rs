@@ -8,7 +8,7 @@ use yew::prelude::*;
 use super::{canvas::Canvas, context::Cx, controls, widgets};
 use crate::{
     base::icon::Glyph,
-    state::model::{application, health::count, key::split_window},
+    state::model::{application, count, key::split_window},
     views::widgets::log::record::{Chip, FAILED, Shape},
 };
 

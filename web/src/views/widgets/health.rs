@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use lab_common::id::TopicPartition;
+use lab_picture::diagnosis::Level;
 use yew::prelude::*;
 
 use crate::{
@@ -10,13 +11,12 @@ use crate::{
     state::{
         context::use_lab,
         lab::{QuizStage, Snapshot},
-        model::{
-            self,
-            health::{ClientHistory, Health, Level, count},
-            why,
-        },
+        model,
     },
 };
+
+/// The answer to "Why?" while finding it is the exercise.
+const IN_INCIDENT: &str = "Finding the cause is your task in this incident. Inspect the cluster, or ask for a hint.";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HealthLineProps {
@@ -45,41 +45,25 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster. And it
     // would answer some questions of a quiz.
     let has_question = snapshot.quiz.as_ref().is_some_and(|quiz| quiz.stage == QuizStage::Open);
-    if has_question || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
+    if has_question || snapshot.hides_fault() {
         return html! {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
     }
-    let lag = &lab.lag_statuses(&snapshot.view);
-    let mut health = lab.history(|history| {
-        let history = ClientHistory { events: history.until(snapshot.now), lag };
-        Health::with_history(&snapshot.view, Some(&props.focus), history)
-    });
+
+    let diagnosis = lab.diagnosis(snapshot, &props.focus);
+    let mut health = diagnosis.health.clone();
     if snapshot.view.nodes.is_empty()
         && let Some(error) = snapshot.live.as_ref().and_then(|live| live.error.as_deref())
     {
         health.cause = error.strip_suffix('.').unwrap_or(error).into();
     }
-    if let Some(mirror) = snapshot.view.mirror.as_ref().filter(|_| model::is_down(&snapshot.view)) {
-        let missing: usize = mirror.partitions.iter().map(|it| it.unmirrored(&snapshot.view).count()).sum();
-        (health.level, health.countdown) = (Level::Outage, None);
-        health.symptom = "The primary cluster is down".into();
-        health.cause = format!("the backup lacks {}", count(missing, "acknowledged record"));
-        health.rule = why::PRIMARY_DOWN;
-    }
-    // The replicas agree again after a loss, which must not look as if nothing had happened.
-    let lost = lab.narratives(|narratives| narratives.lost(snapshot.now, None)).unwrap_or_default();
-    if health.level == Level::Healthy && lost > 0 && lab.lesson().is_none() {
-        health.level = Level::Degraded;
-        health.symptom = format!("The cluster lost {}", count(lost as usize, "acknowledged record"));
-        health.cause = "its replicas are in sync again".into();
-        health.rule = why::LOST_RECORDS;
-    }
+
     // In an incident, finding the cause is the exercise.
     let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.is_incident && !course.passed);
     let mut explanation = is_why_open.then(|| match is_exercise {
-        true => why::INCIDENT.to_owned(),
-        false => lab.history(|history| why::explain(&health, &snapshot.view, history.until(snapshot.now))),
+        true => IN_INCIDENT.to_owned(),
+        false => lab.history(|history| diagnosis.why(&snapshot.view, history.until(snapshot.now))),
     });
     if let Some(lesson) = lab.lesson() {
         for text in [&mut health.symptom, &mut health.cause].into_iter().chain(explanation.as_mut()) {

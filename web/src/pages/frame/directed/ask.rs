@@ -115,7 +115,8 @@ pub(in super::super) fn Ask(props: &AskProps) -> Html {
         move |(_, phase, is_locked, has_control)| {
             // The control appears or disappears under the keyboard's focus.
             let active = gloo::utils::document().active_element();
-            let is_lost = active.is_none_or(|it| it.tag_name() == "BODY" || it.class_list().contains("dr-press"));
+            let is_lost =
+                crate::base::focus::is_unclaimed() || active.is_some_and(|it| it.class_list().contains("dr-press"));
             match is_first.replace(false) {
                 false if *phase == StepPhase::Ready && *is_locked && *has_control => focus(".dr-press"),
                 false if is_lost => focus(".ls-action > .is-primary"),

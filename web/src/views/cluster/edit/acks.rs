@@ -5,7 +5,7 @@ use lab_runtime::view::{Action, ProcessState};
 use yew::prelude::*;
 
 use crate::{
-    state::{context::use_lab, lab::Lab, model::health::count},
+    state::{context::use_lab, lab::Lab, model::count},
     views::cluster::buttons::{Controls, use_controls},
 };
 

@@ -11,10 +11,10 @@ use yew::prelude::*;
 use crate::{
     state::{
         context::{use_choose, use_click, use_lab},
-        model::{self, health::count},
+        model::{self, count},
         ui::{Dialog, UiAction},
     },
-    views::cluster::buttons::use_controls,
+    views::widgets::menu::MenuItem,
 };
 
 /// The most partitions that the form gives a topic, as in a scenario.
@@ -30,9 +30,6 @@ pub(crate) struct AddPartitionProps {
 #[component]
 pub(crate) fn AddPartition(props: &AddPartitionProps) -> Html {
     let lab = use_lab();
-    if !use_controls().can_edit {
-        return Html::default();
-    }
 
     let command = AdminCommand::Grow { topic: props.topic.clone(), partitions: props.partitions + 1 };
     let action = Action::Admin { command };
@@ -40,16 +37,14 @@ pub(crate) fn AddPartition(props: &AddPartitionProps) -> Html {
         Ok(()) => lab.act_on_scene(&action),
         Err(why) => lab.notify_error(why),
     };
-    html! { <button class="cl-button" aria-label={format!("Add partition to {}", props.topic)} {onclick}>{ "+ Partition" }</button> }
+    html! { <MenuItem label={format!("Add partition to {}", props.topic)} hint="Some keys then go to another partition" {onclick} /> }
 }
 
 #[component]
 pub(crate) fn AddTopic() -> Html {
     let onclick = use_click(|| UiAction::Dialog(Some(Dialog::Topic)));
-    if !use_controls().can_edit {
-        return Html::default();
-    }
-    html! { <button class="cl-button" aria-label="New topic" aria-haspopup="dialog" {onclick}>{ "+ Topic" }</button> }
+
+    html! { <MenuItem label="New topic" {onclick} /> }
 }
 
 #[component]

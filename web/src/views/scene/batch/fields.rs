@@ -11,7 +11,7 @@ use lab_runtime::view::StoredBatch;
 use yew::prelude::*;
 
 use crate::{
-    state::model::{health::count, record::clock},
+    state::model::{count, record::clock},
     views::{scene::widgets, widgets::meaning},
 };
 

@@ -4,7 +4,7 @@ use lab_runtime::view::{ClientView, SecurityView};
 use yew::prelude::*;
 
 use crate::{
-    state::model::{health::count, security},
+    state::model::{count, security},
     views::scene::context::Cx,
 };
 

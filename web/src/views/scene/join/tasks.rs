@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::Join;
 use crate::{
     base::icon::Glyph,
-    state::model::health::count,
+    state::model::count,
     views::{
         scene::{canvas::Canvas, context::Cx},
         widgets::log::record::{Chip, Look, Shape},

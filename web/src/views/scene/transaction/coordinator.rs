@@ -5,7 +5,7 @@ use yew::prelude::*;
 
 use super::Subject;
 use crate::{
-    state::model::health::count,
+    state::model::count,
     views::{
         scene::{
             canvas::{Canvas, Card},

@@ -1,0 +1,61 @@
+//! The diagnosis of the snapshot on screen, which the status line, the sentence, Why, the announcer and the next moves share.
+
+use std::rc::Rc;
+
+use lab_common::id::TopicPartition;
+use lab_picture::{
+    diagnosis::{Diagnosis, Evidence},
+    moves::{self, Move},
+};
+use lab_runtime::view::ClusterView;
+
+use super::{Lab, Snapshot};
+use crate::state::ui::Ui;
+
+/// The latest diagnosis, with what it was made for.
+pub(super) struct Diagnosed {
+    view: Rc<ClusterView>,
+    focus: TopicPartition,
+    diagnosis: Rc<Diagnosis>,
+}
+
+impl Lab {
+    /// Returns the diagnosis of `snapshot`. Of several partitions with the same problem, it names `focus`.
+    pub(crate) fn diagnosis(&self, snapshot: &Snapshot, focus: &TopicPartition) -> Rc<Diagnosis> {
+        let view = &snapshot.view;
+        let mut latest = self.0.diagnosed.borrow_mut();
+        if let Some(known) = latest.as_ref().filter(|it| Rc::ptr_eq(&it.view, view) && it.focus == *focus) {
+            return known.diagnosis.clone();
+        }
+
+        // In a question or an incident, the harm may be what the learner has to work out.
+        let diagnose = if self.lesson().is_some() { Diagnosis::without_harms } else { Diagnosis::of };
+        let diagnosis = Rc::new(self.with_evidence(snapshot, |evidence| diagnose(view, evidence, focus)));
+        *latest = Some(Diagnosed { view: view.clone(), focus: focus.clone(), diagnosis: diagnosis.clone() });
+        diagnosis
+    }
+
+    pub(crate) fn next_moves(&self, snapshot: &Snapshot, ui: &Ui) -> Vec<Move> {
+        let diagnosis = self.diagnosis(snapshot, &ui.partition);
+        self.with_evidence(snapshot, |evidence| {
+            moves::suggest(&snapshot.view, &diagnosis, evidence, &ui.subject(), self.is_live())
+        })
+    }
+
+    /// Performs a suggested move, and plays what follows.
+    pub(crate) fn make_move(&self, next: &Move) {
+        next.actions.iter().for_each(|action| self.act_on_scene(action));
+        if next.wait_ms > 0 {
+            self.change(|state| state.playback.skip_to(state.backend.now().plus_ms(next.wait_ms)));
+        }
+    }
+
+    fn with_evidence<T>(&self, snapshot: &Snapshot, read: impl FnOnce(Evidence<'_>) -> T) -> T {
+        let lag = &self.lag_statuses(&snapshot.view);
+        let since = snapshot.acts_from.max(snapshot.from);
+        self.read(|state| {
+            let events = state.timeline.history().until(snapshot.now);
+            read(Evidence { events, lag, narratives: &state.timeline.player.narratives, since })
+        })
+    }
+}
