@@ -76,9 +76,8 @@ async fn landmarks_and_names_of_the_contract() {
             ("button", "Fork here"),
             ("button", "Share"),
             ("button", "Why?"),
-            ("button", "Stop broker 1"),
-            ("button", "Pause broker 1"),
-            ("button", "Remove consumer A"),
+            ("button", "Kill broker 1"),
+            ("group", "Next moves"),
             ("region", "Legend"),
             ("status", "Cluster health"),
             ("slider", "Time"),
@@ -93,6 +92,14 @@ async fn landmarks_and_names_of_the_contract() {
         ] {
             page.find(role, name).await;
         }
+        for (verb, process) in [("Stop", "broker 1"), ("Pause", "broker 1"), ("Remove", "consumer A")] {
+            let item = format!("{verb} {process}");
+            assert!(page.try_find("button", &item).await.is_none(), "a closed menu has no items");
+            page.press_button(&format!("More actions for {process}")).await;
+            page.find("button", &item).await;
+            page.press("Escape").await;
+        }
+
         let broker = page.try_find_by_prefix("group", "Broker 1").await.expect("a group for broker 1");
         assert!(broker.description.contains("alive"), "its description says its state: {:?}", broker.description);
         page.screenshot(name).await;

@@ -34,14 +34,20 @@ async fn a_teacher_needs_no_console() {
         page.run_until("a record", "lab.view().producers[0]", |it| it["acks"] == acks && it["acked"] != 0).await;
     }
 
+    page.click_button("Add to the cluster").await;
     page.click_button("Add partition to orders").await;
     let written = "Number(document.querySelector('[aria-label=\"Partition orders-3\"]')?.dataset.hw) > 0";
     page.run_until("a record in the new partition", written, |it| it == true).await;
 
     choose(&page, "consumer A", "Slow consumer A").await;
-    page.find("dialog", "Slow a consumer").await;
-    page.click_button("Close").await;
+    page.run_until(
+        "a growing lag",
+        "document.querySelector('.ui-health').innerText.includes('falling behind')",
+        |it| it == true,
+    )
+    .await;
 
+    page.click_button("Add to the cluster").await;
     page.click_button("New topic").await;
     page.find("textbox", "Name").await.focus().await;
     page.paste("orders").await;
@@ -64,8 +70,7 @@ async fn a_teacher_needs_no_console() {
     }
 
     choose(&page, "broker 2", "Pause broker 2").await;
-    // The last is an item of the closed menu, which released scripts click.
-    for (word, process) in [("Resume", "alive"), ("Kill", "down"), ("Start", "alive"), ("Pause", "paused")] {
+    for (word, process) in [("Resume", "alive"), ("Kill", "down"), ("Start", "alive")] {
         page.click_button(&format!("{word} broker 2")).await;
         assert_eq!(page.eval(BROKER_2).await, process, "{word}");
     }
@@ -82,12 +87,12 @@ async fn the_drawer_and_the_explanation_leave_the_picture_its_height() {
     let place = "(box => [box.top, box.height])(document.querySelector('.sb-picture').getBoundingClientRect())";
     for button in ["Why?", "Inspect", "Guide"] {
         page.click_button(button).await;
-        assert_eq!(page.eval(place).await, json!([106, 498]), "{button}");
+        assert_eq!(page.eval(place).await, json!([136, 468]), "{button}");
     }
     assert!(page.is_fully_visible(".lesson h2").await);
 
     // Escape closes only the menu.
-    page.find("button", "Stop broker 1").await.focus().await;
+    page.press_button("More actions for broker 1").await;
     assert_eq!(page.eval(OPEN_MENUS).await, 1);
     page.press("Escape").await;
     assert_eq!(page.eval(OPEN_MENUS).await, 0);

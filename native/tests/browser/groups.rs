@@ -69,7 +69,7 @@ async fn members_come_and_go_by_keyboard() {
         assert_eq!(drawn[key], held[key], "{key}");
     }
 
-    page.press_button("Remove consumer C").await;
+    page.press_in_menu("More actions for consumer C", "Remove consumer C").await;
     let again = page.run_until("two members again", RENDERED_GROUP, |drawn| is_stable_with(drawn, &two)).await;
     assert!(again["generation"].as_i64() > shared["generation"].as_i64(), "{shared} {again}");
     assert!(page.try_find("listitem", "Consumer C").await.is_none());
@@ -123,8 +123,7 @@ async fn a_consumer_group_shows_its_epochs_and_the_partitions_that_move() {
     assert!(page.find("group", "Group billing").await.description.contains(&format!("group epoch {epoch}")));
 
     // A paused member cannot revoke, so the new member waits for one of its partitions.
-    page.try_find_by_prefix("button", "Open group ").await.expect("a group").focus().await;
-    page.press("Enter").await;
+    page.choose_scene("group").await;
     page.act("pause A; add-consumer; wait 12s").await;
     let (old, new) = (page.find("listitem", "Consumer A").await, page.find("listitem", "Consumer C").await);
     assert!(old.description.contains(&format!("member epoch {epoch}")), "{}", old.description);
@@ -157,8 +156,7 @@ async fn a_share_group_shows_locks_and_delivery_counts() {
     assert!(progress.starts_with(&format!("start offset 0, lag 1; {acquired}")), "{progress}");
 
     // The lock of a paused member expires, and another member receives the record.
-    page.try_find_by_prefix("button", "Open group ").await.expect("a group").focus().await;
-    page.press("Enter").await;
+    page.choose_scene("group").await;
     page.act(&format!("pause {holder}; wait 15s")).await;
     let progress = deliveries().await;
     assert!(progress.ends_with("delivery count 2") && !progress.contains(&acquired), "{progress}");

@@ -95,7 +95,9 @@ async fn saved_file(page: &Page) -> Value {
 
 /// Opens the page's settings dialog. In a lesson, this first presses "Inspect", which reveals the Settings button.
 async fn open_settings(page: &Page) {
-    if page.try_find("button", "Settings").await.is_none() {
+    if page.try_find("button", "More actions").await.is_some() {
+        page.press_button("More actions").await;
+    } else if page.try_find("button", "Settings").await.is_none() {
         page.press_button("Inspect").await;
     }
     page.press_button("Settings").await;

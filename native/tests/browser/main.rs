@@ -43,6 +43,7 @@ mod schemas;
 mod security;
 mod site;
 mod stalled_group;
+mod subject;
 mod topics;
 mod tries;
 mod vary;

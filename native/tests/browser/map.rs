@@ -20,7 +20,7 @@ const COVERED: &str = "[...document.querySelectorAll('.cl-stage button')]\
         return !it.contains(top); }).map(it => it.ariaLabel ?? it.textContent)";
 
 /// Opens `address` on a stepped clock, with the drawer closed.
-async fn open(server: &Server, address: &str) -> Page {
+pub async fn open(server: &Server, address: &str) -> Page {
     let page = Page::open(&server.url("/#course"), 1366, 650).await;
     page.before_each_load(&format!("{CLOCK} sessionStorage.removeItem('kafka-lab.tools');")).await;
     page.goto(&server.url(&format!("/?stepped#{address}"))).await;
@@ -60,7 +60,7 @@ async fn a_failover_moves_the_crown_and_nothing_else_shifts() {
     assert!(paces.windows(3).any(|it| it == ["Real time", "Fast-forward ×2", "Slow motion"]), "{paces:?}");
     let crowned: Vec<&Value> = seen.iter().filter(|frame| frame[2].is_number()).collect();
     assert!(crowned.len() >= 5 && crowned.is_sorted_by(|a, b| a[2].as_f64() < b[2].as_f64()), "{crowned:?}");
-    assert!(page.text(".mp-note.is-good").await.contains("No acknowledged record was lost"));
+    assert!(page.text(".mp-sentences").await.contains("No acknowledged record was lost"));
 
     // The slider returns to exactly that frame.
     let drag = format!(
@@ -175,8 +175,14 @@ async fn every_button_takes_the_mouse_in_each_selection_and_incident() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=shop"), 1366, 650).await;
     page.press_button("Close the inspector").await;
-    for selection in ["Open orders-1", "Records", "Open group billing", "Quorum"] {
-        for button in [selection, "Whole cluster"] {
+    // The first press makes a part the subject, and the second opens it.
+    for presses in [
+        &["Open orders-1"; 2][..],
+        &["Open group billing"; 2],
+        &["Open controller 101 in the quorum"],
+        &["Show all", "Open orders-2"],
+    ] {
+        for button in presses.iter().chain(&["Whole cluster"]) {
             page.click_button(button).await;
             page.wait_until_idle().await;
             assert_eq!(page.eval(COVERED).await, json!([]), "{button}");

@@ -124,8 +124,7 @@ async fn progress_goes_out_and_in_as_a_file() {
     page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(memory))).await;
     page.reload().await;
     let settings = async || {
-        page.find("button", "Settings").await.focus().await;
-        page.press("Enter").await;
+        page.press_in_menu("More actions", "Settings").await;
         page.find("link", "Save as a file").await
     };
     let file = settings().await.call("function() { return decodeURIComponent(this.href.split(',')[1]); }").await;

@@ -392,6 +392,12 @@ impl Page {
         self.press("Enter").await;
     }
 
+    /// Opens the menu of that name, and presses its `item`, by keyboard.
+    pub async fn press_in_menu(&self, menu: &str, item: &str) {
+        self.press_button(menu).await;
+        self.press_button(item).await;
+    }
+
     /// Clicks the middle of the button of that name with the mouse, so that anything that covers it gets the click.
     pub async fn click_button(&self, name: &str) {
         let middle = "function() { this.scrollIntoView({ block: 'nearest' }); const box = this.getBoundingClientRect(); \

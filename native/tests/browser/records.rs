@@ -39,6 +39,7 @@ const REPLICAS: &str = "document.querySelectorAll('[aria-label=\"Broker 1\"] .cl
 async fn a_growing_cluster_folds_and_selecting_a_part_opens_it() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=sandbox"), 1024, 640).await;
+    page.press_button("Show all").await;
     assert_eq!(page.eval(REPLICAS).await, 3);
 
     // A newly created topic is opened.
@@ -52,7 +53,7 @@ async fn a_growing_cluster_folds_and_selecting_a_part_opens_it() {
     assert_eq!(page.text(".cl-heading b").await, "shop-4");
     page.press_button("Whole cluster").await;
     assert_eq!((page.eval(open).await, page.eval(REPLICAS).await), ("shop-4".into(), 3.into()));
-    page.press_button("Quorum").await;
+    page.choose_scene("quorum").await;
     assert_eq!(page.eval("document.querySelectorAll('.mp-metadata').length").await, 3);
     page.press_button("Whole cluster").await;
 

@@ -44,7 +44,7 @@ async fn a_running_cluster_is_edited_on_the_stage() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     page.find("complementary", "Lesson").await;
-    page.press_button("Add broker").await;
+    page.press_in_menu("Add to the cluster", "Add broker").await;
     page.act("wait 5s").await;
     assert!(text_of(&page, "group", "Broker 4").await.contains("No replicas"));
 
@@ -59,7 +59,7 @@ async fn a_running_cluster_is_edited_on_the_stage() {
     page.act("wait 5s").await;
     assert_eq!(page.eval(REPLICAS).await, json!([4, 1, 3]));
 
-    page.press_button("Slow consumer A").await;
+    page.press_in_menu("More actions for consumer A", "Set the processing time").await;
     type_into(&page, "spinbutton", "Processing time per record (ms)", "3000").await;
     page.press("Enter").await;
     page.act("add-broker; wait 2s").await;
@@ -135,7 +135,7 @@ async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     page.goto(&server.url("/#sandbox")).await;
     page.reload().await;
     assert_eq!(page.eval(BROKERS).await, 2);
-    page.press_button("Reset").await;
+    page.press_in_menu("More actions", "Reset").await;
     page.press_button("Reset to the default cluster").await;
     page.until("the default cluster", BROKERS, |brokers| brokers == 3).await;
     page.find("button", "Pause").await;

@@ -44,7 +44,7 @@ async fn record_the_map() {
 
 /// Hides the site's header, and resizes the window to the animation.
 async fn crop_to_stage(page: &Page) {
-    let style = ".ui-header { display: none !important } html { overflow: hidden }";
+    let style = ".ui-header, .sb-presets { display: none !important } html { overflow: hidden }";
     page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
     page.emulate_display(WIDTH, HEIGHT, &[("prefers-color-scheme", "light")]).await;
     // The picture measures its space when it is first painted.
