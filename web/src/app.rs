@@ -204,9 +204,7 @@ fn use_ui(snapshot: &Snapshot, lab: &Lab) -> UiHandle {
     let preset = lab.workspace().preset.filter(|_| !is_shared);
     let first = opening_partition(snapshot);
     let ui = use_reducer(|| {
-        let featured = || Some(TopicPartition { partition: preset?.partition?, ..first.clone()? });
-        let partition =
-            round.as_ref().and_then(|round| round.partition.clone()).or_else(featured).or_else(|| first.clone());
+        let partition = round.as_ref().and_then(|round| round.partition.clone()).or_else(|| first.clone());
         let ui = Ui::new(partition.unwrap_or_else(|| TopicPartition::new("orders", 0)));
         let inspecting = round.is_some() || is_sandbox && run::are_tools_open();
         let scene = preset.and_then(|preset| preset.scene).filter(|_| !inspecting);

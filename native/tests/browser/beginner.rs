@@ -34,8 +34,7 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     let page = Page::open(&server.url("/#scenario=sandbox"), 1440, 900).await;
     // A killed consumer stays visible so that it can be restarted.
     page.act("kill A; wait 1s").await;
-    page.try_find_by_prefix("button", "Start consumer").await.expect("its button").focus().await;
-    page.press("Enter").await;
+    page.press_button("Start consumer A").await;
     assert!(page.try_find_by_prefix("button", "Start consumer").await.is_none());
     // Below `min.insync.replicas` the partition is marked, and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
@@ -49,13 +48,22 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     assert!(is_playing(&page).await);
     page.press("Home").await;
     assert!(!is_playing(&page).await);
-    let place = "(slider => slider && [slider.value, slider.max])(document.querySelector('[aria-label=Time]'))";
+    let place = "document.querySelector('[aria-label=Time]')?.ariaValueText";
+    let end = async || {
+        page.press("End").await;
+        let end = page.eval(place).await;
+        page.press("Home").await;
+        end
+    };
+    let recorded = end().await;
     let before = page.eval(place).await;
     page.reload().await;
     assert_eq!(page.eval(place).await, before);
+    assert!(end().await == recorded && recorded != before);
     page.goto(&server.url("/#interview")).await;
     page.eval("history.back()").await;
     page.until("the run that was left", place, |now| *now == before).await;
+    assert_eq!(end().await, recorded);
 
     // The confirmation for a copied link is not styled as an error.
     page.press_button("Share").await;

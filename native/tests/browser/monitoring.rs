@@ -8,6 +8,7 @@ const STATUS: &str = "document.querySelector('[aria-label=\"Group billing\"] [da
 async fn a_groups_card_shows_the_trend_of_its_lag() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=groups"), 1440, 900).await;
+    page.press_button("Show all").await;
     page.run_until("a healthy group", STATUS, |status| status == "ok").await;
     page.act("consumer A processing 100000").await;
     page.run_until("a stalled group", STATUS, |status| status == "stalled").await;

@@ -155,7 +155,7 @@ async function runProgram(page, host, code) {
  * @param {RegExp} pattern
  */
 function skipToResult(page, selector, pattern) {
-  const skip = `Array.from(document.querySelectorAll('button')).find((button) => button.textContent.includes('Skip to'))?.click()`;
+  const skip = `Array.from(document.querySelectorAll('button:not(.skip)')).find((button) => button.textContent.includes('Skip to'))?.click()`;
   return page.until(`(${skip}, ${pattern}.test(document.querySelector('${selector}').textContent))`);
 }
 

@@ -12,8 +12,6 @@ pub(crate) struct Preset {
     pub scene: Option<Scene>,
     /// The group that is its subject. Without one, the subject is a partition.
     pub group: Option<&'static str>,
-    /// The number of the partition that it opens on, if that matters.
-    pub partition: Option<i32>,
 }
 
 /// The number of presets that have a link of their own. The others are in a menu.
@@ -45,7 +43,6 @@ pub(crate) static PRESETS: [Preset; 22] = [
         "Members share a partition. Each locks a record until it accepts or releases it.",
     )
     .of_group("workers")
-    .on_partition(1)
     .in_scene(Scene::Group),
     Preset::new("three-racks", "Zones", "Each zone, or rack, has one controller and one replica of every partition."),
     Preset::new(
@@ -117,7 +114,7 @@ pub(crate) static PRESETS: [Preset; 22] = [
 
 impl Preset {
     const fn new(name: &'static str, title: &'static str, about: &'static str) -> Self {
-        Self { name, title, about, scene: None, group: None, partition: None }
+        Self { name, title, about, scene: None, group: None }
     }
 
     const fn in_scene(self, scene: Scene) -> Self {
@@ -126,10 +123,6 @@ impl Preset {
 
     const fn of_group(self, group: &'static str) -> Self {
         Self { group: Some(group), ..self }
-    }
-
-    const fn on_partition(self, partition: i32) -> Self {
-        Self { partition: Some(partition), ..self }
     }
 
     fn built_in_name(&self) -> &'static str {

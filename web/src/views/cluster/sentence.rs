@@ -50,13 +50,16 @@ pub(super) fn Sentence(props: &SentenceProps) -> Html {
     let all: Vec<&Callout> = narration.callouts().collect();
     let (earlier, current) = all.split_at(all.len() - visible);
 
-    let face = match current.last() {
-        Some(step) => html! { <b class={classes!("mp-number", tone_class(step.tone))}>{ steps.len() }</b> },
-        None => html! { <Glyph name="info" /> },
+    let (label, face) = match current.last() {
+        Some(step) => (
+            format!("Step {}: all steps, and the legend", steps.len()),
+            html! { <b class={classes!("mp-number", tone_class(step.tone))}>{ steps.len() }</b> },
+        ),
+        None => ("All steps, and the legend".to_owned(), html! { <Glyph name="info" /> }),
     };
     html! {
         <div class="mp-strip is-sentence">
-            <Menu label="All steps, and the legend" class="mp-steps" {face} is_wide=true><AllSteps ..props.clone() /></Menu>
+            <Menu {label} class="mp-steps" {face} is_wide=true><AllSteps ..props.clone() /></Menu>
             <div class="hide">{ for earlier.iter().map(|step| note(step, None, None)) }{ asides::links(&snapshot.view, false) }</div>
             <div class="mp-sentences">
                 if produced_at.is_some() { { asides::draw(Aside::Journey, snapshot) } }
