@@ -1,9 +1,10 @@
 //! The cluster of an embedded view, which plays one lesson step or a part of a shared session, and nothing else.
 
+use lab_common::id::TopicPartition;
 use lab_lessons::{Lesson, directed};
-use lab_runtime::machine::Time;
+use lab_runtime::{machine::Time, trace::EventKind};
 
-use super::{Lab, course::Course, run_until::RunTarget};
+use super::{Lab, State, course::Course, run_until::RunTarget};
 use crate::state::{
     backend::{Backend, Session, Sim},
     embedding::{Clip, Content},
@@ -18,6 +19,25 @@ const AFTERMATH_MS: u64 = 15_000;
 
 /// The first and the last instant of a clip.
 pub(crate) type Span = (Time, Time);
+
+impl State {
+    /// Limits a clip's motion to the partitions that can be its subject: `open`, and those whose leader changes. Its
+    /// film is made before any picture has reported a focus.
+    fn limit_film(&mut self, open: &TopicPartition, (start, end): Span) {
+        let now = self.backend.now();
+        self.backend.run_until(end.max(now));
+
+        let events = self.backend.world().into_iter().flat_map(|world| world.events_since(0));
+        let moved = events.filter(|event| (start..=end).contains(&event.at)).filter_map(|event| match &event.kind {
+            EventKind::PartitionChanged { partition, leader, previous_leader, .. } if leader != previous_leader => {
+                Some(partition)
+            }
+            _ => None,
+        });
+        self.timeline.player.playhead.film.borrow_mut().focus.partitions = Some(moved.chain([open]).cloned().collect());
+        self.backend.seek(now);
+    }
+}
 
 impl Lab {
     /// Opens `content`, and plays it unless the reader prefers less motion. An error is a sentence for the reader.
@@ -70,6 +90,9 @@ impl Lab {
         }
         let lab = Self::new(Backend::Sim(Box::new(sim)));
         let is_reached = lab.read(|state| start <= state.backend.head());
+        if let Some(partition) = clip.partition.as_ref().filter(|_| clip.scene.is_none()) {
+            lab.0.state.borrow_mut().limit_film(partition, (start, end));
+        }
         lab.0.state.borrow_mut().preview(end);
         lab.seek_in_clip(start);
         // Otherwise the clip waits at its start, once it has been simulated that far.
