@@ -43,6 +43,22 @@ fn assert_subject_is_held_back(run: &Run, view: &ClusterView) {
 }
 
 #[test]
+fn a_batch_that_is_in_flight_at_the_kill_is_aborted_too() {
+    let mut run = in_first_transaction();
+    while !run.world.view().producers().flat_map(|it| &it.batches).any(|it| it.in_flight) {
+        run.wait(1);
+    }
+    run.script("kill:P1 1s").unwrap();
+    let before = run.world.view();
+
+    run.wait(14_000);
+    let view = run.world.view();
+    let aborted = history::aborted(&run, &before, &view);
+    assert!(view.producers().all(|it| it.acked < aborted), "every aborted record was acknowledged");
+    assert_eq!(reported(&run, &view, HarmKind::Aborted), aborted);
+}
+
+#[test]
 fn a_first_transaction_times_out_after_a_kill_or_a_cut() {
     for fault in ["cut:P1:1 cut:P1:2 cut:P1:3 1s", "kill:P1 1s"] {
         let mut run = in_first_transaction();

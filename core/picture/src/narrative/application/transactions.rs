@@ -29,6 +29,10 @@ pub(in crate::narrative) struct Transactions {
 struct Transaction {
     id: String,
     opened: Option<Time>,
+    /// The partition and size of each batch that is sent and not yet appended.
+    sent: Vec<(TopicPartition, i64)>,
+    /// A batch can be appended without an acknowledgement. A real cluster can report the append before the send.
+    appended: u64,
     acknowledged: u64,
     partitions: SortedSet<TopicPartition>,
     /// The plot whose fault silenced the producer.
@@ -96,6 +100,25 @@ impl Narratives {
     pub(super) fn observe_transaction(&mut self, event: &Event) -> Option<()> {
         let transactions = &mut self.application.transactions.current;
         match &event.kind {
+            EventKind::BatchSent { partition, records, attempt: 1, .. } => {
+                push_bounded(
+                    &mut transactions.get_mut(&event.node)?.sent,
+                    (partition.clone(), i64::from(*records)),
+                    MAX_ENTRIES,
+                );
+            }
+            EventKind::Appended { partition, base_offset, last_offset, as_leader: true, .. } => {
+                let records = last_offset - base_offset + 1;
+                let (transaction, index) =
+                    transactions.iter_mut().filter(|(_, it)| it.opened.is_some()).find_map(|(_, it)| {
+                        let index = it.sent.iter().position(|(name, size)| name == partition && *size == records)?;
+                        Some((it, index))
+                    })?;
+
+                transaction.sent.remove(index);
+                transaction.appended += records.unsigned_abs();
+                transaction.partitions.insert(partition.clone());
+            }
             EventKind::BatchAcked { partition, records, .. } => {
                 let transaction = transactions.get_mut(&event.node).filter(|it| it.opened.is_some())?;
                 transaction.acknowledged += u64::from(records.unsigned_abs());
@@ -168,7 +191,7 @@ impl Narratives {
             ended.add_partitions(plot, at);
             let harm = Harm {
                 kind: HarmKind::Aborted,
-                records: ended.acknowledged,
+                records: ended.appended.max(ended.acknowledged),
                 is_upper_bound: false,
                 at,
                 client: Some(producer),
