@@ -262,6 +262,7 @@ fn challenge(listing: &challenge::Listing) -> Item {
 
 fn preset(preset: &Preset) -> Item {
     Item::new(Kind::Sandbox, preset.title, preset.about.into(), preset.address())
+        .with(Source::Term, [format!("Sandbox {}", preset.title).as_str()])
         .with(Source::Keyword, [preset.name, "sandbox preset"])
         .with(Source::Context, [preset.about])
 }
