@@ -1,11 +1,14 @@
 //! The problems of clients that brokers in good health do not rule out.
 
-use lab_common::{id::NodeId, text::count};
+use lab_common::{
+    id::{NodeId, TopicPartition},
+    text::count,
+    time::Time,
+};
 use lab_runtime::{
     trace::{Event, EventKind, Names},
     view::{
-        ClientView, ClusterView, DeadlineKind, Headline, InTransaction, ProcessState, ProducerView, RecordView,
-        TransactionPhase,
+        ClientView, ClusterView, Headline, InTransaction, ProcessState, ProducerView, RecordView, TransactionPhase,
     },
 };
 
@@ -14,7 +17,7 @@ use super::{
     evidence::{last_transition, recent},
     lag, security,
 };
-use crate::cluster::is_internal;
+use crate::cluster::{is_internal, runs};
 
 /// How long a batch may be unacknowledged, and how long ago one may have failed, for its producer to be reported.
 const STUCK_BATCH_MS: u64 = 5000;
@@ -135,13 +138,23 @@ fn hanging_transaction(view: &ClusterView, headline: &Headline, events: &[Event]
         _ => return None,
     };
 
-    // `TransactionCoordinator.abortTimedOutTransactions`. Without a known owner, the earliest abort is shown.
     let culprit = owner.map(|it| it.id);
-    let mut aborts = view.deadlines().into_iter().filter(|it| it.kind == DeadlineKind::Transaction);
-    let abort = aborts.find(|it| culprit.is_none_or(|id| id == it.subject));
-    let countdown = abort.map(|it| ("Abort", it.at.ms_since(view.at)));
+    let abort = abort_time(view, &partition.name, first.map(|record| record.producer_id));
+    let countdown = abort.map(|at| ("Abort", at.ms_since(view.at)));
 
     let symptom = format!("A transaction is hanging on {}", partition.name);
     let health = Health::new(Problem::HangingTransaction, Level::Outage, symptom, cause);
     Some(Health { countdown, culprit, ..health.about(partition) })
+}
+
+/// Returns when the coordinator will abort the transaction that blocks `partition`, if the view identifies it
+/// (`TransactionCoordinator.abortTimedOutTransactions`).
+fn abort_time(view: &ClusterView, partition: &TopicPartition, producer_id: Option<i64>) -> Option<Time> {
+    let mut open = view
+        .transactions()
+        .filter(|(_, it)| it.partitions.contains(partition) && producer_id.is_none_or(|id| id == it.producer_id));
+    let (coordinator, transaction) = open.next().filter(|_| open.next().is_none())?;
+
+    let is_running = view.nodes.iter().any(|node| node.id == coordinator && runs(node));
+    Some(transaction.abort_timer?.at).filter(|at| is_running && *at > view.at)
 }

@@ -88,3 +88,22 @@ fn an_undisturbed_cluster_stays_healthy() {
         }
     }
 }
+
+#[test]
+fn the_countdown_of_a_hanging_transaction_ignores_other_transactions() {
+    let scenario = "transactions,P1.transaction=50000,P1.transaction.timeout.ms=55000";
+    let mut run = Run::after(scenario, &["3s", "kill P1", "16s"]);
+    let countdown = run.health().countdown.expect("a countdown");
+
+    // A real cluster's view may lack the producer. An unrelated transaction times out first.
+    run.view.clients.clear();
+    for broker in run.view.nodes.iter_mut().flat_map(|node| &mut node.broker) {
+        let Some(mut other) = broker.transactions.iter().find(|it| it.abort_timer.is_some()).cloned() else { continue };
+        other.transactional_id = "other".into();
+        other.producer_id += 100;
+        other.partitions.clear();
+        other.abort_timer.as_mut().unwrap().at = run.view.at.plus_ms(1);
+        broker.transactions.push(other);
+    }
+    assert_eq!(run.health().countdown, Some(countdown));
+}
