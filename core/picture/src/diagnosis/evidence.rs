@@ -9,7 +9,7 @@ use lab_runtime::{
 
 use crate::narrative::Narratives;
 
-/// What has happened up to a view.
+/// The events, lag statuses and narratives up to the time of a view.
 #[derive(Clone, Copy)]
 pub struct Evidence<'a> {
     /// The events up to the view, oldest first. Background events may be missing, and old ones other than actions.

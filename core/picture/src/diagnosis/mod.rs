@@ -29,7 +29,7 @@ use crate::{
     narrative::{Harm, Narrative},
 };
 
-/// What the status line, the narration and "Why?" report about one instant.
+/// The state of a cluster and its clients at one instant, for the status line, the narration and "Why?".
 #[derive(Clone, Debug, PartialEq)]
 pub struct Diagnosis {
     pub health: Health,

@@ -1,4 +1,4 @@
-//! What a fault did to the application, as a typed diagnosis and as a sentence.
+//! The effect of a fault on the application, as a typed diagnosis and as a sentence.
 
 use std::ops::RangeInclusive;
 

@@ -1,4 +1,4 @@
-//! What a narrative waits for: the steps that explain a time-out, and whether one is still pending.
+//! The narrative steps that explain a time-out, and the check for a pending time-out.
 
 use lab_common::{
     id::{NodeId, TopicPartition},
