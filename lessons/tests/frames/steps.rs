@@ -1,6 +1,7 @@
 //! Plays every directed step, and each free step also with other settings.
 //!
 //! `flights.txt` lists the flights and timers of each. After an intended change, run this with `REWRITE=1` and review the diff.
+//! `LESSON=NAME,NAME` plays only those lessons, and prints their flights instead.
 
 use std::fmt::Write;
 
@@ -209,11 +210,26 @@ fn summary(frames: &[(Picture, Frame)]) -> String {
     lines.iter().filter(|line| !line.is_empty()).map(|line| format!("  {line}\n")).collect()
 }
 
+/// Returns the directed lessons, or those that `LESSON=NAME,NAME` chooses.
+fn chosen_lessons() -> Vec<Lesson> {
+    let mut chosen = lessons();
+    chosen.retain(directed::is_directed);
+    if let Some(names) = chosen_names() {
+        chosen.retain(|lesson| names.split(',').any(|name| name == lesson.name));
+        assert!(!chosen.is_empty(), "LESSON={names} names no directed lesson");
+    }
+    chosen
+}
+
+fn chosen_names() -> Option<String> {
+    std::env::var("LESSON").ok().filter(|names| names != "all")
+}
+
 #[test]
 fn every_frame_of_every_step_is_true() {
     let mut faults = Vec::new();
     let mut listing = String::new();
-    for lesson in lessons().into_iter().filter(directed::is_directed) {
+    for lesson in chosen_lessons() {
         let mut takes = Vec::new();
         directed::takes_up_to(&lesson, lesson.steps.len() - 1, &mut takes).expect("its steps run");
         for (index, step) in lesson.steps.iter().enumerate() {
@@ -230,6 +246,11 @@ fn every_frame_of_every_step_is_true() {
                 check_direction(&lesson, take, &played).iter().chain(&played.faults).map(|it| format!("{name}: {it}")),
             );
         }
+    }
+
+    if chosen_names().is_some() {
+        println!("{listing}");
+        return assert!(faults.is_empty(), "{}", faults.join("\n"));
     }
 
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/frames/flights.txt");
@@ -249,7 +270,7 @@ fn every_frame_of_every_step_is_true() {
 fn every_frame_of_a_free_step_is_true_with_other_settings() {
     let mut rng = Rng::with_seed(std::env::var("KNOB_SEED").map_or(0, |seed| seed.parse().unwrap()));
     let mut faults = Vec::new();
-    for lesson in lessons() {
+    for lesson in chosen_lessons() {
         for (index, step) in lesson.steps.iter().enumerate() {
             let Some(free) = directed::of(step).and_then(|direction| direction.play.as_ref()) else { continue };
             let other = |knob: &directed::Knob| {
