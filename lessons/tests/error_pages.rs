@@ -184,7 +184,7 @@ fn an_unknown_message_finds_the_nearest_lesson_or_answer() {
     let answers = answers::parse(include_str!("../asked.md")).unwrap();
     let areas = near::areas(&files).unwrap();
     for (text, nearest) in [
-        ("ConnectException: Tolerance exceeded in error handler", Some("connect-in-practice")),
+        ("ConnectException: Tolerance exceeded in error handler", Some("kafka-connect")),
         ("StreamsException: Exception caught in process. taskId=0_0", Some("Q131")),
         ("Missing required configuration \"process.roles\" which has no default value.", Some("server-properties")),
         ("TypeError: Cannot read properties of undefined", None),

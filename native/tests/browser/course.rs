@@ -98,7 +98,7 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     page.press("Escape").await;
     page.press("Escape").await;
     type_text(&page, "org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler").await;
-    page.until("the nearest lesson", FIRST_RESULT, |hash| hash == "#lesson=connect-in-practice").await;
+    page.until("the nearest lesson", FIRST_RESULT, |hash| hash == "#lesson=kafka-connect").await;
     assert!(page.text(".se-kind").await.contains("Near miss"));
 
     page.press("Escape").await;

@@ -406,7 +406,7 @@ mod tests {
         let hits =
             INDEX.search("org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler");
         assert!(hits.iter().all(|hit| hit.is_near_miss));
-        assert_eq!(hits[0].item.address, "#lesson=connect-in-practice");
+        assert_eq!(hits[0].item.address, "#lesson=kafka-connect");
 
         let hits = INDEX.search("java.io.IOException: No space left on device");
         assert!(!hits[0].is_near_miss && hits[0].detail().contains("“No space left on device”"));
@@ -442,7 +442,7 @@ mod tests {
         for query in ["dead-letter queue", "DLQ"] {
             let found = addresses(query);
             assert_eq!(found[0], "#lesson=poison-pill", "{query}");
-            for address in ["#lesson=connect-in-practice", "#handbook=offsets-and-delivery/dead-letter"] {
+            for address in ["#lesson=kafka-connect", "#handbook=offsets-and-delivery/dead-letter"] {
                 assert!(found.iter().take(5).any(|it| *it == address), "{query}: {found:?}");
             }
         }
