@@ -16,6 +16,7 @@ pub mod reel;
 mod surroundings;
 mod take;
 mod text;
+mod traffic;
 
 use lab_sim::goal::{Expr, Value};
 
@@ -125,8 +126,20 @@ pub(crate) enum RowKind {
     Cards(Vec<Card>),
     Shelf { part: Option<String>, keys: Option<Expr>, values: Expr, bad: Option<Expr> },
     Plot { value: Expr, below: Option<Expr> },
-    Bands(Vec<(String, Expr)>),
+    Bands(Vec<Track>),
+    Traffic(traffic::Traffic),
     Lines { values: Option<Expr>, items: Vec<Card> },
+}
+
+/// A band, or one of the lines of a plot.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Track {
+    pub name: String,
+    pub value: Expr,
+    /// The value that the scale of a line reaches at least.
+    pub max: Option<Expr>,
+    /// Whether its numbers identify something, such as a broker.
+    pub is_identity: bool,
 }
 
 /// A message that is drawn for each event that matches `at`.

@@ -1,9 +1,16 @@
 //! A step's picture at one moment: everything that the page draws, without sizes or coordinates.
 
+mod series;
+mod traffic;
+
 use std::fmt;
 
 use lab_runtime::machine::Time;
 
+pub use self::{
+    series::{Band, Period, Shade},
+    traffic::{Rate, Station, Stream, Traffic},
+};
 use crate::{
     Scene,
     place::{Place, Spot},
@@ -68,6 +75,7 @@ pub enum Body {
     Shelf(Shelf),
     Plot(Plot),
     Bands(Vec<Band>),
+    Traffic(Traffic),
     Lines(Vec<Line>),
     /// A picture with a layout of its own, which the page draws from the cluster's view.
     Scene(Scene),
@@ -272,23 +280,6 @@ pub struct Plot {
     pub below: Option<i64>,
 }
 
-/// A value over time, such as a partition's owner.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Band {
-    pub name: String,
-    pub length_ms: u64,
-    pub periods: Vec<Period>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct Period {
-    pub from_ms: u64,
-    pub to_ms: u64,
-    pub text: String,
-    /// Whether the band had no value.
-    pub is_gap: bool,
-}
-
 /// A callout, with its place on its row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Note {
@@ -374,11 +365,8 @@ impl Row {
                 let highest = values().max().unwrap_or_default();
                 ends.iter().map(|(first, last)| format!("From {first} to {last}, at most {highest}")).collect()
             }
-            Body::Bands(bands) => {
-                let period = |it: &Period| format!("{} for {}", it.text, duration(it.to_ms - it.from_ms));
-                let periods = |band: &Band| band.periods.iter().map(period).collect::<Vec<_>>().join(", ");
-                bands.iter().map(|band| format!("{}: {}", band.name, periods(band))).collect()
-            }
+            Body::Bands(bands) => bands.iter().map(Band::describe).collect(),
+            Body::Traffic(traffic) => traffic.marks(),
         }
     }
 }

@@ -207,6 +207,7 @@ fn parts(picture: &Picture) -> Vec<String> {
                 parts.extend(cards.iter().map(|card| card.party.part.clone()));
                 parts.extend(cards.iter().flat_map(|card| &card.chips).map(|chip| chip.part.clone()));
             }
+            Body::Traffic(traffic) => parts.extend(traffic.stations.iter().map(|it| it.card.party.part.clone())),
             Body::Scene(scene) => parts.extend(crate::scene::parts(*scene).iter().map(|kind| (*kind).to_owned())),
             Body::Lines(_) | Body::Lane(_) | Body::Tally(_) | Body::Shelf(_) | Body::Plot(_) | Body::Bands(_) => {}
         }

@@ -5,6 +5,7 @@ mod group;
 mod lane;
 mod log;
 mod nodes;
+mod traffic;
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{ClusterView, ProcessState, ReplicaView};

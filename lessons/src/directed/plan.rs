@@ -109,7 +109,10 @@ impl Opening {
     }
 
     pub(super) fn needs_samples(&self, lesson: &Lesson) -> bool {
-        self.direction(lesson).rows.iter().any(|row| matches!(row.kind, RowKind::Plot { .. } | RowKind::Bands(_)))
+        self.direction(lesson)
+            .rows
+            .iter()
+            .any(|row| matches!(row.kind, RowKind::Plot { .. } | RowKind::Bands(_) | RowKind::Traffic(_)))
     }
 
     /// Records the present values of the step's plots and bands.
@@ -173,7 +176,7 @@ impl Plan {
         Some(self.opening.variables.fill(self.opening.direction(lesson).control.as_ref()?))
     }
 
-    /// Whether the picture has a plot or bands.
+    /// Whether the picture has a plot, bands or rates.
     pub(super) fn has_time_axis(&self) -> bool {
         !self.opening.samples.is_empty()
     }

@@ -64,7 +64,7 @@ pub(crate) struct RawKnob {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawRow {
-    /// `messages`, `cards`, `lines`, `shelf`, `plot` or `bands`.
+    /// `messages`, `cards`, `lines`, `shelf`, `link`, `plot` or `bands`.
     pub kind: Text,
     /// The left side of `messages`, such as `producer:P1`.
     pub left: Option<Text>,
@@ -81,7 +81,9 @@ pub(crate) struct RawRow {
     pub bad: Option<Text>,
     /// An expression for the target of a `plot`.
     pub below: Option<Text>,
-    /// The messages, cards, lines or bands.
+    /// An expression for the rate of the widest wire of a `link`.
+    pub max: Option<Text>,
+    /// The messages, cards, lines or bands, or the actors, streams and limits of a `link`.
     #[serde(default, rename = "item")]
     pub items: Vec<RawItem>,
 }
@@ -92,24 +94,31 @@ pub(crate) struct RawRow {
 pub(crate) struct RawItem {
     /// The label of its line in `## row.NAME`.
     pub name: Text,
-    /// The pattern of the events for which a message is drawn.
+    /// The pattern of the events for which a message is drawn. A stream without a `value` has the rate of their records
+    /// in the last 3 s, which its label shows as `{per_second}`.
     pub at: Option<Text>,
-    /// `left` or `right`. A message without it is a local event.
+    /// `left` or `right`. A message without it is a local event. In a `link`, the actor that receives a stream.
     pub to: Option<Text>,
+    /// The actor that sends a stream. Streams run in one direction, and actors are placed in that order.
+    pub from: Option<Text>,
+    /// Makes the item a limit on the stream with this name, or on all that the actor with this name sends.
+    pub limits: Option<Text>,
+    /// An expression for the number of records that wait in an actor.
+    pub waiting: Option<Text>,
     /// The condition under which a message does not arrive.
     pub lost: Option<Text>,
     /// `good` or `bad`, which colours a message.
     pub result: Option<Text>,
     /// The part that a card stands for. The default is its name.
     pub part: Option<Text>,
-    /// The condition without which a card or line is left out.
+    /// The condition without which an item is left out. An actor keeps its place, with the text of `- none:`.
     pub when: Option<Text>,
     /// The condition under which a card or line is marked as good.
     pub good: Option<Text>,
     /// The condition under which it is marked as bad.
     pub bad: Option<Text>,
-    /// An expression for a band, or for the bar of a card.
+    /// An expression for a band, the rate of a stream or limit, or the bar of a card or actor.
     pub value: Option<Text>,
-    /// An expression for the end of that bar.
+    /// An expression for the end of that bar, the most `waiting` records to draw, or the least top of a line's scale.
     pub max: Option<Text>,
 }

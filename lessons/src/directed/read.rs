@@ -1,15 +1,19 @@
 //! Reads and validates the declarations of directed steps.
 
+mod identity;
+mod traffic;
+
 use lab_common::sorted::SortedSet;
 use lab_sim::goal::{Expr, Value, event_fields};
 use toml::Spanned;
 
 use super::{
-    Callout, Card, DeclaredRow, Direction, Domain, Hop, Knob, Play, RowKind, fields,
+    Callout, Card, DeclaredRow, Direction, Domain, Hop, Knob, Play, RowKind, Track, fields,
     picture::{Heading, Tone},
     raw::{RawCallout, RawItem, RawKnob, RawNamed, RawRow},
     take::{HISTORY_MARK, split_condition},
     text::PICTURE,
+    traffic::PER_SECOND,
 };
 use crate::{
     diagnostic::SEE_FORMAT,
@@ -80,6 +84,7 @@ pub(crate) fn variables(lesson: &RawLesson, names: &[String], has_events: bool) 
     let patterns = patterns.filter(|_| has_events).filter_map(|text| Expr::parse(text.get_ref(), &known).ok());
     let fields: Vec<String> = patterns.filter_map(|it| event_fields(&it)).flatten().map(ToString::to_string).collect();
     all.extend(fields);
+    all.extend(has_events.then(|| PER_SECOND.into()));
     all
 }
 
@@ -93,7 +98,7 @@ pub(crate) fn sections(lesson: &RawLesson) -> Vec<String> {
 fn sampled_values(lesson: &RawLesson, subject: &[String]) -> Vec<String> {
     let mut unread: Vec<&Text> = Vec::new();
     for (name, row) in &lesson.rows {
-        if subject.contains(name) {
+        if subject.contains(name) && ["plot", "bands"].contains(&row.kind.get_ref().as_str()) {
             unread.extend(&row.values);
             unread.extend(row.items.iter().filter_map(|item| item.value.as_ref()));
         }
@@ -138,13 +143,13 @@ impl Reader<'_> {
             self.section(self.lesson, &row.kind, &key, &in_words);
             let items: Vec<&str> = row.items.iter().map(|item| item.name.get_ref().as_str()).collect();
             self.check_labels(&key, &[&items[..], &["state", "none"]].concat(), &items);
-            rows.extend(self.row_kind(row, &names).map(|kind| DeclaredRow { name: name.clone(), kind }));
+            rows.extend(self.row_kind(lesson, row, &names).map(|kind| DeclaredRow { name: name.clone(), kind }));
         }
         rows
     }
 
-    fn row_kind(&mut self, row: &RawRow, names: &[String]) -> Option<RowKind> {
-        let kinds = ["messages", "cards", "shelf", "plot", "bands", "lines"];
+    fn row_kind(&mut self, lesson: &RawLesson, row: &RawRow, names: &[String]) -> Option<RowKind> {
+        let kinds = ["messages", "cards", "shelf", "plot", "bands", "lines", "link"];
         Some(match kinds[self.one_of(&row.kind, &kinds)?] {
             "messages" => RowKind::Messages {
                 left: self.required(&row.kind, &row.left, "left")?.get_ref().clone(),
@@ -158,7 +163,8 @@ impl Reader<'_> {
                 values: self.required_expr(&row.kind, &row.values, "values", names)?,
                 bad: self.optional(&row.bad, names),
             },
-            "plot" => RowKind::Plot {
+            "link" => RowKind::Traffic(self.traffic(row, names)?),
+            "plot" if row.values.is_some() || row.items.is_empty() => RowKind::Plot {
                 value: self.required_expr(&row.kind, &row.values, "value", names)?,
                 below: self.optional(&row.below, names),
             },
@@ -168,7 +174,15 @@ impl Reader<'_> {
             },
             _ => {
                 let band = |item: &RawItem| {
-                    Some((item.name.get_ref().clone(), self.required_expr(&item.name, &item.value, "value", names)?))
+                    let value = self.required_expr(&item.name, &item.value, "value", names)?;
+                    let is_identity =
+                        row.kind.get_ref() == "bands" && identity::is_identity(lesson, item.value.as_ref()?.get_ref());
+                    Some(Track {
+                        name: item.name.get_ref().clone(),
+                        value,
+                        max: self.optional(&item.max, names),
+                        is_identity,
+                    })
                 };
                 RowKind::Bands(row.items.iter().filter_map(band).collect())
             }
@@ -189,15 +203,19 @@ impl Reader<'_> {
     }
 
     fn card(&mut self, item: &RawItem, names: &[String]) -> Card {
+        let value = self.optional(&item.value, names);
+        let gauge = value.and_then(|value| Some((value, self.required_expr(&item.name, &item.max, "max", names)?)));
+        Card { gauge, ..self.plain_card(item, names) }
+    }
+
+    fn plain_card(&mut self, item: &RawItem, names: &[String]) -> Card {
         Card {
             name: item.name.get_ref().clone(),
             part: item.part.as_ref().unwrap_or(&item.name).get_ref().clone(),
             when: self.optional(&item.when, names),
             good: self.optional(&item.good, names),
             bad: self.optional(&item.bad, names),
-            gauge: self
-                .optional(&item.value, names)
-                .and_then(|value| Some((value, self.required_expr(&item.name, &item.max, "max", names)?))),
+            gauge: None,
         }
     }
 

@@ -5,7 +5,7 @@ use lab_sim::goal::{Expr, Value, occurrences};
 
 use super::Context;
 use crate::directed::{
-    self, MAX_COLUMNS, RowKind, fields,
+    self, MAX_COLUMNS, RowKind, Track, fields,
     marks::shortened,
     picture::{Band, Body, Card, Hop, Line, Messages, Party, Period, Plot, Shelf, Tile, TileKind, Tone},
     text::with_event,
@@ -18,8 +18,12 @@ const MAX_HOPS: usize = 4;
 pub(in crate::directed) fn series(row: &RowKind) -> Vec<&Expr> {
     match row {
         RowKind::Plot { value, .. } => vec![value],
-        RowKind::Bands(bands) => bands.iter().map(|(_, value)| value).collect(),
-        RowKind::Messages { .. } | RowKind::Cards(_) | RowKind::Shelf { .. } | RowKind::Lines { .. } => Vec::new(),
+        RowKind::Bands(bands) => bands.iter().map(|track| &track.value).collect(),
+        RowKind::Messages { .. }
+        | RowKind::Cards(_)
+        | RowKind::Shelf { .. }
+        | RowKind::Lines { .. }
+        | RowKind::Traffic(_) => Vec::new(),
     }
 }
 
@@ -49,16 +53,18 @@ impl Context<'_> {
                 }
                 Body::Shelf(self.shelf(keys.as_ref(), values, bad.as_ref()))
             }
+            RowKind::Traffic(traffic) => Body::Traffic(self.traffic(&key, traffic)),
             RowKind::Plot { below, .. } => {
                 let points = self.samples(first_series).filter_map(|(ms, value)| Some((ms, value.as_int()?))).collect();
                 Body::Plot(Plot { points, length_ms, below: below.as_ref().and_then(|it| self.value(it).as_int()) })
             }
             RowKind::Bands(bands) => {
-                let band = |(at, (name, _)): (usize, &(String, Expr))| {
-                    let texts = fields(words.label(&key, name).unwrap_or_default());
+                let band = |(at, track): (usize, &Track)| {
+                    let texts = fields(words.label(&key, &track.name).unwrap_or_default());
                     let none = texts.get(1).copied().or(words.label(&key, "none")).unwrap_or("None");
                     let periods = self.periods(first_series + at, none);
-                    Band { name: self.plan.opening.variables.fill(texts[0]), length_ms, periods }
+                    let scale = self.scale(track, first_series + at);
+                    Band { name: self.plan.opening.variables.fill(texts[0]), length_ms, periods, scale }
                 };
                 Body::Bands(bands.iter().enumerate().map(band).collect())
             }
@@ -102,10 +108,14 @@ impl Context<'_> {
 
     /// Returns the cards or lines whose condition `when` holds.
     fn present<'c>(&self, items: &'c [directed::Card]) -> impl Iterator<Item = &'c directed::Card> {
-        items.iter().filter(|item| item.when.as_ref().is_none_or(|when| self.value(when).is_true()))
+        items.iter().filter(|item| self.is_present(item))
     }
 
-    fn tone(&self, item: &directed::Card) -> Tone {
+    pub(super) fn is_present(&self, item: &directed::Card) -> bool {
+        item.when.as_ref().is_none_or(|when| self.value(when).is_true())
+    }
+
+    pub(super) fn tone(&self, item: &directed::Card) -> Tone {
         let holds = |condition: &Option<Expr>| condition.as_ref().is_some_and(|it| self.value(it).is_true());
         match () {
             () if holds(&item.bad) => Tone::Bad,
@@ -129,7 +139,7 @@ impl Context<'_> {
     }
 
     /// Draws a card from its line `- NAME: Title | State | State when good | State when bad`.
-    fn card(&self, key: &str, card: &directed::Card) -> Card {
+    pub(super) fn card(&self, key: &str, card: &directed::Card) -> Card {
         let texts = fields(self.lesson.words.label(key, &card.name).unwrap_or_default());
         let tone = self.tone(card);
         let at = match tone {
@@ -178,6 +188,24 @@ impl Context<'_> {
         let opening = &self.plan.opening;
         let past = opening.samples.iter().take_while(|(at, _)| *at <= self.view.at);
         past.map(move |(at, values)| (at.ms_since(opening.view.at), &values[series]))
+    }
+
+    /// Returns the least top of the scale of `track`, if its values are quantities rather than states or identities.
+    fn scale(&self, track: &Track, series: usize) -> Option<i64> {
+        let values = || self.plan.opening.samples.iter().map(|(_, values)| &values[series]).filter(|it| !it.is_none());
+        // A state store or a table holds its numbers as text.
+        let is_number = |value: &Value| match value {
+            Value::Text(text) => text.parse::<i64>().is_ok(),
+            _ => matches!(value, Value::Int(_)),
+        };
+        if !values().all(is_number) {
+            return None;
+        }
+        if let Some(max) = &track.max {
+            return Some(self.value(max).as_int().unwrap_or(1));
+        }
+
+        (values().next().is_some() && !track.is_identity).then_some(1)
     }
 
     fn periods(&self, series: usize, none: &str) -> Vec<Period> {

@@ -42,7 +42,7 @@ pub(super) fn list(samples: &[Sample], cues: Vec<Cue>) -> Vec<Stop> {
         Body::Shelf(_) => {
             samples.chunk_by(|a, b| a.picture.rows[*row].body == b.picture.rows[*row].body).count() <= MAX_SHELF_CHANGES
         }
-        Body::Plot(_) | Body::Bands(_) => false,
+        Body::Plot(_) | Body::Bands(_) | Body::Traffic(_) => false,
         _ => true,
     };
     let calm: Vec<usize> = (0..samples[0].picture.rows.len()).filter(is_calm).collect();

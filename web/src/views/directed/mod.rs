@@ -8,6 +8,7 @@ mod parts;
 mod records;
 mod scene;
 mod series;
+mod traffic;
 
 use std::rc::Rc;
 
@@ -150,6 +151,7 @@ impl Cx<'_> {
             Body::Cards(cards) => ("dr-cards", self.cards(cards)),
             Body::Plot(plot) => ("dr-plot dr-part", self.plot(plot)),
             Body::Bands(bands) => ("dr-bands dr-part", self.bands(bands)),
+            Body::Traffic(traffic) => ("dr-traffic", self.traffic(traffic)),
             Body::Lines(lines) => ("dr-lines dr-part", self.text_lines(lines)),
             Body::Scene(_) => ("dr-scene", self.scene()),
         };
@@ -193,8 +195,8 @@ impl Cx<'_> {
         match self.row.body {
             Body::Tally(_) => "check",
             Body::Shelf(_) if self.row.party.part.starts_with("row:") => "external",
-            Body::Plot(_) => "pulse",
-            Body::Bands(_) => "clock",
+            Body::Bands(ref bands) if bands.iter().all(|band| band.scale.is_none()) => "clock",
+            Body::Plot(_) | Body::Bands(_) => "pulse",
             Body::Lines(_) if self.row.party.part.starts_with("row:") => "book",
             _ => glyph(&self.row.party),
         }

@@ -120,6 +120,7 @@ impl Cx<'_> {
                 let in_line = geometry.cards_in_line(cards.len());
                 geometry.width * ((at % in_line) as f64 + 0.5) / in_line as f64
             }
+            (Body::Traffic(traffic), ..) => self.station_x(traffic, note),
             (Body::Group(group), ..) => match &note.item {
                 Some(item) if group.queues.iter().any(|queue| queue.name == *item) => geometry.padding + 50.0,
                 // The members stand on the right.

@@ -1,16 +1,12 @@
-//! The rows with time as their axis: a plot of one number, and bands of values such as a partition's owner.
+//! The rows with time as their axis: a plot of one number, and tracks that are each a small line chart or a band of states.
 
-use std::collections::BTreeSet;
+use std::fmt::Write;
 
-use lab_lessons::directed::picture::{Band, Body, Period, Plot, Row, duration};
+use lab_lessons::directed::picture::{Band, Body, Period, Plot, Row, Shade, duration};
 use lab_picture::Order;
 use yew::prelude::*;
 
 use super::{Cx, geometry::text_width, tone_class};
-use crate::state::model::key::KeyStyle;
-
-/// The shades of the values in bands, in their order of appearance. They differ from the colours of keys.
-const COLOURS: [&str; 4] = ["is-first", "is-second", "is-third", "is-fourth"];
 
 impl Cx<'_> {
     /// Returns the distances of the time axis's ends from the picture's left edge.
@@ -19,7 +15,11 @@ impl Cx<'_> {
         let has = |is_it: fn(&Body) -> bool| self.props.picture.rows.iter().any(|row| is_it(&row.body));
         let (scale, tags, names) = if self.geometry.is_narrow { (34.0, 66.0, 76.0) } else { (44.0, 110.0, 120.0) };
         let before = if has(|body| matches!(body, Body::Bands(_))) { names } else { scale };
-        let after = if has(|body| matches!(body, Body::Plot(_))) { tags } else { 0.0 };
+        let after = match () {
+            () if has(|body| matches!(body, Body::Plot(_))) => tags,
+            () if has(|body| matches!(body, Body::Bands(bands) if bands.iter().any(|it| it.scale.is_some()))) => 50.0,
+            () => 0.0,
+        };
         (self.geometry.padding + before, self.geometry.width - self.geometry.padding - after)
     }
 
@@ -89,9 +89,6 @@ impl Cx<'_> {
     pub(super) fn bands(&self, bands: &[Band]) -> Html {
         let (from, to) = self.time_axis();
         let all = if let Body::Bands(ending) = &self.ending.body { &ending[..] } else { bands };
-        // Sorted, so that the same values have the same colours in the next step.
-        let periods = all.iter().flat_map(|band| &band.periods).filter(|period| !period.is_gap);
-        let values: BTreeSet<&String> = periods.map(|period| &period.text).collect();
         let started = bands.iter().find(|band| band.periods.iter().any(|period| period.to_ms > 0));
         let period = |band: &Band, period: &Period| {
             let share = |ms: u64| ms as f64 / band.length_ms.max(1) as f64;
@@ -102,27 +99,79 @@ impl Cx<'_> {
             let number = period.text.rsplit(' ').next().filter(|it| it.parse::<u32>().is_ok()).map(str::to_owned);
             let texts = [timed, Some(period.text.clone()), length, number];
             let text = texts.into_iter().flatten().find(|text| text_width(text, 14.0) + 6.0 <= width);
-            let class = match values.iter().position(|value| **value == period.text) {
-                _ if period.is_gap => "is-gap",
-                Some(index) if period.text.len() > 1 || period.text.parse::<u8>().is_ok() => {
-                    COLOURS[index % COLOURS.len()]
-                }
-                // A consumer's letter has the same colour in every row.
-                _ => KeyStyle::of(Some(&period.text)).class,
-            };
+            let class = classes!(shade_class(period.shade()), period.is_gap.then_some("is-gap"));
             if started.is_none() {
                 return html! { <span class={classes!(class, "is-present")}>{ &period.text }</span> };
             }
             let style = format!("left:{:.2}%;width:{width:.1}px", 100.0 * share(period.from_ms));
             html! { <span {class} {style}>{ text }</span> }
         };
-        let band = |band: &Band| html! { <div class="dr-track"><b>{ band.name.replace('`', "") }</b><div class="dr-band">{ for band.periods.iter().map(|it| period(band, it)) }</div></div> };
+        let band = |(band, ending): (&Band, &Band)| {
+            let states = band.periods.iter().filter(|it| band.scale.is_none() || it.is_gap);
+            // Before the step starts, a scale that fits its ending would give a prediction away.
+            let line = band.scale.map(|top| line(band, if started.is_some() { ending } else { band }, top));
+            html! {
+                <div class={classes!("dr-track", line.is_some().then_some("is-line"))}>
+                    <b>{ band.name.replace('`', "") }</b>
+                    <div class="dr-band">{ for states.map(|it| period(band, it)) }{ line }</div>
+                </div>
+            }
+        };
         html! {
             <div class="dr-chart" style={self.time_style()} aria-hidden="true">
-                { for bands.iter().map(band) }
+                { for bands.iter().zip(all).map(band) }
                 { times(started.map(|band| band.length_ms), None) }
             </div>
         }
+    }
+}
+
+/// Draws the numbers of `band` as a line, on a scale that reaches `least_top` and holds every number of `whole`.
+fn line(band: &Band, whole: &Band, least_top: i64) -> Html {
+    let numbers = || whole.periods.iter().filter_map(Period::number);
+    let top = numbers().fold(least_top.max(1), i64::max) as f64;
+    let bottom = numbers().fold(0, i64::min) as f64;
+    let x = |ms: u64| 100.0 * ms as f64 / band.length_ms.max(1) as f64;
+    let y = |value: i64| 100.0 * (top - value as f64) / (top - bottom);
+
+    // Missing data interrupts the line, because it is not zero.
+    let mut stroke = String::new();
+    let mut area = String::new();
+    for run in band.periods.split(|period| period.is_gap).filter(|run| !run.is_empty()) {
+        let mut points = String::new();
+        for period in run {
+            let height = y(period.number().unwrap_or_default());
+            let _ = write!(points, "{:.1},{height:.1} {:.1},{height:.1} ", x(period.from_ms), x(period.to_ms));
+        }
+        let _ = write!(stroke, "M{points}");
+        let _ = write!(area, "M{points}V{:.1}H{:.1}Z", y(0), x(run[0].from_ms));
+    }
+
+    let tag = |class: &'static str, ms: u64, value: i64| {
+        html! { <b {class} style={format!("left:{:.1}%;top:{:.1}%", x(ms), y(value))}>{ value }</b> }
+    };
+    let now = band.periods.last().and_then(|last| Some((last.to_ms, last.number()?)));
+    // An earlier peak is labelled too, once the line's end is clear of it.
+    let peak = band.periods.iter().rev().max_by_key(|it| it.number()).and_then(|it| Some((it.from_ms, it.number()?)));
+    let peak =
+        peak.filter(|(ms, peak)| now.is_some_and(|(end, now)| y(now) - y(*peak) > 25.0 && x(end) - x(*ms) > 20.0));
+    html! {
+        <div class="dr-curve">
+            <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path d={area} /><path d={stroke} /></svg>
+            { peak.map(|(ms, value)| tag("is-peak", ms, value)) }
+            { now.map(|(ms, value)| tag("is-now", ms, value)) }
+        </div>
+    }
+}
+
+fn shade_class(shade: Shade) -> Classes {
+    match shade {
+        Shade::Healthy => "shade-healthy".into(),
+        Shade::Busy => "shade-busy".into(),
+        Shade::Waiting => "shade-waiting".into(),
+        Shade::Idle => "shade-idle".into(),
+        Shade::Fault => "shade-fault".into(),
+        Shade::Named(index) => format!("key-{index}").into(),
     }
 }
 
