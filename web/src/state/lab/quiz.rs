@@ -268,7 +268,7 @@ impl State {
         let injected = Mystery::inject(&mut self.backend);
         if let Some(quiz) = &mut self.quiz {
             quiz.view.stage = injected.clone().map_or_else(QuizStage::Void, |_| QuizStage::HiddenFault);
-            quiz.view.lesson = lab_lessons::entry("slow-is-not-dead").map(|it| (it.name, it.title));
+            quiz.view.lesson = lab_lessons::entry("isr").map(|it| (it.name, it.title));
         }
         self.mystery = injected.ok();
         self.playback.press(self.mystery.is_some(), self.backend.now());
