@@ -1,5 +1,7 @@
 //! The marks that need only the cluster's view. A directed step and the picture of a whole cluster share them.
 
+mod group_record;
+
 use std::ops::Range;
 
 use lab_common::id::{NodeId, NodeKind};
@@ -247,6 +249,11 @@ pub fn tile(now: &ReplicaView, before: Option<&ReplicaView>, offset: i64) -> Opt
         _ if record.tombstone => ("null", TileKind::Tombstone),
         InTransaction::None | InTransaction::Committed => (record.value.as_str(), TileKind::Record),
     };
+    if now.name.topic == group_record::TOPIC && kind == TileKind::Record {
+        let (key, value) = group_record::labels(record);
+        return Some(Tile { offset, key, value, kind });
+    }
+
     let key = record.key.clone().filter(|_| kind != TileKind::Marker);
     Some(Tile { offset, key, value: shortened(value), kind })
 }
