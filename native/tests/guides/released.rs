@@ -57,11 +57,19 @@ fn the_examples_of_each_release_print_what_they_printed() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+/// In a `line` of `lesson list`, replaces the name of an absorbed lesson with that of the lesson that continues it.
+fn with_current_lesson(line: String) -> String {
+    match line.strip_prefix("* ").and_then(|rest| rest.strip_suffix(" * min*")) {
+        Some(name) => format!("* {} * min*", lab_lessons::merged::lesson(name)),
+        None => line,
+    }
+}
+
 fn difference(block: &Block, printed: &str) -> Option<String> {
     let compact = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
     let mut lines = Vec::from_iter(printed.lines().map(compact));
     let mut missing = Vec::new();
-    for expected in block.output.lines().map(compact) {
+    for expected in block.output.lines().map(compact).map(with_current_lesson) {
         let pattern = Regex::new(&format!("^{}$", regex_lite::escape(&expected).replace(r"\*", ".*"))).unwrap();
         match lines.iter().position(|line| pattern.is_match(line)) {
             // A pattern may have matched the line that a later one needs.

@@ -48,6 +48,7 @@ const HELPERS: &str = "
 pub(super) struct Page {
     pub path: String,
     pub is_entry: bool,
+    pub moved_to: Option<String>,
     pub address: String,
     pub title: String,
     pub kind: String,
@@ -64,7 +65,8 @@ struct Step {
 impl Page {
     /// Returns the address of its content, from the site's root.
     pub(super) fn link(&self) -> String {
-        if self.is_entry { self.path.replace('/', "/#") } else { format!("{}/", self.path) }
+        let path = self.moved_to.as_ref().unwrap_or(&self.path);
+        if self.is_entry { path.replace('/', "/#") } else { format!("{path}/") }
     }
 
     /// Returns the scene on the page's preview card, as `LESSON/STEP`.

@@ -164,7 +164,7 @@ pub(super) fn scenes(body: &str) -> impl Iterator<Item = String> {
     body.split(" data-scene=\"").skip(1).filter_map(|rest| Some(rest.split_once('"')?.0.to_owned()))
 }
 
-/// Returns the document at the path of an `entry`, which leads to its place on the reference page.
+/// Returns the document at the path of a reference page's `entry` or of a merged lesson, which leads to its content.
 pub(super) fn redirect(entry: &Page) -> String {
     let title = escaped(&entry.title);
     let target = format!("../../{}", entry.link());

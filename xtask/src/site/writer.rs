@@ -48,7 +48,8 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     let camera = Camera::open(&chromedriver, &home)?;
     let all = camera.pages()?;
     let is_selected = |page: &&Page| only.is_empty() || only.iter().any(|path| Path::new(&page.path).starts_with(path));
-    let (entries, pages): (Vec<&Page>, Vec<&Page>) = all.iter().filter(is_selected).partition(|page| page.is_entry);
+    let (redirects, pages): (Vec<&Page>, Vec<&Page>) =
+        all.iter().filter(is_selected).partition(|page| page.is_entry || page.moved_to.is_some());
     ensure!(
         !pages.is_empty(),
         "no plain page is below {}; `errors` and `lessons/isr` are such paths",
@@ -66,11 +67,13 @@ pub(super) fn write(sh: &Shell, profile: Profile, url: Option<&str>, only: &[&st
     for (page, body) in pages.iter().zip(&bodies) {
         sh.write_file(directory.join(&page.path).join("index.html"), site.document(page, body)?)?;
     }
-    for entry in entries {
+    for entry in redirects.iter().filter(|page| page.is_entry) {
         let (parent, anchor) = entry.path.split_once('/').context("an entry has a parent")?;
         let body = pages.iter().position(|page| page.path == parent).map(|index| &bodies[index]);
         ensure!(body.is_some_and(|it| it.contains(&format!(" id=\"{anchor}\""))), "{parent} lacks the entry {anchor}");
-        sh.write_file(directory.join(&entry.path).join("index.html"), document::redirect(entry))?;
+    }
+    for page in redirects {
+        sh.write_file(directory.join(&page.path).join("index.html"), document::redirect(page))?;
     }
     let styles = STYLES.iter().map(|name| page::read(&crate::root().join(format!("static/css/{name}.css"))));
     sh.write_file(directory.join("plain.css"), styles.collect::<Result<String, _>>()?)?;

@@ -8,6 +8,7 @@ use lab_lessons::{
     course, course_entries, directed,
     error_pages::Origin,
     handbook::{self, slug},
+    merged,
 };
 use serde::Serialize;
 
@@ -26,6 +27,8 @@ pub(super) struct Page {
     pub path: String,
     /// Whether the path only redirects to an entry of its parent, which is a reference page.
     pub is_entry: bool,
+    /// The path to which this one redirects, because another lesson has absorbed its lesson.
+    pub moved_to: Option<String>,
     /// The URL fragment of the same content in the application.
     pub address: String,
     pub title: String,
@@ -85,6 +88,7 @@ impl Page {
         Self {
             path: format!("{parent}/{}", plain_name(name)),
             is_entry: false,
+            moved_to: None,
             address,
             title: title.into(),
             kind: "",
@@ -165,6 +169,15 @@ fn lessons(scenes: &Scenes) -> Result<Vec<Page>, String> {
             content: Content::Lesson(entry.name),
             ..Page::new("lessons", entry.name, format!("#lesson={}", entry.name), entry.title, summary)
         });
+
+        for merge in merged::into(entry.name).filter(|merge| merge.name != entry.name) {
+            pages.push(Page {
+                moved_to: Some(format!("lessons/{}", entry.name)),
+                parent: String::new(),
+                content: Content::Lesson(entry.name),
+                ..Page::new("lessons", merge.name, format!("#lesson={}", merge.name), entry.title, summary)
+            });
+        }
     }
     Ok(pages)
 }

@@ -160,6 +160,16 @@ mod tests {
     }
 
     #[test]
+    fn progress_of_0_6_0_moves_to_the_merged_lessons() {
+        let memory = read(
+            r#"{"lessons": {"connect-in-practice": {"passed": true}, "slow-is-not-dead": {"passed": true}},
+                "left": {"at_ms": 3, "lesson": "migrate-group", "session": "", "step": 1, "step_name": "rest"}}"#,
+        );
+        assert_eq!(["kafka-connect", "isr"].map(|name| status(&memory, name)), [Status::Done, Status::Done]);
+        assert_eq!(step(&memory, "consumer-protocol"), Some("first"));
+    }
+
+    #[test]
     fn a_position_of_0_2_0_is_found_by_its_index() {
         let memory = read(r#"{"left": {"at_ms": 3, "lesson": "min-insync", "session": "", "step": 4}}"#);
         assert_eq!(step(&memory, "acks"), Some("mend"));
